@@ -29,14 +29,14 @@ import javax.net.ssl.TrustManager;
  */
 public record Access(String origin, String cluster, List<Endpoint> endpoints, SSLContext context) {
     /** Describes the expected file in error messages. */
-    private static final String ALLOWED = "a client certificate file created by 'quorate-agent access NAME'";
+    private static final String EXPECTED = "a client certificate file created by 'quorate-agent access NAME'";
 
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN (PRIVATE KEY|CERTIFICATE)-----([A-Za-z0-9+/=\\s]*)-----END \\1-----");
     private static final Pattern CLUSTER = Pattern.compile("(?m)^cluster: ([a-z0-9-]+)\\s*$");
     private static final Pattern ENDPOINTS = Pattern.compile("(?m)^endpoints: (\\S+)\\s*$");
 
-    private static final int LARGEST = 1 << 20;
+    private static final int MAX_FILE_BYTES = 1 << 20;
 
     /**
      * Reads a client certificate file.
@@ -45,14 +45,14 @@ public record Access(String origin, String cluster, List<Endpoint> endpoints, SS
      *     users
      */
     public static Access read(Path file) throws IOException {
-        if (Files.size(file) > LARGEST) {
-            throw new IOException("file " + file + " is larger than 1 MiB: expected " + ALLOWED);
+        if (Files.size(file) > MAX_FILE_BYTES) {
+            throw new IOException("file " + file + " is larger than 1 MiB: expected " + EXPECTED);
         }
         // The file may contain additional text in any encoding. Everything that is parsed is ASCII.
         String text = Files.readString(file, StandardCharsets.ISO_8859_1);
         Matcher cluster = CLUSTER.matcher(text);
         if (!cluster.find()) {
-            throw new IOException("file " + file + " does not name a cluster: expected " + ALLOWED);
+            throw new IOException("file " + file + " does not name a cluster: expected " + EXPECTED);
         }
         Matcher endpoints = ENDPOINTS.matcher(text);
         try {
@@ -62,7 +62,7 @@ public record Access(String origin, String cluster, List<Endpoint> endpoints, SS
                     endpoints.find() ? Endpoint.parseList(endpoints.group(1)) : List.of(),
                     context(text));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw new IOException("file " + file + " is corrupt (" + e.getMessage() + "): expected " + ALLOWED, e);
+            throw new IOException("file " + file + " is corrupt (" + e.getMessage() + "): expected " + EXPECTED, e);
         }
     }
 
@@ -94,7 +94,7 @@ public record Access(String origin, String cluster, List<Endpoint> endpoints, SS
     }
 
     /** Returns the host name that is in the certificate of every node of the cluster, and in no user's certificate. */
-    String anyNode() {
+    String nodeHostName() {
         return "node." + cluster + ".quorate";
     }
 }

@@ -13,12 +13,12 @@ final class AddressProbe {
     private AddressProbe() {}
 
     /** Returns true if a connection can be opened within the timeout, which is at least 1 ms. */
-    static boolean isAnswered(Endpoint endpoint, Duration timeout) {
+    static boolean acceptsConnections(Endpoint endpoint, Duration timeout) {
         try (Socket socket = new Socket()) {
             socket.connect(
                     new InetSocketAddress(endpoint.host(), endpoint.port()), Math.max(1, (int) timeout.toMillis()));
             return true;
-        } catch (IOException nobody) {
+        } catch (IOException e) {
             return false;
         }
     }

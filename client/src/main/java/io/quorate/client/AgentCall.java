@@ -27,7 +27,7 @@ final class AgentCall<Q, P> {
      * Creates a call that does not fail when the connection cannot be established, but keeps trying to connect until
      * the deadline.
      */
-    static <Q, P> AgentCall<Q, P> persistent(
+    static <Q, P> AgentCall<Q, P> waitingForReady(
             Channels channels, Endpoint endpoint, MethodDescriptor<Q, P> method, Deadline deadline) {
         return new AgentCall<>(
                 channels,
@@ -37,7 +37,7 @@ final class AgentCall<Q, P> {
     }
 
     /** Starts the call. {@code onEnd} is called exactly once, after all messages, and no later than the deadline. */
-    void start(Q request, Consumer<P> onMessage, Consumer<CallEnd> onEnd) {
+    void start(Q request, Consumer<P> onMessage, Consumer<CallResult> onEnd) {
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
@@ -48,7 +48,7 @@ final class AgentCall<Q, P> {
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        onEnd.accept(new CallEnd(endpoint, status, trailers, wasGivenToConnection()));
+                        onEnd.accept(new CallResult(endpoint, status, trailers, wasGivenToConnection()));
                     }
                 },
                 new Metadata());

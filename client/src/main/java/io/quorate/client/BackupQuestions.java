@@ -23,11 +23,11 @@ public final class BackupQuestions {
 
     /** Returns the backups that each of the given nodes sees in the repository, by node name. */
     public SortedMap<String, Outcome<GetBackupsReply>> list(ClusterStatus status, Set<String> nodes, Duration timeout) {
-        return MemberQuestion.ask(
+        return MemberRequests.ask(
                 channels,
                 ClusterServiceGrpc.getGetBackupsMethod(),
                 GetBackupsRequest.getDefaultInstance(),
-                MemberQuestion.addresses(status, nodes),
+                MemberRequests.addresses(status, nodes),
                 after(timeout));
     }
 
@@ -42,11 +42,11 @@ public final class BackupQuestions {
             RunBackupRequest request,
             Consumer<UpgradeProgress> phases,
             Duration timeout) {
-        return MemberQuestion.follow(
+        return MemberRequests.stream(
                 channels,
                 ClusterServiceGrpc.getRunBackupMethod(),
                 request,
-                MemberQuestion.addresses(status, Set.of(node)).values(),
+                MemberRequests.addresses(status, Set.of(node)).values(),
                 phases,
                 after(timeout));
     }

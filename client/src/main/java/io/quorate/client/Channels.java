@@ -15,7 +15,7 @@ final class Channels implements AutoCloseable {
 
     private final Map<Endpoint, ManagedChannel> open = new HashMap<>();
     private final Optional<Access> access;
-    private final UnaryOperator<OkHttpChannelBuilder> variant;
+    private final UnaryOperator<OkHttpChannelBuilder> customizer;
 
     /**
      * Creates an empty set of channels.
@@ -26,9 +26,9 @@ final class Channels implements AutoCloseable {
         this(access, builder -> builder);
     }
 
-    Channels(Optional<Access> access, UnaryOperator<OkHttpChannelBuilder> variant) {
+    Channels(Optional<Access> access, UnaryOperator<OkHttpChannelBuilder> customizer) {
         this.access = access;
-        this.variant = variant;
+        this.customizer = customizer;
     }
 
     ManagedChannel to(Endpoint endpoint) {
@@ -44,7 +44,7 @@ final class Channels implements AutoCloseable {
     }
 
     private ManagedChannel connect(Endpoint endpoint) {
-        return variant.apply(builder(endpoint))
+        return customizer.apply(builder(endpoint))
                 // A retry could run a command twice. Without retries, a call also shows reliably whether it was sent.
                 .disableRetry()
                 .disableServiceConfigLookUp()
@@ -66,7 +66,7 @@ final class Channels implements AutoCloseable {
                 .tlsConnectionSpec(PROTOCOLS, CIPHERS)
                 // Verify the cluster's host name, which is in every node's certificate regardless of the node's
                 // address.
-                .overrideAuthority(own.anyNode());
+                .overrideAuthority(own.nodeHostName());
     }
 
     @Override

@@ -124,13 +124,13 @@ public final class ClusterClient implements AutoCloseable {
      */
     public Outcome<ClusterStatus> status(Duration enough, Duration timeout) {
         channels.retryNow();
-        Survey.Result survey = new Survey(channels).run(endpoints, after(enough), after(timeout), GRACE);
+        StatusSurvey.Result survey = new StatusSurvey(channels).run(endpoints, after(enough), after(timeout), GRACE);
         if (survey.answers().isEmpty()) {
-            return new Outcome.Unreached<>("no agent responded: " + survey.silence());
+            return new Outcome.Unreached<>("no agent responded: " + survey.describeUnresponsive());
         }
         ClusterStatus chosen = StatusChoice.choose(
-                survey.answers().stream().map(Survey.Answer::status).toList());
-        return new Outcome.Done<>(StatusChoice.withSilence(chosen, survey.silent()));
+                survey.answers().stream().map(StatusSurvey.Answer::status).toList());
+        return new Outcome.Done<>(StatusChoice.withUnresponsiveEndpoints(chosen, survey.silent()));
     }
 
     /**
@@ -140,11 +140,11 @@ public final class ClusterClient implements AutoCloseable {
      * @return Done or Unreached
      */
     public Outcome<ClusterHistory> history(Duration timeout) {
-        BestAnswer<GetHistoryRequest, ClusterHistory> question = new BestAnswer<>(
+        BestResponseQuery<GetHistoryRequest, ClusterHistory> query = new BestResponseQuery<>(
                 ClusterServiceGrpc.getGetHistoryMethod(),
                 ClusterHistory::getSource,
                 ClusterHistory::getPromotionsCount);
-        return best(question, GetHistoryRequest.getDefaultInstance(), timeout);
+        return queryBest(query, GetHistoryRequest.getDefaultInstance(), timeout);
     }
 
     /**
@@ -155,9 +155,9 @@ public final class ClusterClient implements AutoCloseable {
      * @return Done or Unreached
      */
     public Outcome<DecisionLog> decisions(long after, Duration timeout) {
-        BestAnswer<GetDecisionsRequest, DecisionLog> question = new BestAnswer<>(
+        BestResponseQuery<GetDecisionsRequest, DecisionLog> query = new BestResponseQuery<>(
                 ClusterServiceGrpc.getGetDecisionsMethod(), DecisionLog::getSource, DecisionLog::getDecisionsCount);
-        return best(question, GetDecisionsRequest.newBuilder().setAfter(after).build(), timeout);
+        return queryBest(query, GetDecisionsRequest.newBuilder().setAfter(after).build(), timeout);
     }
 
     /**
@@ -166,11 +166,11 @@ public final class ClusterClient implements AutoCloseable {
      * @return Done, Invalid for an unknown node name, or Unreached
      */
     public Outcome<NodeExplanation> explain(String node, Duration timeout) {
-        BestAnswer<ExplainNodeRequest, NodeExplanation> question = new BestAnswer<>(
+        BestResponseQuery<ExplainNodeRequest, NodeExplanation> query = new BestResponseQuery<>(
                 ClusterServiceGrpc.getExplainNodeMethod(),
                 NodeExplanation::getSource,
                 NodeExplanation::getReasonsCount);
-        return best(question, ExplainNodeRequest.newBuilder().setNode(node).build(), timeout);
+        return queryBest(query, ExplainNodeRequest.newBuilder().setNode(node).build(), timeout);
     }
 
     /**
@@ -179,11 +179,11 @@ public final class ClusterClient implements AutoCloseable {
      * @return Done or Unreached
      */
     public Outcome<SettingsHistory> settings(Duration timeout) {
-        BestAnswer<GetSettingsRequest, SettingsHistory> question = new BestAnswer<>(
+        BestResponseQuery<GetSettingsRequest, SettingsHistory> query = new BestResponseQuery<>(
                 ClusterServiceGrpc.getGetSettingsMethod(),
                 SettingsHistory::getSource,
                 SettingsHistory::getVersionsCount);
-        return best(question, GetSettingsRequest.getDefaultInstance(), timeout);
+        return queryBest(query, GetSettingsRequest.getDefaultInstance(), timeout);
     }
 
     /**
@@ -196,12 +196,12 @@ public final class ClusterClient implements AutoCloseable {
 
     /** Returns the version of every agent, in the order of the endpoints. */
     public List<AgentVersion> versions(Duration timeout) {
-        return VersionQuestion.ask(channels, endpoints, after(timeout));
+        return VersionQuery.ask(channels, endpoints, after(timeout));
     }
 
     /** Returns each member's report on its host and its PostgreSQL server, by member name. */
     public SortedMap<String, NodeAnswer> check(ClusterStatus status, Duration timeout) {
-        return CheckQuestion.ask(channels, status, after(timeout));
+        return NodeCheckQuery.ask(channels, status, after(timeout));
     }
 
     /**
@@ -212,7 +212,7 @@ public final class ClusterClient implements AutoCloseable {
      */
     public Outcome<SwitchoverProgress> switchover(
             SwitchoverRequest request, Consumer<SwitchoverProgress> phases, Duration timeout) {
-        return steps(ClusterServiceGrpc.getSwitchoverMethod(), request, phases, timeout);
+        return commandWithProgress(ClusterServiceGrpc.getSwitchoverMethod(), request, phases, timeout);
     }
 
     /**
@@ -221,7 +221,7 @@ public final class ClusterClient implements AutoCloseable {
      */
     public Outcome<SwitchoverProgress> failover(
             FailoverRequest request, Consumer<SwitchoverProgress> phases, Duration timeout) {
-        return steps(ClusterServiceGrpc.getFailoverMethod(), request, phases, timeout);
+        return commandWithProgress(ClusterServiceGrpc.getFailoverMethod(), request, phases, timeout);
     }
 
     /** Disables automatic actions such as failover. Pausing a cluster that is already paused is not an error. */
@@ -286,17 +286,17 @@ public final class ClusterClient implements AutoCloseable {
             ClusterStatus status, Set<String> nodes, String requestedBy, Duration timeout) {
         ReloadServerRequest request =
                 ReloadServerRequest.newBuilder().setRequestedBy(requestedBy).build();
-        return MemberQuestion.ask(
+        return MemberRequests.ask(
                 channels,
                 ClusterServiceGrpc.getReloadServerMethod(),
                 request,
-                MemberQuestion.addresses(status, nodes),
+                MemberRequests.addresses(status, nodes),
                 after(timeout));
     }
 
     /** Returns one member's report on its host and its PostgreSQL server. */
     public Outcome<CheckNodeReply> check(ClusterStatus status, String node, Duration timeout) {
-        return ofMember(
+        return callMember(
                 status, node, ClusterServiceGrpc.getCheckNodeMethod(), CheckNodeRequest.getDefaultInstance(), timeout);
     }
 
@@ -306,7 +306,7 @@ public final class ClusterClient implements AutoCloseable {
      */
     public Outcome<RestartServerReply> restart(
             ClusterStatus status, String node, RestartServerRequest request, Duration timeout) {
-        return ofMember(status, node, ClusterServiceGrpc.getRestartServerMethod(), request, timeout);
+        return callMember(status, node, ClusterServiceGrpc.getRestartServerMethod(), request, timeout);
     }
 
     /**
@@ -315,7 +315,7 @@ public final class ClusterClient implements AutoCloseable {
      */
     public Outcome<ReinitServerReply> reinit(
             ClusterStatus status, String node, ReinitServerRequest request, Duration timeout) {
-        return ofMember(status, node, ClusterServiceGrpc.getReinitServerMethod(), request, timeout);
+        return callMember(status, node, ClusterServiceGrpc.getReinitServerMethod(), request, timeout);
     }
 
     /**
@@ -326,11 +326,11 @@ public final class ClusterClient implements AutoCloseable {
      */
     public Outcome<UpgradeProgress> upgrade(
             ClusterStatus status, UpgradeServerRequest request, Consumer<UpgradeProgress> phases, Duration timeout) {
-        return MemberQuestion.follow(
+        return MemberRequests.stream(
                 channels,
                 ClusterServiceGrpc.getUpgradeServerMethod(),
                 request,
-                MemberQuestion.addresses(status, Set.of(status.getPrimary())).values(),
+                MemberRequests.addresses(status, Set.of(status.getPrimary())).values(),
                 phases,
                 after(timeout));
     }
@@ -344,21 +344,21 @@ public final class ClusterClient implements AutoCloseable {
      */
     public SortedMap<String, Outcome<UpgradeProgress>> checkUpgrade(
             ClusterStatus status, Set<String> nodes, UpgradeServerRequest request, Duration timeout) {
-        SortedMap<String, Outcome<UpgradeProgress>> answers = MemberQuestion.ask(
+        SortedMap<String, Outcome<UpgradeProgress>> answers = MemberRequests.ask(
                 channels,
                 ClusterServiceGrpc.getUpgradeServerMethod(),
                 request,
-                MemberQuestion.addresses(status, nodes),
+                MemberRequests.addresses(status, nodes),
                 after(timeout));
         nodes.forEach(
                 node -> answers.putIfAbsent(node, new Outcome.Unreached<>("the address of the node's agent is unknown")));
         return answers;
     }
 
-    private <Q, P> Outcome<P> ofMember(
+    private <Q, P> Outcome<P> callMember(
             ClusterStatus status, String node, MethodDescriptor<Q, P> method, Q request, Duration timeout) {
-        SortedMap<String, Outcome<P>> answers = MemberQuestion.ask(
-                channels, method, request, MemberQuestion.addresses(status, Set.of(node)), after(timeout));
+        SortedMap<String, Outcome<P>> answers = MemberRequests.ask(
+                channels, method, request, MemberRequests.addresses(status, Set.of(node)), after(timeout));
         return answers.getOrDefault(node, new Outcome.Unreached<>("the address of the node's agent is unknown"));
     }
 
@@ -372,7 +372,7 @@ public final class ClusterClient implements AutoCloseable {
      */
     public Outcome<RecoveryPlan> planRecovery(
             ClusterStatus status, SortedSet<String> lost, String requestedBy, Duration timeout) {
-        return new RecoveryPlanning(channels, status, lost).plan(requestedBy, after(timeout));
+        return new RecoveryPlanner(channels, status, lost).plan(requestedBy, after(timeout));
     }
 
     /**
@@ -387,7 +387,7 @@ public final class ClusterClient implements AutoCloseable {
                 .setOrder(plan.best().getOrder())
                 .setRequestedBy(requestedBy)
                 .build();
-        return MemberQuestion.ask(
+        return MemberRequests.ask(
                 channels, ClusterServiceGrpc.getTakeRecoveryOrderMethod(), request, plan.survivors(), after(timeout));
     }
 
@@ -401,26 +401,26 @@ public final class ClusterClient implements AutoCloseable {
         channels.close();
     }
 
-    private <Q, P> Outcome<P> best(BestAnswer<Q, P> question, Q request, Duration timeout) {
+    private <Q, P> Outcome<P> queryBest(BestResponseQuery<Q, P> query, Q request, Duration timeout) {
         Deadline deadline = after(timeout);
         // The coordinator may not be among the configured endpoints, so a status survey finds it first. Without a
         // majority, the survey waits for all agents, and only those that responded are queried.
         channels.retryNow();
-        Survey.Result survey =
-                new Survey(channels).run(endpoints, after(timeout.dividedBy(2)), deadline, Duration.ZERO);
+        StatusSurvey.Result survey =
+                new StatusSurvey(channels).run(endpoints, after(timeout.dividedBy(2)), deadline, Duration.ZERO);
         if (survey.answers().isEmpty()) {
-            return new Outcome.Unreached<>("no agent responded: " + survey.silence());
+            return new Outcome.Unreached<>("no agent responded: " + survey.describeUnresponsive());
         }
         List<Endpoint> answering =
-                survey.answers().stream().map(Survey.Answer::endpoint).toList();
-        return question.ask(request, channels, answering, deadline);
+                survey.answers().stream().map(StatusSurvey.Answer::endpoint).toList();
+        return query.ask(request, channels, answering, deadline);
     }
 
     private <Q, P> Outcome<P> command(MethodDescriptor<Q, P> method, Q request, Duration timeout) {
         return new CoordinatorSearch(channels, endpoints, patience).run(method, request, after(timeout), answer -> {});
     }
 
-    private <Q> Outcome<SwitchoverProgress> steps(
+    private <Q> Outcome<SwitchoverProgress> commandWithProgress(
             MethodDescriptor<Q, SwitchoverProgress> method,
             Q request,
             Consumer<SwitchoverProgress> phases,

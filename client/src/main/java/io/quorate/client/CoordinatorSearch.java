@@ -27,7 +27,7 @@ final class CoordinatorSearch {
     private final Patience patience;
     private final Duration survey;
     private final Set<Endpoint> known;
-    private String whyNot = "";
+    private String lastFailures = "";
 
     CoordinatorSearch(Channels channels, List<Endpoint> endpoints, Patience patience) {
         this(channels, endpoints, patience, SURVEY);
@@ -53,42 +53,42 @@ final class CoordinatorSearch {
      */
     <Q, P> Outcome<P> run(MethodDescriptor<Q, P> method, Q request, Deadline deadline, Consumer<P> progress) {
         Deadline end = deadline.minimum(after(patience.limit().toMillis()));
-        boolean isTold = false;
+        boolean isReported = false;
         String obstacle;
         do {
-            Survey.Result found = survey(isTold ? end : end.minimum(after(survey.toMillis())));
+            StatusSurvey.Result found = survey(isReported ? end : end.minimum(after(survey.toMillis())));
             Optional<Outcome<P>> outcome =
                     tryInTurn(found, endpoint -> Exchange.run(channels, endpoint, method, request, deadline, progress));
             if (outcome.isPresent()) {
                 return outcome.get();
             }
-            obstacle = whyNot.isEmpty() ? "no agent responded: " + found.silence() : "no coordinator is available: " + whyNot;
-            if (whyNot.isEmpty() && !found.isAnybodyLate()) {
+            obstacle = lastFailures.isEmpty() ? "no agent responded: " + found.describeUnresponsive() : "no coordinator is available: " + lastFailures;
+            if (lastFailures.isEmpty() && !found.hasTimedOutEndpoint()) {
                 break;
             }
-            if (!isTold) {
+            if (!isReported) {
                 patience.news().accept(obstacle);
-                isTold = true;
+                isReported = true;
             }
-        } while (rest(end));
+        } while (backOff(end));
         return new Outcome.Unreached<>(obstacle);
     }
 
     /** Sends the command to one agent. */
-    private interface Sending<P> {
+    private interface CommandSender<P> {
         Exchange.Result<P> to(Endpoint endpoint);
     }
 
-    private Survey.Result survey(Deadline deadline) {
+    private StatusSurvey.Result survey(Deadline deadline) {
         channels.retryNow();
-        return new Survey(channels).run(List.copyOf(known), after(survey.toMillis()), deadline, Duration.ZERO);
+        return new StatusSurvey(channels).run(List.copyOf(known), after(survey.toMillis()), deadline, Duration.ZERO);
     }
 
     private static Deadline after(long ms) {
         return Deadline.after(ms, TimeUnit.MILLISECONDS);
     }
 
-    private <P> Optional<Outcome<P>> tryInTurn(Survey.Result survey, Sending<P> sending) {
+    private <P> Optional<Outcome<P>> tryInTurn(StatusSurvey.Result survey, CommandSender<P> sender) {
         Deque<Endpoint> candidates = new ArrayDeque<>(likeliestFirst(survey));
         Set<Endpoint> tried = new LinkedHashSet<>();
         List<String> reasons = new ArrayList<>();
@@ -98,7 +98,7 @@ final class CoordinatorSearch {
             if (!tried.add(candidate)) {
                 continue;
             }
-            Exchange.Result<P> result = sending.to(candidate);
+            Exchange.Result<P> result = sender.to(candidate);
             Optional<Outcome<P>> outcome = outcomeOf(result);
             if (outcome.isPresent()) {
                 return outcome;
@@ -107,7 +107,7 @@ final class CoordinatorSearch {
             result.end().hint().ifPresent(hint -> follow(hint, survey, tried, candidates));
         }
         // Keep the previous reasons if this round ran out of time before it got any.
-        whyNot = reasons.isEmpty() ? whyNot : String.join("; ", reasons);
+        lastFailures = reasons.isEmpty() ? lastFailures : String.join("; ", reasons);
         return Optional.empty();
     }
 
@@ -115,11 +115,11 @@ final class CoordinatorSearch {
      * Makes the hinted coordinator the next candidate. Prefers the endpoint at which that agent just responded to the
      * address in the hint.
      */
-    private void follow(CoordinatorHint hint, Survey.Result survey, Set<Endpoint> tried, Deque<Endpoint> candidates) {
+    private void follow(CoordinatorHint hint, StatusSurvey.Result survey, Set<Endpoint> tried, Deque<Endpoint> candidates) {
         known.add(hint.endpoint());
         candidates.addFirst(survey.answers().stream()
                 .filter(answer -> answer.status().getAnsweredBy().equals(hint.name()))
-                .map(Survey.Answer::endpoint)
+                .map(StatusSurvey.Answer::endpoint)
                 .filter(endpoint -> !tried.contains(endpoint))
                 .findFirst()
                 .orElse(hint.endpoint()));
@@ -148,9 +148,9 @@ final class CoordinatorSearch {
      * Orders the candidates: first agents whose status a majority confirmed, then agents that a response names as
      * coordinator, then all other agents that responded.
      */
-    private static Set<Endpoint> likeliestFirst(Survey.Result survey) {
+    private static Set<Endpoint> likeliestFirst(StatusSurvey.Result survey) {
         Set<Endpoint> order = new LinkedHashSet<>();
-        survey.answers().stream().filter(Survey.Answer::isConfirmed).forEach(answer -> order.add(answer.endpoint()));
+        survey.answers().stream().filter(StatusSurvey.Answer::isConfirmed).forEach(answer -> order.add(answer.endpoint()));
         Set<String> named = new LinkedHashSet<>();
         survey.answers().forEach(answer -> named.add(answer.status().getCoordinator()));
         survey.answers().stream()
@@ -161,7 +161,7 @@ final class CoordinatorSearch {
     }
 
     /** Sleeps before the next round. Returns false if the deadline has passed or the thread was interrupted. */
-    private static boolean rest(Deadline end) {
+    private static boolean backOff(Deadline end) {
         try {
             TimeUnit.MILLISECONDS.sleep(Math.min(BACKOFF_MS, Math.max(0, end.timeRemaining(TimeUnit.MILLISECONDS))));
             return !end.isExpired();

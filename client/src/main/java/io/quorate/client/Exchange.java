@@ -18,14 +18,14 @@ final class Exchange<P> {
     private static final long SLACK_MS = 500;
 
     private final BlockingQueue<Optional<P>> arrived = new LinkedBlockingQueue<>();
-    private volatile CallEnd end;
+    private volatile CallResult end;
 
     private Exchange(Endpoint endpoint) {
-        this.end = new CallEnd(endpoint, Status.CANCELLED.withDescription("interrupted"), new Metadata(), true);
+        this.end = new CallResult(endpoint, Status.CANCELLED.withDescription("interrupted"), new Metadata(), true);
     }
 
     /** The last response and the final status of the call. */
-    record Result<P>(Optional<P> last, CallEnd end) {}
+    record Result<P>(Optional<P> last, CallResult end) {}
 
     static <Q, P> Result<P> run(
             Channels channels,
@@ -44,7 +44,7 @@ final class Exchange<P> {
         }
     }
 
-    private void endWith(CallEnd how) {
+    private void endWith(CallResult how) {
         end = how;
         arrived.add(Optional.empty());
     }

@@ -25,19 +25,19 @@ import org.jspecify.annotations.Nullable;
  * least once a second, because agents treat a silent watcher as gone.
  */
 public final class PrimaryWatch implements AutoCloseable {
-    private static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
+    private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(5);
     /**
      * The timeout for the first message. It is longer because it includes the connection and the TLS handshake, and
      * both hosts may be busy.
      */
-    private static final Duration FOR_FIRST_NEWS = Duration.ofSeconds(20);
+    private static final Duration FIRST_MESSAGE_TIMEOUT = Duration.ofSeconds(20);
 
-    private static final Duration AGAIN = Duration.ofMillis(500);
-    private static final Duration AGAIN_AFTER_REFUSAL = Duration.ofSeconds(5);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+    private static final Duration RETRY_DELAY_AFTER_REFUSAL = Duration.ofSeconds(5);
 
     private final List<Endpoint> given;
     private final Optional<Access> access;
-    private final Consumer<String> say;
+    private final Consumer<String> log;
     private final Map<Endpoint, Link> links = new LinkedHashMap<>();
     /**
      * Holds at most two events for each call, because the next message is requested only after the previous one has
@@ -45,7 +45,7 @@ public final class PrimaryWatch implements AutoCloseable {
      */
     private final BlockingQueue<Runnable> events = new LinkedBlockingQueue<>();
 
-    private final List<PrimaryNews> heard = new ArrayList<>();
+    private final List<PrimaryNews> received = new ArrayList<>();
     private PoolReport report = PoolReport.getDefaultInstance();
 
     /**
@@ -53,12 +53,12 @@ public final class PrimaryWatch implements AutoCloseable {
      *
      * @param given the agents to connect to, at least one
      * @param access the client credentials; empty for agents that use plaintext
-     * @param say receives a message when the connection to an agent is lost or restored
+     * @param log receives a message when the connection to an agent is lost or restored
      */
-    public PrimaryWatch(List<Endpoint> given, Optional<Access> access, Consumer<String> say) {
+    public PrimaryWatch(List<Endpoint> given, Optional<Access> access, Consumer<String> log) {
         this.given = given;
         this.access = access;
-        this.say = say;
+        this.log = log;
         given.forEach(endpoint -> links.put(endpoint, new Link(endpoint)));
     }
 
@@ -74,25 +74,25 @@ public final class PrimaryWatch implements AutoCloseable {
      * Waits for updates from the agents and returns all that have arrived. Returns an empty list if none arrives within
      * the given time.
      */
-    public List<PrimaryNews> next(Duration patience) throws InterruptedException {
-        Runnable event = events.poll(patience.toNanos(), TimeUnit.NANOSECONDS);
+    public List<PrimaryNews> next(Duration timeout) throws InterruptedException {
+        Runnable event = events.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
         for (; event != null; event = events.poll()) {
             event.run();
         }
-        links.values().forEach(Link::tend);
-        List<PrimaryNews> news = List.copyOf(heard);
-        heard.clear();
+        links.values().forEach(Link::checkTimeout);
+        List<PrimaryNews> news = List.copyOf(received);
+        received.clear();
         return news;
     }
 
     /** Returns one agent's reason if every agent has refused the call, or empty while an agent may still accept it. */
     public Optional<String> refusal() {
         return links.values().stream().allMatch(link -> link.isRefused)
-                ? links.values().stream().findFirst().map(link -> link.endpoint + ": " + link.trouble)
+                ? links.values().stream().findFirst().map(link -> link.endpoint + ": " + link.lastError)
                 : Optional.empty();
     }
 
-    private void learn(List<String> addresses) {
+    private void updateEndpoints(List<String> addresses) {
         List<Endpoint> named = addresses.stream().map(Endpoint::parse).toList();
         named.forEach(endpoint -> links.computeIfAbsent(endpoint, Link::new));
         // An agent that has just joined knows no members yet, so an empty list removes nothing.
@@ -119,21 +119,21 @@ public final class PrimaryWatch implements AutoCloseable {
         /** The time of the next attempt, or the time at which the current call times out. */
         private long due = System.nanoTime();
 
-        private String trouble = "";
+        private String lastError = "";
         private boolean isRefused;
 
         Link(Endpoint endpoint) {
             this.endpoint = endpoint;
         }
 
-        void tend() {
+        void checkTimeout() {
             if (System.nanoTime() - due < 0) {
                 return;
             }
             if (call == null) {
                 open();
             } else {
-                end(CallEnd.LATE, false);
+                end(CallResult.TIMED_OUT, false);
             }
         }
 
@@ -141,17 +141,17 @@ public final class PrimaryWatch implements AutoCloseable {
             ClientCall<PoolReport, PrimaryNews> opened =
                     channels.to(endpoint).newCall(PoolServiceGrpc.getFollowPrimaryMethod(), CallOptions.DEFAULT);
             call = opened;
-            due = System.nanoTime() + FOR_FIRST_NEWS.toNanos();
+            due = System.nanoTime() + FIRST_MESSAGE_TIMEOUT.toNanos();
             opened.start(
                     new ClientCall.Listener<>() {
                         @Override
                         public void onMessage(PrimaryNews news) {
-                            post(opened, () -> hear(opened, news));
+                            post(opened, () -> receive(opened, news));
                         }
 
                         @Override
                         public void onClose(Status status, Metadata trailers) {
-                            post(opened, () -> ended(new CallEnd(endpoint, status, trailers, true)));
+                            post(opened, () -> ended(new CallResult(endpoint, status, trailers, true)));
                         }
                     },
                     new Metadata());
@@ -160,43 +160,43 @@ public final class PrimaryWatch implements AutoCloseable {
         }
 
         /** Queues an event from a transport thread. Events of an abandoned call are dropped. */
-        private void post(ClientCall<PoolReport, PrimaryNews> of, Runnable event) {
+        private void post(ClientCall<PoolReport, PrimaryNews> source, Runnable event) {
             events.add(() -> {
-                if (of.equals(call)) {
+                if (source.equals(call)) {
                     event.run();
                 }
             });
         }
 
-        private void hear(ClientCall<PoolReport, PrimaryNews> of, PrimaryNews news) {
-            if (!trouble.isEmpty()) {
-                say.accept("agent " + endpoint + " is responding again");
+        private void receive(ClientCall<PoolReport, PrimaryNews> source, PrimaryNews news) {
+            if (!lastError.isEmpty()) {
+                log.accept("agent " + endpoint + " is responding again");
             }
-            trouble = "";
+            lastError = "";
             isRefused = false;
-            due = System.nanoTime() + LONGEST_SILENCE.toNanos();
-            heard.add(news);
-            learn(news.getApiAddressesList());
+            due = System.nanoTime() + SILENCE_TIMEOUT.toNanos();
+            received.add(news);
+            updateEndpoints(news.getApiAddressesList());
             sendReport();
-            of.request(1);
+            source.request(1);
         }
 
-        private void ended(CallEnd end) {
+        private void ended(CallResult end) {
             boolean isOld = end.status().getCode() == Status.Code.UNIMPLEMENTED;
             end(
                     isOld ? "the agent's version does not support following the primary: upgrade the agent" : end.reason(),
-                    end.verdict() == CallEnd.Verdict.REFUSED);
+                    end.verdict() == CallResult.Verdict.REFUSED);
         }
 
         private void end(String why, boolean isRefusal) {
-            if (trouble.isEmpty() || isRefusal != isRefused) {
-                say.accept("agent " + endpoint + ": " + why);
+            if (lastError.isEmpty() || isRefusal != isRefused) {
+                log.accept("agent " + endpoint + ": " + why);
             }
-            trouble = why;
+            lastError = why;
             isRefused = isRefusal;
             call = null;
             channels.close();
-            due = System.nanoTime() + (isRefusal ? AGAIN_AFTER_REFUSAL : AGAIN).toNanos();
+            due = System.nanoTime() + (isRefusal ? RETRY_DELAY_AFTER_REFUSAL : RETRY_DELAY).toNanos();
         }
 
         void sendReport() {

@@ -32,25 +32,25 @@ final class StatusChoice {
     /**
      * Adds a problem for each endpoint that did not respond, unless the status already shows that node as unreachable.
      */
-    static ClusterStatus withSilence(ClusterStatus status, List<Survey.Silence> silent) {
-        ClusterStatus.Builder told = status.toBuilder();
-        for (Survey.Silence silence : silent) {
+    static ClusterStatus withUnresponsiveEndpoints(ClusterStatus status, List<StatusSurvey.Unresponsive> silent) {
+        ClusterStatus.Builder builder = status.toBuilder();
+        for (StatusSurvey.Unresponsive silence : silent) {
             String address = silence.endpoint().toString();
             String node = status.getMembersList().stream()
                     .filter(member -> member.getMember().getApiAddress().equals(address))
                     .map(member -> member.getMember().getName())
                     .findFirst()
                     .orElse("");
-            boolean isMissed = status.getMembersList().stream()
+            boolean isKnownUnreachable = status.getMembersList().stream()
                     .anyMatch(member -> member.getMember().getName().equals(node) && !member.getReachable());
-            if (!isMissed) {
-                told.addProblems(ProblemList.problem(
+            if (!isKnownUnreachable) {
+                builder.addProblems(ProblemList.problem(
                         node,
                         ProblemCode.ENDPOINT_UNREACHABLE,
                         "endpoint " + address + " did not respond: " + silence.reason()));
             }
         }
-        return told.build();
+        return builder.build();
     }
 
     /**

@@ -30,16 +30,16 @@ class BusyMachineTest {
             .build();
 
     private final FakeAgent n1 = new FakeAgent();
-    private final List<String> news = new ArrayList<>();
+    private final List<String> retryMessages = new ArrayList<>();
 
     @AfterEach
     void close() {
         n1.close();
     }
 
-    private Outcome<PauseState> pause(Duration patience, Duration timeout) {
+    private Outcome<PauseState> pause(Duration retryTimeout, Duration timeout) {
         try (ClusterClient client =
-                new ClusterClient(List.of(n1.endpoint()), new Patience(patience, news::add), Optional.empty())) {
+                new ClusterClient(List.of(n1.endpoint()), new Patience(retryTimeout, retryMessages::add), Optional.empty())) {
             return client.pause("a@b", timeout);
         }
     }
@@ -51,7 +51,7 @@ class BusyMachineTest {
                 .status(hanging -> n1.service().status(with(Statuses.healthy().build())));
 
         assertThat(pause(LONG, LONG)).isInstanceOf(Outcome.Done.class);
-        assertThat(news).containsExactly("no agent answered: " + n1.endpoint() + ": no answer in time");
+        assertThat(retryMessages).containsExactly("no agent answered: " + n1.endpoint() + ": no answer in time");
     }
 
     /** Retrying with a short timeout never succeeds if every response takes longer than the retry interval. */
@@ -66,7 +66,7 @@ class BusyMachineTest {
 
         try (Channels channels = new Channels(Optional.empty())) {
             Outcome<PauseReply> outcome = new CoordinatorSearch(
-                            channels, List.of(n1.endpoint()), new Patience(LONG, news::add), Duration.ofMillis(200))
+                            channels, List.of(n1.endpoint()), new Patience(LONG, retryMessages::add), Duration.ofMillis(200))
                     .run(
                             ClusterServiceGrpc.getPauseMethod(),
                             PauseRequest.getDefaultInstance(),
@@ -95,16 +95,16 @@ class BusyMachineTest {
     }
 
     @Test
-    void without_a_coordinator_a_command_is_tried_for_as_long_as_patience_lasts() {
+    void without_a_coordinator_a_command_is_retried_until_the_retry_timeout() {
         n1.service().status(with(Statuses.partial().clearMembers().build())).pause(elsewhere(""));
 
         assertThat(pause(Duration.ofMillis(900), LONG)).isInstanceOf(Outcome.Unreached.class);
         assertThat(n1.service().commands()).hasSizeBetween(1, 4);
-        assertThat(news).singleElement().asString().startsWith("no agent coordinates: " + n1.endpoint());
+        assertThat(retryMessages).singleElement().asString().startsWith("no agent coordinates: " + n1.endpoint());
     }
 
     @Test
-    void a_silent_agent_keeps_nobody_from_telling_the_history() {
+    void an_unresponsive_agent_does_not_block_the_history() {
         ClusterHistory known = ClusterHistory.newBuilder().setCluster("demo").build();
         n1.service().status(with(Statuses.partial().clearMembers().build())).history(with(known));
 
@@ -115,7 +115,7 @@ class BusyMachineTest {
     }
 
     @Test
-    void a_connection_whose_threads_come_late_is_made_again() {
+    void reconnects_if_the_transport_threads_start_late() {
         n1.service().status(with(Statuses.healthy().build()));
         AtomicInteger tasks = new AtomicInteger();
         Executor late = CompletableFuture.delayedExecutor(1_500, TimeUnit.MILLISECONDS);
@@ -123,7 +123,7 @@ class BusyMachineTest {
         Executor busy = task -> (tasks.incrementAndGet() == 2 ? late : usual).execute(task);
 
         try (Channels channels = new Channels(Optional.empty(), builder -> builder.transportExecutor(busy))) {
-            Survey.Result found = new Survey(channels)
+            StatusSurvey.Result found = new StatusSurvey(channels)
                     .run(List.of(n1.endpoint()), Deadline.after(60, TimeUnit.SECONDS), Duration.ZERO);
             assertThat(found.isConfirmed()).isTrue();
         }

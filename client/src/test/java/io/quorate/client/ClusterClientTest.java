@@ -105,7 +105,7 @@ class ClusterClientTest {
     }
 
     @Test
-    void dead_agents_are_told_at_once_with_every_reason() {
+    void dead_agents_are_reported_immediately_with_every_reason() {
         DeadAgent dead = new DeadAgent();
         opened.add(dead);
 
@@ -165,7 +165,7 @@ class ClusterClientTest {
     }
 
     @Test
-    void a_refusal_is_told_with_its_reason_and_not_repeated_elsewhere() {
+    void a_refusal_is_reported_with_its_reason_and_not_retried_elsewhere() {
         n1.service()
                 .status(with(Statuses.healthy().build()))
                 .pause(failing(Status.FAILED_PRECONDITION.withDescription("a switchover is under way")));
@@ -189,7 +189,7 @@ class ClusterClientTest {
     }
 
     @Test
-    void a_command_that_left_and_got_no_answer_in_time_has_an_unknown_outcome() {
+    void a_sent_command_that_times_out_has_an_unknown_outcome() {
         n1.service().status(with(Statuses.healthy().build()));
 
         Outcome<PauseState> outcome = client(n1.endpoint()).pause("a@b", SHORT);
@@ -204,10 +204,10 @@ class ClusterClientTest {
 
     @Test
     void an_agent_that_does_not_know_the_outcome_is_quoted() {
-        Status told = Status.DEADLINE_EXCEEDED.withDescription("outcome unknown: leadership lost");
+        Status agentError = Status.DEADLINE_EXCEEDED.withDescription("outcome unknown: leadership lost");
         n1.service()
                 .status(with(Statuses.healthy().build()))
-                .pause(observer -> observer.onError(told.asRuntimeException()));
+                .pause(observer -> observer.onError(agentError.asRuntimeException()));
 
         Outcome<PauseState> outcome = client(n1.endpoint()).pause("a@b", LONG);
 
@@ -284,7 +284,7 @@ class ClusterClientTest {
     }
 
     @Test
-    void versions_come_in_the_order_of_the_endpoints_also_of_the_silent() {
+    void versions_are_listed_in_endpoint_order_including_unresponsive_agents() {
         n1.service().version(with(VersionReply.newBuilder().setNode("n1").build()));
 
         List<AgentVersion> versions = client(frozen.endpoint(), n1.endpoint()).versions(SHORT);

@@ -11,7 +11,7 @@ class EndpointTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"localhost:7001", "10.0.0.1:1", "db-1.example.org:65535", "[::1]:7001", "[fe80::1%eth0]:7001"})
-    void what_is_an_endpoint_is_read_and_written_alike(String text) {
+    void a_valid_endpoint_round_trips(String text) {
         assertThat(Endpoint.parse(text)).hasToString(text);
     }
 
@@ -23,7 +23,7 @@ class EndpointTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"", "localhost", "localhost:", ":7001", "localhost:0", "localhost:65536", "::1:7001", "a b:1"})
-    void what_is_no_endpoint_is_named_with_what_is_allowed(String text) {
+    void an_invalid_endpoint_is_reported_with_the_expected_format(String text) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Endpoint.parse(text))
                 .withMessage("endpoint '" + text + "': expected " + Endpoint.ALLOWED);

@@ -79,7 +79,7 @@ public final class FakeClusterService extends ClusterServiceImplBase {
             .setEndpoint("h1:2")
             .build());
     private volatile Answer<RemoveMemberReply> removed = observer -> {};
-    private volatile Answer<ChangeMemberReply> part = observer -> {};
+    private volatile Answer<ChangeMemberReply> memberChanged = observer -> {};
     private volatile Answer<ReinitServerReply> reinit = observer -> {};
     private volatile Answer<ReleaseReply> release = observer -> {};
     private volatile Answer<UpgradeProgress> upgrade = observer -> {};
@@ -117,7 +117,7 @@ public final class FakeClusterService extends ClusterServiceImplBase {
      */
     public static <P> Answer<P> elsewhere(String hint) {
         Metadata trailers = new Metadata();
-        trailers.put(CallEnd.COORDINATOR, hint);
+        trailers.put(CallResult.COORDINATOR, hint);
         return observer -> observer.onError(Status.FAILED_PRECONDITION
                 .withDescription("this agent does not coordinate")
                 .asRuntimeException(trailers));
@@ -192,8 +192,8 @@ public final class FakeClusterService extends ClusterServiceImplBase {
         return this;
     }
 
-    public FakeClusterService part(Answer<ChangeMemberReply> answer) {
-        part = answer;
+    public FakeClusterService memberChanged(Answer<ChangeMemberReply> answer) {
+        memberChanged = answer;
         return this;
     }
 
@@ -327,7 +327,7 @@ public final class FakeClusterService extends ClusterServiceImplBase {
     @Override
     public void changeMember(ChangeMemberRequest request, StreamObserver<ChangeMemberReply> observer) {
         commands.add(request);
-        part.accept(observer);
+        memberChanged.accept(observer);
     }
 
     @Override

@@ -22,12 +22,12 @@ public final class NodeAnswers {
     public static SortedMap<String, NodeAnswer> healthy() {
         SortedMap<String, NodeAnswer> answers = new TreeMap<>();
         for (String node : new String[] {"n1", "n2", "n3"}) {
-            answers.put(node, told(reply(node)));
+            answers.put(node, answered(reply(node)));
         }
         return answers;
     }
 
-    public static NodeAnswer told(CheckNodeReply.Builder reply) {
+    public static NodeAnswer answered(CheckNodeReply.Builder reply) {
         return new NodeAnswer(new Outcome.Done<>(reply.build()), 0, 1);
     }
 

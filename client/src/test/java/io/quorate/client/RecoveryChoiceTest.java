@@ -32,7 +32,7 @@ class RecoveryChoiceTest {
     }
 
     @Test
-    void who_has_taken_an_order_decides_for_all() {
+    void an_order_that_a_survivor_already_accepted_is_used_for_all() {
         PlanRecoveryReply.Builder taken = plan(11).setOrder("before").setAlreadyTaken(true);
 
         assertThat(choice(plan(11), taken)).isEqualTo(new Outcome.Done<>(taken.build()));
@@ -40,7 +40,7 @@ class RecoveryChoiceTest {
     }
 
     @Test
-    void an_order_that_was_taken_and_is_not_the_best_has_no_way_out_but_another_loss() {
+    void an_accepted_order_that_is_outdated_or_conflicting_is_refused() {
         assertRefused(
                 choice(plan(11).setAlreadyTaken(true), plan(12)),
                 "n2 has taken an order that was made from less than the log of n4 tells");
@@ -50,7 +50,7 @@ class RecoveryChoiceTest {
     }
 
     @Test
-    void survivors_that_do_not_mean_the_same_group_are_refused() {
+    void survivors_that_disagree_about_the_group_are_refused() {
         assertRefused(
                 choice(plan(11), reply(12, "n2", "n4", "n5")),
                 "n4 would go on with n2, n4, n5, and not with n2, n4: all others have to be named in --lost");

@@ -28,7 +28,7 @@ class StatusChoiceTest {
     }
 
     @Test
-    void without_a_majority_the_latest_epoch_is_told_with_what_others_heard_more_lately() {
+    void without_a_majority_the_latest_epoch_is_merged_with_newer_member_reports() {
         ClusterStatus informed = Statuses.partial().setEpoch(4).build();
         ClusterStatus other = Statuses.partial()
                 .setAnsweredBy("n3")
@@ -55,15 +55,15 @@ class StatusChoiceTest {
     @Test
     void a_silent_endpoint_is_a_problem_unless_the_cluster_misses_that_node_too() {
         ClusterStatus status = Statuses.degraded().build();
-        Survey.Silence missed = new Survey.Silence(Endpoint.parse("127.0.0.3:7001"), "Connection refused", false);
-        Survey.Silence reachableForOthers =
-                new Survey.Silence(Endpoint.parse("127.0.0.2:7001"), "no answer in time", true);
-        Survey.Silence strange = new Survey.Silence(Endpoint.parse("typo:7001"), "unknown host", false);
+        StatusSurvey.Unresponsive missed = new StatusSurvey.Unresponsive(Endpoint.parse("127.0.0.3:7001"), "Connection refused", false);
+        StatusSurvey.Unresponsive reachableForOthers =
+                new StatusSurvey.Unresponsive(Endpoint.parse("127.0.0.2:7001"), "no answer in time", true);
+        StatusSurvey.Unresponsive strange = new StatusSurvey.Unresponsive(Endpoint.parse("typo:7001"), "unknown host", false);
 
-        ClusterStatus told = StatusChoice.withSilence(status, List.of(missed, reachableForOthers, strange));
+        ClusterStatus merged = StatusChoice.withUnresponsiveEndpoints(status, List.of(missed, reachableForOthers, strange));
 
-        assertThat(told.getProblemsList()).extracting(Problem::getNode).containsExactly("n2", "");
-        assertThat(told.getProblemsList())
+        assertThat(merged.getProblemsList()).extracting(Problem::getNode).containsExactly("n2", "");
+        assertThat(merged.getProblemsList())
                 .extracting(Problem::getWhat)
                 .containsExactly(
                         "endpoint 127.0.0.2:7001 did not answer: no answer in time",

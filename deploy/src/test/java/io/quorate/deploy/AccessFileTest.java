@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.api.ApiServer;
-import io.quorate.agent.pki.AccessFile;
-import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.ClientCertificateFile;
+import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.Caller.Role;
 import io.quorate.agent.pki.NodeIdentity;
@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * must agree on the format.
  */
 class AccessFileTest {
-    private static final Duration ANSWER = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @TempDir
     private Path directory;
@@ -49,13 +49,13 @@ class AccessFileTest {
     private Path secrets = Path.of("");
 
     @BeforeEach
-    void make() throws IOException {
+    void createCertificateAuthority() throws IOException {
         secrets = Files.createDirectory(directory.resolve("secrets"));
-        Authority.make(secrets);
+        CertificateAuthority.create(secrets);
     }
 
     @Test
-    void whoever_has_it_is_let_in_by_the_agents_of_its_cluster_and_of_no_other() throws Exception {
+    void the_file_works_only_with_the_agents_of_its_own_cluster() throws Exception {
         try (ApiServer demo = agent("demo", tls("demo"));
                 ApiServer test = agent("test", tls("test"));
                 ApiServer old = agent("old", AgentTransport.plaintext())) {
@@ -70,7 +70,7 @@ class AccessFileTest {
     }
 
     @Test
-    void it_is_read_however_it_was_saved_and_whatever_was_written_beside() throws Exception {
+    void reads_a_file_with_crlf_line_endings_and_extra_text() throws Exception {
         Endpoint somewhere = new Endpoint("10.0.0.1", 7401);
         String text = "Alice's, of the B\u00fcro\n" + text("demo", somewhere).replace("\n", "\r\n");
 
@@ -81,19 +81,19 @@ class AccessFileTest {
     }
 
     @Test
-    void what_is_something_else_or_damaged_is_refused_by_its_name() throws Exception {
-        String whole = text("demo", new Endpoint("10.0.0.1", 7401));
+    void rejects_an_unrelated_or_damaged_file_and_names_it() throws Exception {
+        String intact = text("demo", new Endpoint("10.0.0.1", 7401));
 
         assertThatThrownBy(() -> Access.read(write("notes.txt", "to do\n")))
                 .hasMessageEndingWith(
                         "notes.txt names no cluster: expected a file that 'quorate-agent access NAME' has made");
-        assertThatThrownBy(() -> Access.read(write("cut.pem", whole.substring(0, whole.length() / 2))))
+        assertThatThrownBy(() -> Access.read(write("cut.pem", intact.substring(0, intact.length() / 2))))
                 .hasMessageContaining("cut.pem is damaged (it holds ");
     }
 
     /** Otherwise a user with read-only access could pose as a node and receive the commands of operators. */
     @Test
-    void a_person_is_taken_for_no_node() throws Exception {
+    void a_user_certificate_is_not_accepted_as_a_node_certificate() throws Exception {
         Access viewer = Access.read(write("node.demo.quorate.pem", text("node.demo.quorate", "demo", List.of())));
         Access alice = Access.read(write("alice.pem", text("alice", "demo", List.of())));
         try (SSLServerSocket impostor = (SSLServerSocket)
@@ -102,7 +102,7 @@ class AccessFileTest {
 
             assertThat(status(alice, new Endpoint("127.0.0.1", impostor.getLocalPort())))
                     .contains("is no node of the cluster that the access file is for (its certificate is a person's)");
-            assertThat(server.get(ANSWER.toMillis(), TimeUnit.MILLISECONDS))
+            assertThat(server.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
                     .as("the client aborted the handshake")
                     .isPresent();
         }
@@ -120,7 +120,7 @@ class AccessFileTest {
 
     private AgentTransport tls(String cluster) throws Exception {
         NodeIdentity node = NodeIdentity.open(
-                Authority.read(secrets),
+                CertificateAuthority.read(secrets),
                 cluster,
                 "n1",
                 List.of("node." + cluster + ".quorate"),
@@ -145,8 +145,8 @@ class AccessFileTest {
     }
 
     private String text(String name, String cluster, List<String> endpoints) throws Exception {
-        return AccessFile.of(
-                Authority.read(secrets),
+        return ClientCertificateFile.of(
+                CertificateAuthority.read(secrets),
                 new Caller(cluster, Role.VIEWER, name),
                 Instant.now().plus(Duration.ofDays(1)),
                 endpoints);
@@ -159,7 +159,7 @@ class AccessFileTest {
     /** Returns the name of the cluster, or the reason why the request failed. */
     private static String status(Access access, Endpoint endpoint) {
         try (ClusterClient client = new ClusterClient(List.of(endpoint), access)) {
-            Outcome<ClusterStatus> outcome = client.status(ANSWER);
+            Outcome<ClusterStatus> outcome = client.status(TIMEOUT);
             return outcome instanceof Outcome.Done<ClusterStatus> done
                     ? done.value().getCluster()
                     : outcome.toString();

@@ -34,7 +34,7 @@ class ClassRecordTest {
     }
 
     @AfterEach
-    void end_what_was_started() {
+    void stop_the_cluster() {
         cluster.run("down", "--dir", cluster.directory.toString(), "--purge");
     }
 
@@ -51,7 +51,7 @@ class ClassRecordTest {
     }
 
     @Test
-    void a_cluster_stands_without_a_record_when_none_can_be_made() throws IOException {
+    void the_cluster_starts_even_if_the_class_archive_cannot_be_created() throws IOException {
         Files.createFile(cluster.directory.resolve("unrecordable"));
         CommandRun up = cluster.up(1);
         assertThat(up.exitCode()).as(up.output()).isZero();
@@ -62,25 +62,25 @@ class ClassRecordTest {
     }
 
     @Test
-    void what_a_killed_up_has_left_is_ended_and_removed_by_the_next_one() throws IOException {
-        Process left = leftServer();
+    void up_cleans_up_after_a_killed_up() throws IOException {
+        Process leftover = leftoverServer();
         CommandRun up = cluster.up(1);
         assertThat(up.exitCode()).as(up.output()).isZero();
-        assertThat(left.isAlive()).isFalse();
+        assertThat(leftover.isAlive()).isFalse();
         assertThat(cluster.directory.resolve("recording")).doesNotExist();
         assertThat(records()).hasSize(1);
     }
 
     @Test
-    void what_a_killed_up_has_left_is_ended_and_removed_by_down() throws IOException {
-        Process left = leftServer();
+    void down_cleans_up_after_a_killed_up() throws IOException {
+        Process leftover = leftoverServer();
         assertThat(cluster.run("down").exitCode()).isZero();
-        assertThat(left.isAlive()).isFalse();
+        assertThat(leftover.isAlive()).isFalse();
         assertThat(cluster.directory.resolve("recording")).doesNotExist();
     }
 
     @Test
-    void nothing_is_recorded_while_a_process_of_a_node_is_left() throws IOException {
+    void nothing_is_recorded_while_a_process_of_a_node_is_still_running() throws IOException {
         Process server = cluster.startPostgresStandIn("n1");
         assertThat(cluster.up(1).output()).doesNotContain("recording").contains("n1 primary running");
         assertThat(server.isAlive()).isTrue();
@@ -88,7 +88,7 @@ class ClassRecordTest {
         server.destroyForcibly();
     }
 
-    private Process leftServer() throws IOException {
+    private Process leftoverServer() throws IOException {
         return cluster.startPostgresStandIn(Files.createDirectories(cluster.directory.resolve("recording/n1/data")));
     }
 

@@ -48,7 +48,7 @@ record DebianPackage(Path control, Path data) {
         return tar("--numeric-owner", "-tvzf", data.resolveSibling("data.tar.gz"))
                 .lines()
                 .map(line -> line.split(" +", 6))
-                .map(words -> words[0] + " " + words[1] + " " + words[5])
+                .map(fields -> fields[0] + " " + fields[1] + " " + fields[5])
                 .toList();
     }
 

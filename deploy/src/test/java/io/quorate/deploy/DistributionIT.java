@@ -79,7 +79,7 @@ class DistributionIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"clusterctl", "quorate-agent"})
-    void each_program_starts_and_says_its_version(String program) {
+    void each_program_starts_and_prints_its_version(String program) {
         String launcher = home.resolve("bin").resolve(program).toString();
         CommandRun run = CommandRun.of(environment(), List.of(launcher, "--version"));
         assertThat(run.exitCode()).as(run.output()).isZero();
@@ -87,7 +87,7 @@ class DistributionIT {
     }
 
     @Test
-    void the_classes_of_clusterctl_are_recorded_and_a_broken_record_is_nobodys_business() throws IOException {
+    void clusterctl_gets_a_class_archive_and_silently_ignores_a_broken_one() throws IOException {
         List<String> recorder =
                 List.of("bash", home.resolve("libexec/record-classes").toString());
         assertThat(CommandRun.of(environment(), recorder)).isEqualTo(new CommandRun(0, ""));
@@ -106,10 +106,10 @@ class DistributionIT {
         CommandRun version = CommandRun.of(environment(), java);
         assertThat(version.exitCode()).as(version.output()).isZero();
 
-        byte[] whole = Files.readAllBytes(record);
+        byte[] content = Files.readAllBytes(record);
         List<String> launcher = List.of(home.resolve("bin/clusterctl").toString(), "version");
-        for (int length : List.of(whole.length, whole.length / 2, 1, 0)) {
-            Files.write(record, Arrays.copyOf(whole, length));
+        for (int length : List.of(content.length, content.length / 2, 1, 0)) {
+            Files.write(record, Arrays.copyOf(content, length));
             assertThat(CommandRun.of(environment(), launcher))
                     .as(length + " bytes of the class archive")
                     .isEqualTo(version);

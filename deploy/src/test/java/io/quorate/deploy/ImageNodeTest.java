@@ -64,7 +64,7 @@ class ImageNodeTest {
     }
 
     @AfterEach
-    void end_what_was_started() throws IOException {
+    void kill_started_processes() throws IOException {
         if (node != null) {
             node.destroyForcibly();
         }
@@ -76,7 +76,7 @@ class ImageNodeTest {
     }
 
     @Test
-    void a_signal_has_the_agent_stop_the_node() throws Exception {
+    void a_signal_makes_the_agent_stop_the_node() throws Exception {
         Process started = start();
         awaitFile("agent.pid");
         started.destroy();
@@ -87,7 +87,7 @@ class ImageNodeTest {
     }
 
     @Test
-    void an_agent_that_cannot_do_that_is_ended_and_postgresql_after_it() throws Exception {
+    void terminates_the_agent_and_then_postgresql_if_the_stop_command_fails() throws Exception {
         Files.createFile(folder.resolve("refusing"));
         Process started = start();
         awaitFile("agent.pid");
@@ -98,7 +98,7 @@ class ImageNodeTest {
     }
 
     @Test
-    void an_agent_that_was_killed_is_started_again_beside_its_server() throws Exception {
+    void a_killed_agent_is_restarted_while_postgresql_keeps_running() throws Exception {
         Process started = start();
         awaitFile("agent.pid");
         String first = Files.readString(folder.resolve("agent.pid")).strip();
@@ -112,7 +112,7 @@ class ImageNodeTest {
     }
 
     @Test
-    void what_a_person_has_to_change_ends_the_container_in_order() throws Exception {
+    void an_error_that_needs_an_operator_stops_the_container_cleanly() throws Exception {
         Files.writeString(folder.resolve("exit"), "5");
         assertThat(exitCode(start())).isEqualTo(5);
         assertThat(folder.resolve("started")).content().isEqualTo("run --bootstrap\n");

@@ -26,7 +26,7 @@ class InstallScriptTest {
     private Path system = Path.of("");
 
     @BeforeEach
-    void make_a_system() throws IOException {
+    void create_the_target_root() throws IOException {
         assumeTrue("root".equals(System.getProperty("user.name")), "installing requires root");
         assumeTrue(
                 CommandRun.of(Map.of(), List.of("id", "postgres")).exitCode() == 0,
@@ -34,8 +34,8 @@ class InstallScriptTest {
         system = Files.createDirectory(folder.toRealPath().resolve("system"));
     }
 
-    private Path unpack(String release) throws IOException {
-        Path home = Files.createDirectories(folder.toRealPath().resolve(release));
+    private Path unpack(String version) throws IOException {
+        Path home = Files.createDirectories(folder.toRealPath().resolve(version));
         for (String file : List.of("install.sh", "bin/quorate-agent", "bin/clusterctl", "libexec/find-java.sh")) {
             copy(file, home.resolve(file));
         }
@@ -59,7 +59,7 @@ class InstallScriptTest {
     }
 
     @Test
-    void links_directories_and_unit_lead_to_the_release_that_was_installed_last() throws IOException {
+    void links_directories_and_unit_refer_to_the_last_installed_version() throws IOException {
         CommandRun first = install(unpack("quorate-1"));
         assertThat(first.exitCode()).as(first.output()).isZero();
         Path home = unpack("quorate-2");
@@ -83,7 +83,7 @@ class InstallScriptTest {
     }
 
     @Test
-    void what_somebody_else_has_made_is_named_and_nothing_is_changed() throws IOException {
+    void reports_a_foreign_unit_file_and_changes_nothing() throws IOException {
         Path unit = system.resolve(UNIT);
         Files.createDirectories(unit.resolveSibling(""));
         Files.writeString(unit, "[Service]\n");

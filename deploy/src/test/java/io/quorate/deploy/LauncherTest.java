@@ -24,7 +24,7 @@ class LauncherTest {
     private static final Path SOURCES =
             Path.of(System.getProperty("basedir", "")).resolve("src/main");
 
-    private static final int NOBODY = 65_534;
+    private static final int UNPRIVILEGED_UID = 65_534;
 
     @TempDir
     Path folder;
@@ -82,7 +82,7 @@ class LauncherTest {
     }
 
     @Test
-    void a_record_of_the_classes_is_used_if_it_was_made_by_this_version() throws IOException {
+    void a_class_archive_is_used_only_with_the_java_version_that_created_it() throws IOException {
         for (String program : List.of("agent", "clusterctl")) {
             Path record = record(program);
             String launcher = program.equals("agent") ? "quorate-agent" : program;
@@ -94,16 +94,16 @@ class LauncherTest {
     }
 
     @Test
-    void a_record_is_not_used_if_somebody_else_can_write_it_or_put_another_in_its_place() throws IOException {
+    void a_class_archive_is_not_used_if_another_user_can_modify_or_replace_it() throws IOException {
         Path record = record("clusterctl");
         Path lib = record.resolveSibling("");
         environment.put("JAVA_HOME", java("17.0.15"));
-        for (Path place : List.of(record, lib, home)) {
-            Set<PosixFilePermission> before = Files.getPosixFilePermissions(place);
-            Files.setPosixFilePermissions(place, PosixFilePermissions.fromString("rwxrwxrwx"));
-            assertThat(start("clusterctl").output()).as(place.toString()).doesNotContain("SharedArchiveFile");
-            Files.setPosixFilePermissions(place, before);
-            assertThat(start("clusterctl").output()).as(place.toString()).contains("SharedArchiveFile");
+        for (Path path : List.of(record, lib, home)) {
+            Set<PosixFilePermission> before = Files.getPosixFilePermissions(path);
+            Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxrwxrwx"));
+            assertThat(start("clusterctl").output()).as(path.toString()).doesNotContain("SharedArchiveFile");
+            Files.setPosixFilePermissions(path, before);
+            assertThat(start("clusterctl").output()).as(path.toString()).contains("SharedArchiveFile");
         }
         Files.move(record, folder.resolve("elsewhere"));
         Files.createSymbolicLink(record, folder.resolve("elsewhere"));
@@ -111,7 +111,7 @@ class LauncherTest {
     }
 
     @Test
-    void a_record_is_not_used_with_jars_that_came_after_it() throws IOException {
+    void a_class_archive_is_not_used_with_newer_jars() throws IOException {
         Path record = record("clusterctl");
         environment.put("JAVA_HOME", java("17.0.15"));
         assertThat(start("clusterctl").output()).contains("SharedArchiveFile");
@@ -123,14 +123,14 @@ class LauncherTest {
     }
 
     @Test
-    void a_record_of_a_stranger_is_not_used() throws IOException {
+    void a_class_archive_owned_by_another_user_is_not_used() throws IOException {
         Path record = record("clusterctl");
         environment.put("JAVA_HOME", java("17.0.15"));
         assumeTrue("root".equals(System.getProperty("user.name")), "only root can change the owner of a file");
-        for (Path place : List.of(record, record.resolveSibling(""), home)) {
-            Files.setAttribute(place, "unix:uid", NOBODY);
-            assertThat(start("clusterctl").output()).as(place.toString()).doesNotContain("SharedArchiveFile");
-            Files.setAttribute(place, "unix:uid", 0);
+        for (Path path : List.of(record, record.resolveSibling(""), home)) {
+            Files.setAttribute(path, "unix:uid", UNPRIVILEGED_UID);
+            assertThat(start("clusterctl").output()).as(path.toString()).doesNotContain("SharedArchiveFile");
+            Files.setAttribute(path, "unix:uid", 0);
         }
         assertThat(start("clusterctl").output()).contains("SharedArchiveFile");
     }
@@ -141,7 +141,7 @@ class LauncherTest {
     }
 
     @Test
-    void later_versions_are_told_that_native_access_is_meant() throws IOException {
+    void enables_native_access_on_newer_java_versions() throws IOException {
         environment.put("JAVA_HOME", java("25.0.3"));
         assertThat(start("quorate-agent").output().lines())
                 .contains("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow", "-Xmx128m");
@@ -165,7 +165,7 @@ class LauncherTest {
     }
 
     @Test
-    void clusterctl_is_started_with_what_makes_it_start_fast() throws IOException {
+    void clusterctl_is_started_with_options_for_fast_startup() throws IOException {
         environment.put("JAVA_HOME", java("17.0.15"));
         assertThat(start("clusterctl", "status").output().lines())
                 .containsExactly(
@@ -200,7 +200,7 @@ class LauncherTest {
     }
 
     @Test
-    void java_is_found_on_the_path_and_asked_for_its_version_if_no_file_tells() throws IOException {
+    void java_is_found_on_the_path_and_queried_for_its_version_without_a_release_file() throws IOException {
         Path bin = Path.of(java("17.0.15"), "bin");
         Files.delete(bin.resolveSibling("release"));
         environment.put("PATH", bin + ":/usr/bin:/bin");
@@ -208,7 +208,7 @@ class LauncherTest {
     }
 
     @Test
-    void an_older_java_is_refused_with_what_is_needed() throws IOException {
+    void rejects_an_older_java_and_states_the_required_version() throws IOException {
         for (String version : List.of("11.0.2", "1.8.0_392")) {
             environment.put("JAVA_HOME", java(version));
             for (String launcher : List.of("clusterctl", "quorate-agent")) {
@@ -222,7 +222,7 @@ class LauncherTest {
     }
 
     @Test
-    void a_java_home_without_java_is_refused_by_its_name() {
+    void rejects_a_java_home_without_java_and_names_it() {
         environment.put("JAVA_HOME", "/nowhere");
         CommandRun run = start("clusterctl");
         assertThat(run.exitCode()).isEqualTo(69);

@@ -37,7 +37,7 @@ final class LocalCluster {
         environment.put("JAVA_HOME", requireNonNull(System.getProperty("java.home")));
         environment.put("QUORATE_LOCAL_ARCHIVE", archive().toString());
         environment.put("QUORATE_LOCAL_USER", requireNonNull(System.getProperty("user.name")));
-        environment.put("PATH", "/usr/local/bin:/usr/bin:/bin:" + programsOfPostgres());
+        environment.put("PATH", "/usr/local/bin:/usr/bin:/bin:" + stubPostgresPrograms());
     }
 
     /** Runs an unmodified script from that directory on this cluster, unless an argument specifies another cluster. */
@@ -149,7 +149,7 @@ final class LocalCluster {
      * Creates stub PostgreSQL programs for machines without PostgreSQL. The scripts search for them, but these tests do
      * not use them.
      */
-    private Path programsOfPostgres() throws IOException {
+    private Path stubPostgresPrograms() throws IOException {
         Path programs = Files.createDirectories(folder.resolve("postgresql/bin"));
         for (String program : List.of("initdb", "pg_ctl", "pg_controldata", "psql")) {
             makeProgram(programs.resolve(program), "#!/bin/sh\nexit 0\n");

@@ -26,7 +26,7 @@ class LocalClusterTest {
     }
 
     @AfterEach
-    void end_what_was_started() {
+    void stop_the_cluster() {
         cluster.run("down", "--dir", cluster.directory.toString(), "--purge");
     }
 
@@ -62,12 +62,12 @@ class LocalClusterTest {
     }
 
     @Test
-    void a_witness_votes_is_managed_like_any_node_and_is_no_address_of_applications() throws IOException {
+    void a_witness_votes_is_managed_like_any_node_and_is_not_in_the_connection_uri() throws IOException {
         CommandRun up = cluster.up(3, "--witness", "--priority=n2=60");
         assertThat(up.exitCode()).as(up.output()).isZero();
         assertThat(up.output()).contains("n1 primary running, n2 standby streaming, n3 witness running");
-        String ofWitness = Files.readString(cluster.node("n3").resolve("quorate-agent.yaml"));
-        assertThat(ofWitness)
+        String witnessConfig = Files.readString(cluster.node("n3").resolve("quorate-agent.yaml"));
+        assertThat(witnessConfig)
                 .contains("\nkind: witness\n", api("n3", 103) + "}\n", "\", priority: 60}\n")
                 .doesNotContain("\npostgres:");
         assertThat(Files.readString(cluster.node("n2").resolve("quorate-agent.yaml")))
@@ -99,7 +99,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void up_starts_only_what_is_down_and_founds_only_once() throws IOException {
+    void up_starts_only_stopped_nodes_and_bootstraps_only_once() throws IOException {
         assertThat(cluster.up(3).exitCode()).isZero();
         String untouched = await().atMost(DEADLINE).until(() -> cluster.pid("n3", "agent.pid"), pid -> !pid.isEmpty());
         cluster.run("crash", "n1", "host");

@@ -25,7 +25,7 @@ class LocalCrashTest {
     }
 
     @AfterEach
-    void end_what_was_started() {
+    void stop_the_cluster() {
         cluster.run("down", "--dir", cluster.directory.toString(), "--purge");
     }
 
@@ -46,7 +46,7 @@ class LocalCrashTest {
     }
 
     @Test
-    void a_killed_host_is_every_process_of_the_node_and_of_no_other() throws IOException {
+    void crashing_a_host_kills_all_processes_of_that_node_only() throws IOException {
         cluster.up(3);
         Process own = cluster.startPostgresStandIn("n1");
         Process foreign = cluster.startPostgresStandIn("n2");
@@ -61,21 +61,21 @@ class LocalCrashTest {
     }
 
     @Test
-    void a_recorded_pid_that_is_another_process_by_now_is_left_alone() throws IOException {
+    void a_reused_pid_is_not_killed() throws IOException {
         cluster.up(1);
-        Process innocent = new ProcessBuilder("sleep", "600").start();
+        Process unrelated = new ProcessBuilder("sleep", "600").start();
         try {
             Files.createDirectories(cluster.node("n1").resolve("data"));
-            Files.writeString(cluster.node("n1").resolve("data/postmaster.pid"), innocent.pid() + "\n");
+            Files.writeString(cluster.node("n1").resolve("data/postmaster.pid"), unrelated.pid() + "\n");
             cluster.run("crash", "n1", "host");
-            Files.writeString(cluster.node("n1").resolve("agent.pid"), innocent.pid() + "\n");
-            Files.writeString(cluster.node("n1").resolve("supervisor.pid"), innocent.pid() + "\n");
+            Files.writeString(cluster.node("n1").resolve("agent.pid"), unrelated.pid() + "\n");
+            Files.writeString(cluster.node("n1").resolve("supervisor.pid"), unrelated.pid() + "\n");
             assertThat(cluster.run("crash", "n1", "agent").output()).contains("is not running");
             assertThat(cluster.run("crash", "n1", "postgres").output()).contains("is not running");
             assertThat(cluster.run("crash", "n1", "host").output()).contains("nothing of n1 is running");
-            assertThat(innocent.isAlive()).isTrue();
+            assertThat(unrelated.isAlive()).isTrue();
         } finally {
-            innocent.destroyForcibly();
+            unrelated.destroyForcibly();
         }
     }
 
@@ -109,7 +109,7 @@ class LocalCrashTest {
     }
 
     @Test
-    void an_agent_that_a_person_has_to_help_is_not_started_again() throws IOException {
+    void an_agent_that_needs_an_operator_is_not_restarted() throws IOException {
         cluster.up(1);
         Files.writeString(cluster.node("n1").resolve("exit"), "3");
         cluster.run("crash", "n1", "agent", "--restart");

@@ -51,7 +51,7 @@ class LocalEngineTest {
     }
 
     @AfterEach
-    void end_what_was_left() throws IOException {
+    void kill_a_leftover_engine() throws IOException {
         Path running = folder.resolve("running");
         String pid = Files.exists(running) ? Files.readString(running).strip() : "";
         if (!pid.isEmpty()) {
@@ -69,7 +69,7 @@ class LocalEngineTest {
     }
 
     @Test
-    void the_one_that_was_started_is_stopped_at_the_end_also_after_a_failure() {
+    void a_started_engine_is_stopped_on_exit_even_after_a_failure() {
         CommandRun run = bash("stop_engine_at_end\nstart_engine\nengine_answers && echo answers\nexit 7\n");
         assertThat(run)
                 .isEqualTo(new CommandRun(7, "bash: started a container engine; it is stopped at the end\nanswers\n"));
@@ -78,7 +78,7 @@ class LocalEngineTest {
     }
 
     @Test
-    void a_signal_ends_what_runs_and_then_the_engine() {
+    void a_signal_stops_the_program_and_then_the_engine() {
         CommandRun run = bash("""
                 stop_engine_at_end
                 start_engine
@@ -98,7 +98,7 @@ class LocalEngineTest {
 
     /** The DEBUG trap runs before each command, including the first command after the program is started. */
     @Test
-    void a_signal_that_comes_before_the_pid_is_noted_ends_the_program_too() {
+    void a_signal_before_the_pid_is_recorded_also_stops_the_program() {
         CommandRun run = bash("""
                 stop_engine_at_end
                 start_engine
@@ -131,7 +131,7 @@ class LocalEngineTest {
     }
 
     @Test
-    void one_that_does_not_start_is_told_with_its_last_words_and_ends_nothing_else() throws IOException {
+    void an_engine_that_fails_to_start_is_reported_with_its_output_and_the_script_continues() throws IOException {
         makeEngine("#!/bin/bash\necho 'no permission to mount'\nexit 1\n");
         CommandRun run = bash("stop_engine_at_end\nstart_engine || echo going on\n");
         assertThat(run)
@@ -140,7 +140,7 @@ class LocalEngineTest {
     }
 
     @Test
-    void it_is_installed_where_there_is_none() throws IOException {
+    void installs_an_engine_if_none_is_installed() throws IOException {
         Files.delete(folder.resolve("installed"));
         CommandRun run = bash("stop_engine_at_end\nstart_engine\n");
         assertThat(run.exitCode()).as(run.output()).isZero();
@@ -149,7 +149,7 @@ class LocalEngineTest {
     }
 
     @Test
-    void an_ordinary_user_and_one_who_has_named_another_engine_are_told() {
+    void explains_why_no_engine_is_started_without_root_or_with_docker_host() {
         assertThat(bash("id() { [[ $1 == -un ]] && echo joe || echo 1000; }\nstart_engine || echo going on\n"))
                 .isEqualTo(
                         new CommandRun(
@@ -162,7 +162,7 @@ class LocalEngineTest {
     }
 
     @Test
-    void where_services_are_managed_it_is_one() throws IOException {
+    void runs_the_engine_as_a_service_under_systemd() throws IOException {
         Files.createDirectory(folder.resolve("systemd"));
         CommandRun run = bash("stop_engine_at_end\nstart_engine\n");
         assertThat(run.exitCode()).as(run.output()).isZero();

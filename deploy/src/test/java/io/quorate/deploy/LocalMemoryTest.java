@@ -30,13 +30,13 @@ class LocalMemoryTest {
     }
 
     @AfterEach
-    void end_what_was_started() {
+    void stop_the_clusters() {
         cluster.run("down", "--dir", other.toString(), "--purge");
         cluster.run("down", "--purge");
     }
 
     @Test
-    void the_cluster_of_the_last_up_is_taken_and_named() {
+    void uses_and_reports_the_cluster_of_the_last_up() {
         cluster.up(1);
         String note = "the cluster in " + cluster.directory + ", the last that you ran 'up' on";
         assertThat(cluster.runUnnamed("uri").output())
@@ -49,7 +49,7 @@ class LocalMemoryTest {
     }
 
     @Test
-    void of_several_clusters_none_is_removed_that_nobody_has_named() throws IOException {
+    void purge_needs_an_explicit_cluster_if_there_are_several() throws IOException {
         cluster.up(1);
         cluster.run("down");
         Files.createDirectory(other);
@@ -66,7 +66,7 @@ class LocalMemoryTest {
     }
 
     @Test
-    void the_time_to_find_processes_is_not_taken_from_that_to_kill_them() {
+    void finding_processes_does_not_count_against_the_kill_timeout() {
         CommandRun run = bash("""
                 stop_all() { SECONDS=$((SECONDS + 1000)); }
                 node_pids() { [[ -e killed ]] || echo 1; }
@@ -77,7 +77,7 @@ class LocalMemoryTest {
     }
 
     @Test
-    void only_a_look_that_began_when_the_time_was_over_says_that_something_is_left() {
+    void only_a_check_started_after_the_deadline_reports_remaining_processes() {
         CommandRun run = bash("""
                 slow_look() { [[ ! -e seen ]] || return 0; touch seen; /bin/sleep 2.1; echo 1; }
                 wait_until_none 1 slow_look
@@ -86,7 +86,7 @@ class LocalMemoryTest {
     }
 
     @Test
-    void what_does_not_end_is_named_after_its_time() {
+    void reports_processes_that_do_not_exit_within_the_timeout() {
         CommandRun run = bash("""
                 node_pids() { echo 4711; }
                 signal() { true; }

@@ -25,7 +25,7 @@ class LocalRefusalsTest {
     }
 
     @AfterEach
-    void end_what_was_started() {
+    void stop_the_cluster() {
         cluster.run("down", "--dir", cluster.directory.toString(), "--purge");
     }
 
@@ -106,7 +106,7 @@ class LocalRefusalsTest {
     }
 
     @Test
-    void a_cluster_keeps_its_shape_its_nodes_have_names_and_purge_leaves_what_up_has_not_made() throws IOException {
+    void rejects_another_node_count_and_unknown_nodes_and_purge_keeps_foreign_files() throws IOException {
         assertThat(cluster.up(1).exitCode()).isZero();
         CommandRun other = cluster.up(3);
         assertThat(other.exitCode()).isEqualTo(2);
@@ -119,7 +119,7 @@ class LocalRefusalsTest {
     }
 
     @Test
-    void what_a_witness_does_not_have_is_refused_by_its_name_and_a_cluster_keeps_its_witness_and_priorities() {
+    void rejects_postgres_commands_on_a_witness_and_keeps_the_witness_and_priorities() {
         assertThat(cluster.up(3, "--witness", "--priority", "n2=60").exitCode()).isZero();
         String[][] commands = {
             {"crash", "n3", "postgres"},
@@ -141,7 +141,7 @@ class LocalRefusalsTest {
     }
 
     @Test
-    void a_cluster_that_was_made_without_a_witness_gets_none() {
+    void rejects_adding_a_witness_to_an_existing_cluster() {
         assertThat(cluster.up(3).exitCode()).isZero();
         CommandRun run = cluster.up(3, "--witness");
         assertThat(run.exitCode()).isEqualTo(2);

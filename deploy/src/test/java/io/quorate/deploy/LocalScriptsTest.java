@@ -44,7 +44,7 @@ class LocalScriptsTest {
     }
 
     @Test
-    void an_ordinary_user_is_told_what_to_install() {
+    void lists_the_packages_to_install_for_a_non_root_user() {
         CommandRun run = bash(NOTHING_IS_INSTALLED + "id() { echo 1000; }\nensure jdk maven postgresql\n");
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.output())
@@ -68,7 +68,7 @@ class LocalScriptsTest {
     }
 
     @Test
-    void the_oldest_jdk_that_serves_is_preferred_and_the_distributions_own_is_good_enough() throws IOException {
+    void prefers_the_oldest_supported_jdk_and_falls_back_to_the_default_jdk() throws IOException {
         Files.createFile(folder.resolve("createcluster.conf"));
         assertThat(asRoot("openjdk-17-jdk-headless", "jdk").output()).contains("recommends openjdk-17-jdk-headless\n");
         assertThat(asRoot("none", "jdk").output()).contains("recommends default-jdk-headless\n");
@@ -78,7 +78,7 @@ class LocalScriptsTest {
     }
 
     @Test
-    void what_cuts_networks_is_installed_by_the_name_of_its_package() {
+    void installs_iproute2_by_its_package_name() {
         assertThat(asRoot("none", "iproute2").output()).contains("apt-get install -y --no-install-recommends iproute2");
     }
 
@@ -114,7 +114,7 @@ class LocalScriptsTest {
     }
 
     @Test
-    void what_apt_says_is_shown_when_it_fails_or_the_lock_is_never_released() {
+    void shows_the_apt_output_when_it_fails_or_the_lock_is_never_released() {
         String locked = "E: Could not get lock /var/lib/apt/lists/lock.";
         CommandRun wait = bash(aptGetThatPrints(locked) + "longest_apt_wait=0\napt_get update\n");
         CommandRun failure = bash(aptGetThatPrints("E: Unable to locate package x") + "apt_get install x\n");
@@ -124,14 +124,14 @@ class LocalScriptsTest {
     }
 
     @Test
-    void a_java_home_of_something_else_is_refused_by_its_name() {
+    void rejects_an_invalid_java_home_and_names_it() {
         CommandRun run = bash("JAVA_HOME=/nowhere\nensure jdk\n");
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.output()).contains("JAVA_HOME is '/nowhere'; allowed: the home of a JDK 17 or later");
     }
 
     @Test
-    void the_jdk_of_this_build_and_a_postgresql_are_found_in_a_shell_that_ends_at_the_first_error() {
+    void finds_the_jdk_and_postgresql_in_a_shell_that_exits_on_error() {
         CommandRun run = CommandRun.of(
                 Map.of("JAVA_HOME", requireNonNull(System.getProperty("java.home"))),
                 script("use_jdk\necho \"$JAVA_HOME\"\nfind_postgresql || echo none\n"));

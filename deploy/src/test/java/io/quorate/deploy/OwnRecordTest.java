@@ -28,7 +28,7 @@ class OwnRecordTest {
     private static final Path SOURCES =
             Path.of(System.getProperty("basedir", "")).resolve("src/main");
     private static final Duration RECORDED = Duration.ofSeconds(30);
-    private static final int NOBODY = 65_534;
+    private static final int UNPRIVILEGED_UID = 65_534;
 
     /**
      * A stub Java that prints its arguments or writes the requested class list or archive. Writing the class list fails
@@ -79,13 +79,13 @@ class OwnRecordTest {
     private String status() {
         CommandRun run = CommandRun.of(
                 environment, List.of("sh", home.resolve("bin/clusterctl").toString(), "status"));
-        awaitEnd();
+        awaitExit();
         assertThat(run.exitCode()).as(run.output()).isZero();
         assertThat(run.output()).startsWith("-XX:TieredStopAtLevel=1\n").endsWith("\nstatus\n");
         return run.output();
     }
 
-    private void awaitEnd() {
+    private void awaitExit() {
         await("all processes started from " + home + " have exited")
                 .atMost(RECORDED)
                 .until(() -> ProcessHandle.allProcesses()
@@ -106,13 +106,13 @@ class OwnRecordTest {
     }
 
     @Test
-    void the_first_use_leaves_a_record_for_the_next_one() throws IOException {
+    void the_first_use_creates_a_class_archive_for_the_next() throws IOException {
         assertThat(status()).doesNotContain("SharedArchiveFile");
         assertThat(status()).contains("-XX:SharedArchiveFile=" + record());
     }
 
     @Test
-    void the_collector_is_one_that_takes_the_objects_in_a_record() throws IOException {
+    void selects_a_garbage_collector_that_supports_archived_heap_objects() throws IOException {
         assertThat(status()).contains("-XX:+UseSerialGC");
         assertThat(status()).contains("-XX:+UseG1GC").doesNotContain("-XX:+UseSerialGC");
 
@@ -126,18 +126,18 @@ class OwnRecordTest {
     }
 
     @Test
-    void of_several_first_uses_at_once_one_makes_the_record() throws IOException {
+    void only_one_of_several_concurrent_first_uses_creates_the_archive() throws IOException {
         String several = "for i in 1 2 3 4 5; do sh \"$1\" status & done; wait";
         String launcher = home.resolve("bin/clusterctl").toString();
         CommandRun run = CommandRun.of(environment, List.of("sh", "-c", several, "sh", launcher));
-        awaitEnd();
+        awaitExit();
         assertThat(run.output().lines().filter("status"::equals)).hasSize(5);
         assertThat(run.output()).doesNotContain("SharedArchiveFile", "mkdir");
         assertThat(record()).exists();
     }
 
     @Test
-    void what_failed_is_tried_again_a_day_later() throws IOException {
+    void a_failed_attempt_is_retried_a_day_later() throws IOException {
         Path failure = Files.createFile(Path.of(environment.get("JAVA_HOME"), "bin/java.fails"));
         status();
         Files.delete(failure);
@@ -152,12 +152,12 @@ class OwnRecordTest {
     }
 
     @Test
-    void without_a_place_for_a_record_everything_works_and_nothing_is_left() throws IOException {
+    void works_without_a_usable_cache_directory_and_creates_nothing() throws IOException {
         Path file = Files.createFile(folder.resolve("occupied"));
         Path missing = folder.resolve("missing");
-        for (String place : List.of(file.toString(), "/dev/null", "relative", missing + "/below/cache")) {
-            environment.put("XDG_CACHE_HOME", place);
-            assertThat(status()).as(place).doesNotContain("SharedArchiveFile");
+        for (String location : List.of(file.toString(), "/dev/null", "relative", missing + "/below/cache")) {
+            environment.put("XDG_CACHE_HOME", location);
+            assertThat(status()).as(location).doesNotContain("SharedArchiveFile");
         }
         environment.remove("XDG_CACHE_HOME");
         environment.put("HOME", missing.toString());
@@ -168,14 +168,14 @@ class OwnRecordTest {
     }
 
     @Test
-    void nothing_is_made_or_used_in_the_home_of_somebody_else() throws IOException {
+    void does_not_create_or_use_an_archive_in_the_home_of_another_user() throws IOException {
         assumeTrue("root".equals(System.getProperty("user.name")), "only root can change the owner of a directory");
         status();
         assertThat(status()).contains("SharedArchiveFile");
-        Files.setAttribute(cache, "unix:uid", NOBODY);
+        Files.setAttribute(cache, "unix:uid", UNPRIVILEGED_UID);
         assertThat(status()).doesNotContain("SharedArchiveFile");
         Path other = Files.createDirectory(folder.toRealPath().resolve("somebody"));
-        Files.setAttribute(other, "unix:uid", NOBODY);
+        Files.setAttribute(other, "unix:uid", UNPRIVILEGED_UID);
         environment.put("HOME", other.toString());
         status();
         assertThat(other).isEmptyDirectory();

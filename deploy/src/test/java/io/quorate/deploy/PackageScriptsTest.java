@@ -22,7 +22,7 @@ class PackageScriptsTest {
 
     private CommandRun run(String script, String action) throws IOException {
         for (String name : List.of("getent", "install", "rm", "systemctl", "dpkg-trigger")) {
-            Path program = Files.writeString(place("programs/" + name), "#!/bin/sh\n");
+            Path program = Files.writeString(prepareFile("programs/" + name), "#!/bin/sh\n");
             Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
         }
         return CommandRun.of(
@@ -34,14 +34,14 @@ class PackageScriptsTest {
                 List.of("sh", SCRIPTS.resolve(script).toString(), action));
     }
 
-    private Path place(String name) throws IOException {
+    private Path prepareFile(String name) throws IOException {
         Path file = root.resolve(name);
         Files.createDirectories(file.resolveSibling(""));
         return file;
     }
 
     @Test
-    void postgresqls_packages_make_no_empty_server_beside_the_nodes() throws IOException {
+    void the_postgresql_packages_are_configured_not_to_create_a_default_cluster() throws IOException {
         assertThat(run("preinst", "install")).isEqualTo(new CommandRun(0, ""));
 
         assertThat(root.resolve("etc/postgresql-common/createcluster.d/quorate.conf"))
@@ -50,9 +50,9 @@ class PackageScriptsTest {
     }
 
     @Test
-    void a_unit_and_programs_that_hide_those_of_the_package_are_named() throws IOException {
-        Files.createFile(place(UNIT));
-        Files.createSymbolicLink(place("usr/local/bin/clusterctl"), Files.createFile(place("opt/bin/clusterctl")));
+    void warns_about_units_and_programs_that_shadow_the_packaged_ones() throws IOException {
+        Files.createFile(prepareFile(UNIT));
+        Files.createSymbolicLink(prepareFile("usr/local/bin/clusterctl"), Files.createFile(prepareFile("opt/bin/clusterctl")));
 
         CommandRun configured = run("postinst", "configure");
 
@@ -65,9 +65,9 @@ class PackageScriptsTest {
 
     @Test
     void a_masked_unit_and_links_to_the_packages_programs_hide_nothing() throws IOException {
-        Files.createSymbolicLink(place(UNIT), Path.of("/dev/null"));
+        Files.createSymbolicLink(prepareFile(UNIT), Path.of("/dev/null"));
         Files.createSymbolicLink(
-                place("usr/local/bin/clusterctl"), Files.createFile(place("usr/lib/quorate/bin/clusterctl")));
+                prepareFile("usr/local/bin/clusterctl"), Files.createFile(prepareFile("usr/lib/quorate/bin/clusterctl")));
 
         assertThat(run("postinst", "configure")).isEqualTo(new CommandRun(0, ""));
     }

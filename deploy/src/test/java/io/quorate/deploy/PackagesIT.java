@@ -43,7 +43,7 @@ class PackagesIT {
     }
 
     @Test
-    void everything_belongs_to_root_and_nobody_else_can_write_it() {
+    void all_files_are_owned_and_writable_only_by_root() {
         for (DebianPackage one : List.of(agent, client)) {
             assertThat(one.listing())
                     .isNotEmpty()
@@ -52,7 +52,7 @@ class PackagesIT {
     }
 
     @Test
-    void programs_and_what_systemd_reads_are_where_they_belong() {
+    void programs_and_systemd_files_are_installed_at_the_expected_paths() {
         assertThat(agent.listing())
                 .contains(
                         "-rwxr-xr-x 0/0 ./usr/lib/quorate/bin/quorate-agent",
@@ -116,7 +116,7 @@ class PackagesIT {
     }
 
     @Test
-    void the_scripts_of_the_packages_are_programs_for_every_shell() throws IOException {
+    void the_maintainer_scripts_are_executable_and_valid_sh() throws IOException {
         for (DebianPackage one : List.of(agent, client)) {
             try (Stream<Path> files = Files.list(one.control())) {
                 for (Path script : files.filter(
@@ -132,7 +132,7 @@ class PackagesIT {
     }
 
     @Test
-    void what_unit_and_scripts_name_is_installed() throws IOException {
+    void every_path_referenced_by_the_unit_and_scripts_is_installed() throws IOException {
         List<Path> readers = new ArrayList<>(List.of(agent.data().resolve("lib/systemd/system/quorate-agent.service")));
         try (Stream<Path> scripts = Files.list(agent.control())) {
             scripts.filter(file -> file.getFileName().toString().matches("(pre|post).*"))
@@ -151,7 +151,7 @@ class PackagesIT {
     }
 
     @Test
-    void an_agent_or_server_that_runs_keeps_its_package() throws IOException {
+    void the_package_cannot_be_removed_while_the_agent_or_server_runs() throws IOException {
         assertThat(removed("active", "74").exitCode()).isEqualTo(1);
         assertThat(removed("active", "74").output()).contains("systemctl stop quorate-agent");
         assertThat(removed("activating", "2").exitCode()).isEqualTo(1);
@@ -162,7 +162,7 @@ class PackagesIT {
     }
 
     @Test
-    void a_follower_of_pgbouncer_that_runs_keeps_its_package() throws IOException {
+    void the_client_package_cannot_be_removed_while_the_pgbouncer_service_runs() throws IOException {
         CommandRun refused = removed(client.control(), "active", "20");
 
         assertThat(refused.exitCode()).isEqualTo(1);

@@ -57,7 +57,7 @@ class ServiceUnitTest {
     }
 
     @Test
-    void the_agent_is_told_where_psql_looks_for_a_socket() throws IOException {
+    void the_unit_sets_the_socket_directory_that_psql_uses() throws IOException {
         assertThat(unit()).contains("Environment=QUORATE_AGENT_SOCKET_LINK_DIRECTORY=/run/postgresql");
     }
 }

@@ -55,7 +55,7 @@ class StopUnitTest {
     }
 
     @Test
-    void after_the_agent_only_what_is_left_is_stopped() throws IOException {
+    void after_the_agent_exits_the_node_is_stopped_only_if_processes_remain() throws IOException {
         Path processes = folder.resolve("cgroup.procs");
         String stop = "echo '1234 quorate-agent.service stop running'";
         CommandRun stopped = new CommandRun(4, "agent: stop\n");
@@ -91,7 +91,7 @@ class StopUnitTest {
     }
 
     @Test
-    void a_stop_is_one_of_the_node() throws IOException {
+    void stopping_the_unit_stops_the_node() throws IOException {
         assertThat(
                         run(
                                 "[ \"$1 $4\" = 'list-jobs quorate-agent.service' ] && echo '1234 quorate-agent.service stop running'"))
@@ -107,7 +107,7 @@ class StopUnitTest {
                 "exit 1",
                 "echo '7 stop.service stop running'"
             })
-    void after_a_restart_and_whatever_is_not_known_postgresql_goes_on(String systemctl) throws IOException {
+    void postgresql_keeps_running_on_a_restart_or_an_unknown_job(String systemctl) throws IOException {
         assertThat(run(systemctl)).isEqualTo(new CommandRun(0, ""));
     }
 }

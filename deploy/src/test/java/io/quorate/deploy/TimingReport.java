@@ -22,7 +22,7 @@ import javax.xml.stream.XMLStreamReader;
  * Maven wrote before the first step belong to another run.
  */
 final class TimingReport {
-    private static final int MOST_CLASSES = 30;
+    private static final int MAX_CLASSES = 30;
 
     /** The duration of a test class, as reported by Surefire or Failsafe. */
     record TestClass(double seconds, String module, String name, String kind, int tests) {}
@@ -34,7 +34,7 @@ final class TimingReport {
 
     private final List<Step> steps = new ArrayList<>();
     private final List<TestClass> classes = new ArrayList<>();
-    private final List<String> troubles = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
 
     private TimingReport() {}
 
@@ -68,7 +68,7 @@ final class TimingReport {
         return path.matches("[^/]+/target/(surefire|failsafe)-reports/TEST-[^/]+\\.xml");
     }
 
-    private void read(Path place, Path file) {
+    private void read(Path relativePath, Path file) {
         try (InputStream input = Files.newInputStream(file)) {
             XMLStreamReader xml = XMLInputFactory.newDefaultFactory().createXMLStreamReader(input);
             xml.nextTag();
@@ -76,13 +76,13 @@ final class TimingReport {
             classes.add(new TestClass(
                     // Values of 1000 and more contain a thousands separator.
                     Double.parseDouble(xml.getAttributeValue(null, "time").replace(",", "")),
-                    place.getName(0).toString(),
+                    relativePath.getName(0).toString(),
                     name.substring(name.lastIndexOf('.') + 1),
-                    place.getName(2).toString().startsWith("surefire") ? "unit" : "integration",
+                    relativePath.getName(2).toString().startsWith("surefire") ? "unit" : "integration",
                     Integer.parseInt(xml.getAttributeValue(null, "tests"))));
         } catch (IOException | XMLStreamException | RuntimeException e) {
             // For example, the run was killed while it was writing the report.
-            troubles.add("not counted: " + place + " ("
+            warnings.add("not counted: " + relativePath + " ("
                     + String.valueOf(e.getMessage()).lines().findFirst().orElse("") + ")");
         }
     }
@@ -100,7 +100,7 @@ final class TimingReport {
         line(text, "%8.1f  all", (end - steps.get(0).begun()) / 1e3);
         List<TestClass> slowest = classes.stream()
                 .sorted(Comparator.comparingDouble(TestClass::seconds).reversed())
-                .limit(MOST_CLASSES)
+                .limit(MAX_CLASSES)
                 .toList();
         line(text, "%n%d slowest of %d classes of tests:%n", slowest.size(), classes.size());
         line(text, " SECONDS  %-12s %-32s %-12s %s", "MODULE", "CLASS", "KIND", "TESTS");
@@ -114,7 +114,7 @@ final class TimingReport {
                     one.kind(),
                     one.tests());
         }
-        troubles.forEach(trouble -> line(text, "%s", trouble));
+        warnings.forEach(trouble -> line(text, "%s", trouble));
         return text.toString();
     }
 

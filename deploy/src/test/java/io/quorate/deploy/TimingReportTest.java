@@ -60,7 +60,7 @@ class TimingReportTest {
     }
 
     @Test
-    void thirty_classes_are_enough() throws IOException {
+    void lists_at_most_thirty_classes() throws IOException {
         for (int i = 1; i <= 31; i++) {
             report("deploy", "failsafe", "Number" + i + "IT", String.valueOf(i));
         }
@@ -90,7 +90,7 @@ class TimingReportTest {
     }
 
     @Test
-    void a_report_that_cannot_be_made_is_told_and_changes_no_exit_code() throws IOException {
+    void a_failed_report_is_mentioned_and_does_not_change_the_exit_code() throws IOException {
         CommandRun run = verify("done", "rm -r \"$TMPDIR\"/*");
         assertThat(run.exitCode()).as(run.output()).isZero();
         assertThat(run.output()).endsWith("verify: cannot tell where the time went: see above\n");

@@ -24,7 +24,7 @@ class VerifyPartsTest {
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
 
     /** The Maven stub records its arguments, and fails the simulation part if the file {@code fails} exists. */
-    private static final String STAND_INS = """
+    private static final String STUBS = """
             checked_out=c0ffee
             differences=''
             git() { if [[ $3 == status ]]; then printf %s "$differences"; else echo "$checked_out"; fi; }
@@ -70,7 +70,7 @@ class VerifyPartsTest {
         "other arguments for Maven, arguments=(-q)",
         "--again,                   again=yes"
     })
-    void all_parts_run_anew_with(String difference, String change) throws IOException {
+    void all_parts_run_again_with(String difference, String change) throws IOException {
         runAll("");
         int parts = ran().size();
         assertThat(runAll(change).exitCode()).isZero();
@@ -78,7 +78,7 @@ class VerifyPartsTest {
     }
 
     @Test
-    void of_a_changed_checkout_nothing_is_kept_in_mind() throws IOException {
+    void results_of_a_modified_checkout_are_not_recorded() throws IOException {
         CommandRun run = runAll("differences='?? new'");
         assertThat(run.output()).contains("this checkout is not the same as a commit: no part is kept in mind");
         assertThat(folder.resolve("target/passed-parts.txt")).doesNotExist();
@@ -119,7 +119,7 @@ class VerifyPartsTest {
     }
 
     @Test
-    void a_text_that_is_in_no_name_is_refused_before_any_part_runs() throws IOException {
+    void an_unknown_part_name_is_refused_before_any_part_runs() throws IOException {
         CommandRun run = runAll("chosen_parts=(overhead '*')");
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.output())
@@ -140,7 +140,7 @@ class VerifyPartsTest {
     }
 
     @Test
-    void an_interrupted_run_goes_on_where_it_was() throws IOException {
+    void an_interrupted_run_resumes_where_it_stopped() throws IOException {
         CommandRun interrupted = runAll("echo 143 >fails");
         assertThat(interrupted.exitCode()).isEqualTo(143);
         assertThat(interrupted.output()).contains("broken off in 'simulated lives': the same call goes on there");
@@ -159,7 +159,7 @@ class VerifyPartsTest {
                 "--al        | verify: ARGUMENT is '--al'; allowed: --all, --again, --part=TEXT, --help, or what",
                 "--offlin=no | verify: ARGUMENT is '--offlin=no'; allowed: --all, --again, --part=TEXT, --help, or what"
             })
-    void a_wrong_option_is_refused_with_what_is_allowed(String option, String answer) throws IOException {
+    void an_invalid_option_is_refused_with_the_valid_options(String option, String answer) throws IOException {
         Path mvn = Files.writeString(folder.resolve("mvn"), "#!/bin/sh\necho ' -o,--offline    Work offline'\n");
         Files.setPosixFilePermissions(mvn, PosixFilePermissions.fromString("rwxr-xr-x"));
         CommandRun run = CommandRun.of(
@@ -182,7 +182,7 @@ class VerifyPartsTest {
                         container_tests=(-Pchaos-smoke)
                         arguments=(-o)
                         again=''
-                        """ + STAND_INS + before + "\nrun_parts\n",
+                        """ + STUBS + before + "\nrun_parts\n",
                         "verify",
                         MODULE.toString(),
                         folder.toString()));

@@ -44,7 +44,7 @@ class VerifyStyleTest {
     Path folder;
 
     @Test
-    void one_maven_judges_the_style_while_the_other_one_tests() throws IOException {
+    void one_maven_checks_the_style_while_the_other_one_tests() throws IOException {
         CommandRun run = check("-o", 0);
 
         assertThat(run.exitCode()).as(run.output()).isZero();
@@ -69,7 +69,7 @@ class VerifyStyleTest {
     }
 
     @Test
-    void a_commit_that_was_made_after_the_judging_began_has_not_passed() throws IOException {
+    void a_commit_made_after_the_style_check_began_is_not_recorded_as_passed() throws IOException {
         Files.writeString(folder.resolve("next-commit"), "decaf");
 
         assertThat(check("-o", 0).exitCode()).isZero();

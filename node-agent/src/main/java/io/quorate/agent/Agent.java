@@ -1,19 +1,19 @@
 package io.quorate.agent;
 
 import io.grpc.BindableService;
-import io.quorate.agent.adoption.AdoptionKeeper;
+import io.quorate.agent.adoption.AdoptionTask;
 import io.quorate.agent.api.ApiServer;
 import io.quorate.agent.api.CheckCalls;
 import io.quorate.agent.api.ClusterService;
-import io.quorate.agent.api.Newcomers;
+import io.quorate.agent.api.JoinProvisioner;
 import io.quorate.agent.api.RecoveryCalls;
 import io.quorate.agent.backup.BackupSchedule;
-import io.quorate.agent.bootstrap.FoundingResult;
+import io.quorate.agent.bootstrap.BootstrapResult;
 import io.quorate.agent.cli.Version;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
-import io.quorate.agent.detach.ReleaseFile;
-import io.quorate.agent.detach.ReleaseWatch;
+import io.quorate.agent.detach.DetachFile;
+import io.quorate.agent.detach.DetachWatch;
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
 import io.quorate.agent.events.ReplicatedJournal;
@@ -25,19 +25,19 @@ import io.quorate.agent.health.RaftSpace;
 import io.quorate.agent.loop.AgentLoop;
 import io.quorate.agent.loop.LoopThreads;
 import io.quorate.agent.loop.NodeParts;
-import io.quorate.agent.node.ClientSide;
-import io.quorate.agent.node.LeftBehind;
+import io.quorate.agent.node.ClientRouting;
+import io.quorate.agent.node.ObsoleteGroupFence;
 import io.quorate.agent.node.LocalServer;
 import io.quorate.agent.node.NodeSnapshots;
 import io.quorate.agent.node.RaftSetup;
 import io.quorate.agent.node.StatusExchange;
-import io.quorate.agent.node.ToldStatus;
+import io.quorate.agent.node.SystemdStatusSink;
 import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.os.ProcUptimeClock;
-import io.quorate.agent.peer.FormatKeeper;
+import io.quorate.agent.peer.FormatReconciler;
 import io.quorate.agent.peer.GroupWatch;
 import io.quorate.agent.peer.Participations;
 import io.quorate.agent.peer.PeerChannels;
@@ -45,24 +45,24 @@ import io.quorate.agent.peer.PeerService;
 import io.quorate.agent.peer.ProbeAnswers;
 import io.quorate.agent.peer.ProposalRouter;
 import io.quorate.agent.peer.StatusBoard;
-import io.quorate.agent.peer.TransportKeeper;
+import io.quorate.agent.peer.TransportReconciler;
 import io.quorate.agent.postgres.monitor.ServerHealth;
-import io.quorate.agent.reconcile.ArchiveKeeper;
-import io.quorate.agent.reconcile.ServerKeeper;
-import io.quorate.agent.reconcile.ServerUpkeep;
-import io.quorate.agent.reconcile.SlotKeeper;
+import io.quorate.agent.reconcile.ArchiveReconciler;
+import io.quorate.agent.reconcile.ServerReconciler;
+import io.quorate.agent.reconcile.ServerRepair;
+import io.quorate.agent.reconcile.SlotReconciler;
 import io.quorate.agent.recovery.RecoveryFiles;
 import io.quorate.agent.recovery.RecoveryOrder;
-import io.quorate.agent.recovery.RecoveryWork;
+import io.quorate.agent.recovery.RecoveryOrders;
 import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.ListenException;
-import io.quorate.agent.service.ServiceNotices;
-import io.quorate.agent.service.StopOrder;
+import io.quorate.agent.service.SystemdNotifier;
+import io.quorate.agent.service.NodeStopRequest;
 import io.quorate.agent.service.StopWait;
-import io.quorate.agent.settings.SettingsKeeper;
-import io.quorate.agent.settings.SettingsTrials;
-import io.quorate.agent.transport.OwnTransport;
+import io.quorate.agent.settings.SettingsReconciler;
+import io.quorate.agent.settings.SettingsValidator;
+import io.quorate.agent.transport.LocalTransport;
 import io.quorate.agent.upgrade.ServerUpgrade;
 import io.quorate.common.EventCode;
 import io.quorate.consensus.command.ClusterCommand;
@@ -103,33 +103,33 @@ public final class Agent implements AutoCloseable {
 
     private final AgentConfig config;
     private final LocalServer local;
-    private final OwnTransport transport;
-    private final ServiceNotices notices;
+    private final LocalTransport transport;
+    private final SystemdNotifier notices;
     private final int raftIncarnation;
     private final CompletableFuture<AgentExit> ended = new CompletableFuture<>();
     /** Completes exceptionally, with the reason, when this agent cannot continue. It never completes normally. */
-    private final CompletableFuture<Void> left = new CompletableFuture<>();
+    private final CompletableFuture<Void> fatalError = new CompletableFuture<>();
 
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private Optional<AgentLoop> running = Optional.empty();
-    private Optional<ClientSide> clientSide = Optional.empty();
+    private Optional<ClientRouting> clientSide = Optional.empty();
     private final RaftSpace space;
     private final Optional<ServerHealth> health;
 
     private Agent(
             AgentConfig config,
             LocalServer local,
-            OwnTransport transport,
-            ServiceNotices notices,
-            FoundingResult.Proceed founding) {
+            LocalTransport transport,
+            SystemdNotifier notices,
+            BootstrapResult.Proceed bootstrap) {
         this.notices = notices;
         this.transport = transport;
         this.config = config;
         this.local = local;
-        this.raftIncarnation = founding.raftIncarnation();
+        this.raftIncarnation = bootstrap.raftIncarnation();
         this.space = new RaftSpace(
-                config, founding.recovery().map(RecoveryOrder::name).orElse(""));
-        this.health = local.upkeep().map(ServerUpkeep::health);
+                config, bootstrap.recovery().map(RecoveryOrder::name).orElse(""));
+        this.health = local.upkeep().map(ServerRepair::health);
     }
 
     /**
@@ -140,14 +140,14 @@ public final class Agent implements AutoCloseable {
      */
     public static Agent start(
             AgentConfig config,
-            FoundingResult.Proceed founding,
+            BootstrapResult.Proceed bootstrap,
             LocalServer local,
-            OwnTransport transport,
-            ServiceNotices notices)
+            LocalTransport transport,
+            SystemdNotifier notices)
             throws LogStartException, ListenException, InterruptedException {
-        Agent agent = new Agent(config, local, transport, notices, founding);
+        Agent agent = new Agent(config, local, transport, notices, bootstrap);
         try {
-            agent.open(founding);
+            agent.open(bootstrap);
             return agent;
         } catch (LogStartException | ListenException | InterruptedException | RuntimeException failed) {
             agent.close();
@@ -155,45 +155,45 @@ public final class Agent implements AutoCloseable {
         }
     }
 
-    private void open(FoundingResult.Proceed founding) throws LogStartException, ListenException, InterruptedException {
+    private void open(BootstrapResult.Proceed bootstrap) throws LogStartException, ListenException, InterruptedException {
         NodeId self = config.node();
-        RatisClusterLog log = openLog(founding);
-        PeerChannels channels = openChannels(founding, log);
-        LeftBehind leftBehind = leftBehind();
-        GroupWatch group = group(founding, leftBehind);
+        RatisClusterLog log = openLog(bootstrap);
+        PeerChannels channels = openChannels(bootstrap, log);
+        ObsoleteGroupFence leftBehind = leftBehind();
+        GroupWatch group = group(bootstrap, leftBehind);
         ProposalRouter router = opened(new ProposalRouter(self, log, channels, group));
         StatusBoard board = new StatusBoard(System::nanoTime);
-        TransportKeeper keeper = opened(TransportKeeper.start(transport, config, channels, () -> knowsMembers(log)));
+        TransportReconciler transportTask = opened(TransportReconciler.start(transport, config, channels, () -> knowsMembers(log)));
         StatusExchange exchange = opened(new StatusExchange(
-                self, config.httpUrl(), log, board, channels, group, local, keeper::problems, this::health));
+                self, config.httpUrl(), log, board, channels, group, local, transportTask::problems, this::health));
         LeaseClock clock = new LeaseClock(new ProcUptimeClock());
         ReplicatedJournal journal = opened(ReplicatedJournal.start(self, log, router, InstantSource.system()));
-        opened(DeadlineFence.start(clock, new ProcUptimeClock(), () -> endAtDeadline(journal, log)));
+        opened(DeadlineFence.start(clock, new ProcUptimeClock(), () -> fenceAtDeadline(journal, log)));
         opened(local);
-        ClientSide clients = opened(new ClientSide(config, log, exchange, journal));
-        AgentLoop loop = opened(new AgentLoop(parts(founding, log, router, clock, clients, journal, board)));
-        leftBehind.fenceWith(loop::endServer, loop::fence);
-        board.subscribe(status -> wakeAbout(status, loop));
+        ClientRouting clients = opened(new ClientRouting(config, log, exchange, journal));
+        AgentLoop loop = opened(new AgentLoop(parts(bootstrap, log, router, clock, clients, journal, board)));
+        leftBehind.fenceWith(loop::killServer, loop::fence);
+        board.subscribe(status -> wakeOnPeerStatus(status, loop));
 
         ClusterService cluster = opened(new ClusterService(
                 identity(),
                 log,
                 board,
                 journal,
-                recoveryCalls(founding, log, loop),
+                recoveryCalls(bootstrap, log, loop),
                 new CheckCalls(config, log, local.watched()),
-                loop::order,
+                loop::submit,
                 local.upgrade().map(server -> opened(new ServerUpgrade(self, log, router, server, loop::restart))),
                 local.backups().map(server -> opened(BackupSchedule.start(self, log, board, server))),
-                startKeepers(log, board, channels, journal),
-                new Newcomers(
-                        config, founding.recovery().map(RecoveryOrder::text).orElse("")),
+                startBackgroundTasks(log, board, channels, journal),
+                new JoinProvisioner(
+                        config, bootstrap.recovery().map(RecoveryOrder::text).orElse("")),
                 config.statusInterval(),
                 System::nanoTime));
-        PeerService peers = new PeerService(log, board, channels, answers(founding, log, board), group);
-        founding.stopAnswering();
+        PeerService peers = new PeerService(log, board, channels, answers(bootstrap, log, board), group);
+        bootstrap.stopBootstrapServer();
         openApi(List.of(peers, cluster, clients.service()));
-        openFor(clients, () -> new NodeSnapshots(identity(), exchange, clock, log, cluster.views()), cluster.views());
+        openClientListeners(clients, () -> new NodeSnapshots(identity(), exchange, clock, log, cluster.views()), cluster.views());
         opened(space).start(loop, () -> isServerStarting(log, exchange));
         opened(new HealthMonitor(self, health, cluster.views()::now, router, journal))
                 .start();
@@ -208,34 +208,34 @@ public final class Agent implements AutoCloseable {
     private static boolean isServerStarting(ClusterLog log, StatusExchange exchange) {
         ClusterState state = log.applied().state();
         return state.switchover().isPresent()
-                || (state.isFounded() && state.primary().isEmpty())
+                || (state.isBootstrapped() && state.primary().isEmpty())
                 || exchange.own()
                         .filter(own -> own.status().role() == NodeRole.UNKNOWN)
                         .isPresent();
     }
 
-    private RatisClusterLog openLog(FoundingResult.Proceed founding) throws LogStartException {
+    private RatisClusterLog openLog(BootstrapResult.Proceed bootstrap) throws LogStartException {
         RatisClusterLog log =
-                opened(RatisClusterLog.open(RaftSetup.settings(config, founding, transport.connections())));
-        founding.logOpened();
+                opened(RatisClusterLog.open(RaftSetup.settings(config, bootstrap, transport.connections())));
+        bootstrap.logOpened();
         return log;
     }
 
-    private PeerChannels openChannels(FoundingResult.Proceed founding, ClusterLog log) {
+    private PeerChannels openChannels(BootstrapResult.Proceed bootstrap, ClusterLog log) {
         ExecutorService callbacks = opened(new NamedPool("peer-callback", 2)).executor();
         return opened(new PeerChannels(
-                config.node(), () -> log.applied().state(), firstPeers(founding), callbacks, transport.connections()));
+                config.node(), () -> log.applied().state(), firstPeers(bootstrap), callbacks, transport.connections()));
     }
 
     private static boolean knowsMembers(ClusterLog log) {
-        return log.applied().state().isFounded() && log.leadership().leader().isPresent();
+        return log.applied().state().isBootstrapped() && log.leadership().leader().isPresent();
     }
 
-    private ProbeAnswers answers(FoundingResult.Proceed founding, RatisClusterLog log, StatusBoard board) {
+    private ProbeAnswers answers(BootstrapResult.Proceed bootstrap, RatisClusterLog log, StatusBoard board) {
         Participations participations =
-                new Participations(log, () -> founding.recovery().isEmpty() && log.isEmpty(), board);
-        return request -> founding.responder().answer(request).toBuilder()
-                .setTlsStage(transport.told())
+                new Participations(log, () -> bootstrap.recovery().isEmpty() && log.isEmpty(), board);
+        return request -> bootstrap.responder().answer(request).toBuilder()
+                .setTlsStage(transport.reportedStage())
                 .setParticipation(participations.of(request.getFrom()))
                 .build();
     }
@@ -245,52 +245,52 @@ public final class Agent implements AutoCloseable {
         opened(ApiServer.start(address, "listen.api", services, transport.connections()));
     }
 
-    private void openFor(ClientSide clients, Supplier<NodeSnapshots> snapshots, ClusterViews views)
+    private void openClientListeners(ClientRouting clients, Supplier<NodeSnapshots> snapshots, ClusterViews views)
             throws ListenException {
         clientSide = Optional.of(clients);
         opened(clients.listen(snapshots, identity(), views));
     }
 
-    private LeftBehind leftBehind() {
-        return new LeftBehind(new RecoveryFiles(config.directories().state()));
+    private ObsoleteGroupFence leftBehind() {
+        return new ObsoleteGroupFence(new RecoveryFiles(config.directories().state()));
     }
 
     /** Starts the background tasks. The control loop never waits for them. */
-    private SettingsTrials startKeepers(
+    private SettingsValidator startBackgroundTasks(
             RatisClusterLog log, StatusBoard board, PeerChannels channels, Journal journal) {
-        ReleaseFile released = new ReleaseFile(config.directories().state());
-        opened(ReleaseWatch.start(config.node(), log, released, () -> ended.complete(AgentExit.STOPPED)));
-        opened(FormatKeeper.start(log, log, board, journal));
-        opened(SlotKeeper.start(config.node(), log, board, journal, local.settings()));
-        opened(ServerKeeper.start(config.node(), log, journal, local.upkeep()));
-        opened(ArchiveKeeper.start(config.node(), log, board, journal, local.archive()));
-        return opened(SettingsKeeper.start(config.node(), log, local.settings()))
-                .trials(channels);
+        DetachFile detachFile = new DetachFile(config.directories().state());
+        opened(DetachWatch.start(config.node(), log, detachFile, () -> ended.complete(AgentExit.STOPPED)));
+        opened(FormatReconciler.start(log, log, board, journal));
+        opened(SlotReconciler.start(config.node(), log, board, journal, local.settings()));
+        opened(ServerReconciler.start(config.node(), log, journal, local.upkeep()));
+        opened(ArchiveReconciler.start(config.node(), log, board, journal, local.archive()));
+        return opened(SettingsReconciler.start(config.node(), log, local.settings()))
+                .validator(channels);
     }
 
     private ApiIdentity identity() {
         return new ApiIdentity(config.cluster(), config.node(), Version.number());
     }
 
-    private RecoveryCalls recoveryCalls(FoundingResult.Proceed founding, ClusterLog log, AgentLoop loop) {
-        RecoveryWork work = new RecoveryWork(config);
-        return new RecoveryCalls(config.node(), log, work, recoveryOf(founding), loop::endServer, loop::fence);
+    private RecoveryCalls recoveryCalls(BootstrapResult.Proceed bootstrap, ClusterLog log, AgentLoop loop) {
+        RecoveryOrders work = new RecoveryOrders(config);
+        return new RecoveryCalls(config.node(), log, work, recoveryOf(bootstrap), loop::killServer, loop::fence);
     }
 
-    private static int recoveryOf(FoundingResult.Proceed founding) {
-        return founding.recovery().map(RecoveryOrder::number).orElse(0);
+    private static int recoveryOf(BootstrapResult.Proceed bootstrap) {
+        return bootstrap.recovery().map(RecoveryOrder::number).orElse(0);
     }
 
-    private GroupWatch group(FoundingResult.Proceed founding, LeftBehind leftBehind) {
+    private GroupWatch group(BootstrapResult.Proceed bootstrap, ObsoleteGroupFence leftBehind) {
         return new GroupWatch(
                 config.cluster(),
-                recoveryOf(founding),
-                founding.recovery().map(RecoveryOrder::name).orElse(""),
-                leftBehind::met,
-                leftBehind::torn);
+                recoveryOf(bootstrap),
+                bootstrap.recovery().map(RecoveryOrder::name).orElse(""),
+                leftBehind::onLaterRecovery,
+                leftBehind::onConflictingRecovery);
     }
 
-    private boolean endAtDeadline(Journal journal, ClusterLog log) {
+    private boolean fenceAtDeadline(Journal journal, ClusterLog log) {
         boolean isEnded = local.fence().getAsBoolean();
         if (isEnded) {
             journal.note(Note.of(
@@ -302,7 +302,7 @@ public final class Agent implements AutoCloseable {
     }
 
     private void begin(AgentLoop loop, StatusExchange exchange) throws InterruptedException {
-        local.awaitTrial();
+        local.awaitStopTimeMeasurement();
         loop.start();
         running = Optional.of(loop);
         exchange.start(config.statusInterval());
@@ -317,7 +317,7 @@ public final class Agent implements AutoCloseable {
      * Wakes the control loop for a status from another node. The loop already knows the status that it published
      * itself.
      */
-    private void wakeAbout(NodeStatus status, AgentLoop loop) {
+    private void wakeOnPeerStatus(NodeStatus status, AgentLoop loop) {
         if (!status.node().equals(config.node())) {
             loop.wake();
         }
@@ -327,29 +327,29 @@ public final class Agent implements AutoCloseable {
      * Returns the first command for a Raft group that has no cluster state yet: either the quorum recovery or the
      * bootstrap command.
      */
-    private ClusterCommand firstCommand(FoundingResult.Proceed founding) {
-        return founding.recovery()
+    private ClusterCommand firstCommand(BootstrapResult.Proceed bootstrap) {
+        return bootstrap.recovery()
                 .<ClusterCommand>map(RecoveryOrder::command)
                 .orElseGet(() -> new FoundCluster(config.cluster(), config.members(), config.toClusterSettings()));
     }
 
     private NodeParts parts(
-            FoundingResult.Proceed founding,
+            BootstrapResult.Proceed bootstrap,
             ClusterLog log,
             Proposals proposals,
             LeaseClock clock,
-            ClientSide clients,
+            ClientRouting clients,
             Journal journal,
             StatusBoard board) {
-        AdoptionKeeper adoption =
-                opened(AdoptionKeeper.start(config.node(), log, proposals, board, journal, local.adopted()));
+        AdoptionTask adoption =
+                opened(AdoptionTask.start(config.node(), log, proposals, board, journal, local.adopted()));
         Supplier<Epoch> epoch = () -> log.applied().state().lastEpoch();
         return new NodeParts(
                 config.node(),
                 local.isWitness(),
                 UUID.randomUUID().toString(),
                 Version.number(),
-                firstCommand(founding),
+                firstCommand(bootstrap),
                 log,
                 proposals,
                 local.server(),
@@ -359,15 +359,15 @@ public final class Agent implements AutoCloseable {
                 new LeaseMargin(local::stopTime),
                 config.crashPolicy(),
                 () -> local.adoptionObstacle().or(adoption::obstacle),
-                new ToldStatus(clients, notices, epoch),
+                new SystemdStatusSink(clients, notices, epoch),
                 journal,
                 System::nanoTime,
                 LoopThreads.REAL,
-                reason -> leave(log, reason));
+                reason -> exitWithError(log, reason));
     }
 
-    private Map<NodeId, String> firstPeers(FoundingResult.Proceed founding) {
-        return founding.recovery().map(RecoveryOrder::members).orElseGet(config::members).stream()
+    private Map<NodeId, String> firstPeers(BootstrapResult.Proceed bootstrap) {
+        return bootstrap.recovery().map(RecoveryOrder::members).orElseGet(config::members).stream()
                 .collect(Collectors.toMap(Member::id, Member::apiAddress));
     }
 
@@ -376,20 +376,20 @@ public final class Agent implements AutoCloseable {
         return part;
     }
 
-    private void leave(ClusterLog log, String reason) {
+    private void exitWithError(ClusterLog log, String reason) {
         LOG.atError()
                 .addKeyValue("node", config.node())
                 .addKeyValue("reason", reason)
                 .log("the agent cannot continue and is exiting");
         ended.complete(exit(log));
-        left.completeExceptionally(new IllegalStateException(reason));
+        fatalError.completeExceptionally(new IllegalStateException(reason));
     }
 
     private AgentExit exit(ClusterLog log) {
         ClusterState state = log.applied().state();
         // A joining node first replays older Raft log entries, in which it is not yet a member.
-        boolean isToldOfItself = state.lastRaftIncarnation() >= raftIncarnation;
-        if (state.isFounded() && isToldOfItself && !state.members().containsKey(config.node())) {
+        boolean hasAppliedOwnJoin = state.lastRaftIncarnation() >= raftIncarnation;
+        if (state.isBootstrapped() && hasAppliedOwnJoin && !state.members().containsKey(config.node())) {
             return AgentExit.NOT_FOUNDED;
         }
         return log.health() instanceof LogHealth.Dead ? AgentExit.LOG_DEAD : AgentExit.FENCED;
@@ -404,10 +404,10 @@ public final class Agent implements AutoCloseable {
      * Stops PostgreSQL and keeps it stopped. A primary is stopped only after another node has taken over. If the server
      * does not stop in time, it is killed.
      */
-    void stopServer(StopOrder order) throws InterruptedException {
+    void stopServer(NodeStopRequest order) throws InterruptedException {
         AgentLoop loop = running.orElseThrow();
         try {
-            var stopped = CompletableFuture.anyOf(loop.stopServer(order.limit(), order::tell), left);
+            var stopped = CompletableFuture.anyOf(loop.stopServer(order.limit(), order::report), fatalError);
             // The control loop does not process requests after it has been fenced.
             if (!space.hasStoppedServer()) {
                 StopWait.await(stopped, order, () -> local.server().remarks().progress(), notices);
@@ -416,8 +416,8 @@ public final class Agent implements AutoCloseable {
             String why = failed.getCause() == null
                     ? "the shutdown timed out"
                     : String.valueOf(failed.getCause().getMessage());
-            order.tell(why + ": aborting the current operation and killing PostgreSQL");
-            boolean isGone = loop.endServer();
+            order.report(why + ": aborting the current operation and killing PostgreSQL");
+            boolean isGone = loop.killServer();
             LOG.atInfo().addKeyValue("gone", isGone).log("killed PostgreSQL");
         }
         clientSide.orElseThrow().serverStopped();
@@ -428,10 +428,10 @@ public final class Agent implements AutoCloseable {
      * host. Only this agent can pass the new deadline to the guard, so it waits for the renewal for up to half of the
      * remaining lease time. The other half is left for a clean shutdown of the server.
      */
-    void keepLease() throws InterruptedException {
+    void extendLeaseForRestart() throws InterruptedException {
         AgentLoop loop = running.orElseThrow();
         try {
-            CompletableFuture.anyOf(loop.leave(), left)
+            CompletableFuture.anyOf(loop.extendLeaseForRestart(), fatalError)
                     .get(loop.leaseRemaining().dividedBy(2).toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException unconfirmed) {
             LOG.atInfo().addKeyValue("reason", unconfirmed.toString()).log("could not extend the lease before exiting");

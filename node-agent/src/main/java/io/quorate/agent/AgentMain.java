@@ -2,9 +2,9 @@ package io.quorate.agent;
 
 import io.quorate.agent.cli.AgentCli;
 import io.quorate.agent.cli.AgentLauncher;
-import io.quorate.agent.cli.DataDirectoryWork;
+import io.quorate.agent.cli.DataDirectoryOperations;
 import io.quorate.agent.node.LocalDataDirectories;
-import io.quorate.agent.service.ServiceNotices;
+import io.quorate.agent.service.SystemdNotifier;
 import io.quorate.agent.service.ShippedLibraries;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -68,12 +68,12 @@ public final class AgentMain {
     }
 
     private static AgentLauncher launcher() {
-        return (config, isBootstrap, patience) -> new AgentRun(System.err, ServiceNotices.of(System.getenv()))
-                .run(config, isBootstrap, patience)
+        return (config, isBootstrap, bootstrapTimeout) -> new AgentRun(System.err, SystemdNotifier.of(System.getenv()))
+                .run(config, isBootstrap, bootstrapTimeout)
                 .code();
     }
 
-    private static DataDirectoryWork dataDirectoryWork() {
+    private static DataDirectoryOperations dataDirectoryWork() {
         return new LocalDataDirectories();
     }
 }

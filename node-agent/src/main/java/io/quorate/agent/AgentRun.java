@@ -1,25 +1,25 @@
 package io.quorate.agent;
 
-import io.quorate.agent.bootstrap.FoundingProcess;
-import io.quorate.agent.bootstrap.FoundingResult;
-import io.quorate.agent.bootstrap.FoundingTiming;
+import io.quorate.agent.bootstrap.BootstrapProcess;
+import io.quorate.agent.bootstrap.BootstrapResult;
+import io.quorate.agent.bootstrap.BootstrapTiming;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.health.RaftSpace;
 import io.quorate.agent.node.LocalServer;
 import io.quorate.agent.node.LocalServers;
-import io.quorate.agent.node.NodeEnd;
-import io.quorate.agent.node.ReleasedNode;
+import io.quorate.agent.node.NodeShutdown;
+import io.quorate.agent.node.DetachedNode;
 import io.quorate.agent.os.scheduling.ProtectionMethod;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.postgres.LocalSocket;
 import io.quorate.agent.rpc.ListenException;
-import io.quorate.agent.service.RunEnd;
-import io.quorate.agent.service.ServiceNotices;
+import io.quorate.agent.service.AgentShutdown;
+import io.quorate.agent.service.SystemdNotifier;
 import io.quorate.agent.service.ShippedLibraries;
 import io.quorate.agent.service.SocketLink;
-import io.quorate.agent.service.StopOrder;
-import io.quorate.agent.transport.OwnTransport;
+import io.quorate.agent.service.NodeStopRequest;
+import io.quorate.agent.transport.LocalTransport;
 import io.quorate.consensus.ratis.LogStartException;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -39,22 +39,22 @@ public final class AgentRun {
      * The start timeout that is announced to systemd. It is longer than any normal start; a start that hangs is
      * reported in the agent log.
      */
-    private static final Duration LONGEST_START = Duration.ofMinutes(10);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(10);
 
-    private static final Duration LONGEST_END = Duration.ofMinutes(2);
-    private static final String STILL_THERE =
+    private static final Duration STOP_TIMEOUT = Duration.ofMinutes(2);
+    private static final String SERVER_STILL_RUNNING =
             "could not kill PostgreSQL on this node after a quorum recovery: stop the server manually";
 
     private final PrintStream messages;
-    private final ServiceNotices notices;
-    private final RunEnd end = new RunEnd();
+    private final SystemdNotifier notices;
+    private final AgentShutdown end = new AgentShutdown();
 
     /**
      * Creates a run of the agent.
      *
      * @param messages the stream for messages to the operator
      */
-    AgentRun(PrintStream messages, ServiceNotices notices) {
+    AgentRun(PrintStream messages, SystemdNotifier notices) {
         this.messages = messages;
         this.notices = notices;
     }
@@ -62,24 +62,24 @@ public final class AgentRun {
     /**
      * Runs the agent and blocks until it has stopped. Call this method only once.
      *
-     * @param patience how long the first start waits for the other nodes; empty to wait indefinitely
+     * @param bootstrapTimeout how long the first start waits for the other nodes; empty to wait indefinitely
      */
-    AgentExit run(AgentConfig config, boolean isBootstrap, Optional<Duration> patience) {
-        end.awaitSignal();
+    AgentExit run(AgentConfig config, boolean isBootstrap, Optional<Duration> bootstrapTimeout) {
+        end.installShutdownHook();
         AgentExit exit = AgentExit.DEFECT;
         try (end) {
-            exit = runAlone(config, isBootstrap, patience);
+            exit = runExclusively(config, isBootstrap, bootstrapTimeout);
         } catch (IOException e) {
             exit = cannotRun(e);
         } catch (InterruptedException ended) {
             exit = AgentExit.OK;
         } finally {
-            end.over(exit);
+            end.finished(exit);
         }
         return exit;
     }
 
-    private AgentExit runAlone(AgentConfig config, boolean isBootstrap, Optional<Duration> patience)
+    private AgentExit runExclusively(AgentConfig config, boolean isBootstrap, Optional<Duration> bootstrapTimeout)
             throws IOException, InterruptedException {
         if (config.postgres().isPresent() && !Files.isReadable(ShippedLibraries.guardScript())) {
             return refuse(
@@ -87,15 +87,15 @@ public final class AgentRun {
                     "the guard's program " + ShippedLibraries.guardScript() + " is missing: without a guard no lease;"
                             + " start the agent by bin/quorate-agent of the distribution");
         }
-        notices.starting(LONGEST_START);
+        notices.starting(START_TIMEOUT);
         Optional<String> noSpace = RaftSpace.prepareStart(config);
         if (!end.begin(config.directories().state())) {
             return refuse(
                     AgentExit.PRECONDITION,
                     "another agent is already running for node " + config.node() + ", or 'quorate-agent stop' is stopping the processes that an agent left behind");
         }
-        ReleasedNode released = new ReleasedNode(config, this::tell);
-        Optional<AgentExit> before = released.end();
+        DetachedNode detached = new DetachedNode(config, this::printMessage);
+        Optional<AgentExit> before = detached.finish();
         if (before.isPresent()) {
             return before.get();
         }
@@ -105,12 +105,12 @@ public final class AgentRun {
         Optional<SocketLink> link = linkSocket(config);
         AgentExit exit;
         try {
-            exit = runUntilEnd(config, isBootstrap, patience);
+            exit = runUntilEnd(config, isBootstrap, bootstrapTimeout);
         } finally {
             link.ifPresent(SocketLink::close);
         }
-        Optional<StopOrder> order = end.order();
-        return order.isPresent() ? endNode(config, order.get()) : released.end().orElse(exit);
+        Optional<NodeStopRequest> order = end.order();
+        return order.isPresent() ? stopNode(config, order.get()) : detached.finish().orElse(exit);
     }
 
     private static Optional<SocketLink> linkSocket(AgentConfig config) {
@@ -119,7 +119,7 @@ public final class AgentRun {
                 .flatMap(server -> SocketLink.start(socket.file(server.listen().port()), System.getenv()));
     }
 
-    private AgentExit runUntilEnd(AgentConfig config, boolean isBootstrap, Optional<Duration> patience)
+    private AgentExit runUntilEnd(AgentConfig config, boolean isBootstrap, Optional<Duration> bootstrapTimeout)
             throws IOException {
         Set<ProtectionMethod> protection;
         try {
@@ -128,14 +128,14 @@ public final class AgentRun {
             return refuse(AgentExit.CONFIGURATION, String.valueOf(invalid.getMessage()));
         }
         try {
-            LocalServer local = LocalServers.ofAgent(config, ShippedLibraries.guardScript(), protection);
-            local.lookAhead();
-            boolean mayFound = FoundingProcess.mayFound(config, isBootstrap);
-            OwnTransport transport = OwnTransport.of(config, mayFound);
-            FoundingResult founding = new FoundingProcess(
-                            config, FoundingTiming.DEFAULT.givenUpAfter(patience), this::rest, transport.connections())
+            LocalServer local = LocalServers.forAgent(config, ShippedLibraries.guardScript(), protection);
+            local.startEarlyChecks();
+            boolean mayBootstrap = BootstrapProcess.mayBootstrap(config, isBootstrap);
+            LocalTransport transport = LocalTransport.of(config, mayBootstrap);
+            BootstrapResult bootstrap = new BootstrapProcess(
+                            config, BootstrapTiming.DEFAULT.withDeadline(bootstrapTimeout), this::waitForOtherNodes, transport.connections())
                     .run(isBootstrap);
-            return founding.accept(new AfterFounding(config, local, transport));
+            return bootstrap.accept(new AfterBootstrap(config, local, transport));
         } catch (IdentityException e) {
             return refuse(AgentExit.PRECONDITION, String.valueOf(e.getMessage()));
         } catch (UncheckedIOException e) {
@@ -150,10 +150,10 @@ public final class AgentRun {
      * Reports readiness to systemd and then sleeps. The other nodes may start hours later, and the command that starts
      * the service must not wait for them.
      */
-    private void rest(Duration pause) throws InterruptedException {
+    private void waitForOtherNodes(Duration pause) throws InterruptedException {
         notices.status("waiting for the other nodes");
         notices.ready();
-        end.rest(pause);
+        end.sleep(pause);
     }
 
     private AgentExit cannotRun(Exception e) {
@@ -161,11 +161,11 @@ public final class AgentRun {
     }
 
     private AgentExit refuse(AgentExit exit, String message) {
-        tell(message);
+        printMessage(message);
         return exit;
     }
 
-    private void tell(String message) {
+    private void printMessage(String message) {
         messages.println("quorate-agent: " + message);
     }
 
@@ -173,43 +173,43 @@ public final class AgentRun {
      * Stops the node's remaining processes after the agent has closed. At this point PostgreSQL is down, or the agent
      * never managed it.
      */
-    private AgentExit endNode(AgentConfig config, StopOrder order) throws IOException, InterruptedException {
-        Optional<AgentExit> released = new ReleasedNode(config, order::tell).end();
-        if (released.isPresent()) {
-            if (released.get() == AgentExit.PRECONDITION) {
+    private AgentExit stopNode(AgentConfig config, NodeStopRequest order) throws IOException, InterruptedException {
+        Optional<AgentExit> detached = new DetachedNode(config, order::report).finish();
+        if (detached.isPresent()) {
+            if (detached.get() == AgentExit.PRECONDITION) {
                 order.failed("the data directory has not been fully detached yet: run 'quorate-agent stop' again");
             } else {
                 order.done();
             }
-            return released.get();
+            return detached.get();
         }
-        Optional<String> left = new NodeEnd(config, ShippedLibraries.guardScript(), order::tell).run(order.limit());
-        if (left.isPresent()) {
-            order.failed(left.get());
+        Optional<String> failure = new NodeShutdown(config, ShippedLibraries.guardScript(), order::report).run(order.limit());
+        if (failure.isPresent()) {
+            order.failed(failure.get());
             return AgentExit.FENCED;
         }
         order.done();
         return AgentExit.STOPPED;
     }
 
-    private final class AfterFounding implements FoundingResult.Handler<AgentExit> {
+    private final class AfterBootstrap implements BootstrapResult.Handler<AgentExit> {
         private final AgentConfig config;
         private final LocalServer local;
-        private final OwnTransport transport;
+        private final LocalTransport transport;
 
-        AfterFounding(AgentConfig config, LocalServer local, OwnTransport transport) {
+        AfterBootstrap(AgentConfig config, LocalServer local, LocalTransport transport) {
             this.transport = transport;
             this.config = config;
             this.local = local;
         }
 
         @Override
-        public AgentExit proceed(FoundingResult.Proceed founding) {
-            if (founding.isMoving() && !fence()) {
-                return refuse(AgentExit.FENCED, STILL_THERE);
+        public AgentExit proceed(BootstrapResult.Proceed bootstrap) {
+            if (bootstrap.isMovingToRecoveredGroup() && !fence()) {
+                return refuse(AgentExit.FENCED, SERVER_STILL_RUNNING);
             }
             try {
-                return untilEnded(founding);
+                return untilEnded(bootstrap);
             } catch (LogStartException | ListenException e) {
                 return refuse(AgentExit.PRECONDITION, String.valueOf(e.getMessage()));
             } catch (InterruptedException stopped) {
@@ -227,30 +227,30 @@ public final class AgentRun {
                     || (local.fence().getAsBoolean() && local.guard().markNoLease());
         }
 
-        private AgentExit untilEnded(FoundingResult.Proceed founding)
+        private AgentExit untilEnded(BootstrapResult.Proceed bootstrap)
                 throws LogStartException, ListenException, InterruptedException {
-            try (Agent agent = Agent.start(config, founding, local, transport, notices)) {
+            try (Agent agent = Agent.start(config, bootstrap, local, transport, notices)) {
                 notices.ready();
                 CompletableFuture<Boolean> unused =
-                        end.asked().thenApply(asked -> agent.ended().complete(AgentExit.OK));
+                        end.stopRequested().thenApply(asked -> agent.ended().complete(AgentExit.OK));
                 AgentExit exit = agent.ended().join();
-                Optional<StopOrder> order = end.order();
+                Optional<NodeStopRequest> order = end.order();
                 notices.stopping(order.map(asked -> asked.limit().time())
                         .orElse(Duration.ZERO)
-                        .plus(LONGEST_END));
+                        .plus(STOP_TIMEOUT));
                 if (order.isPresent()) {
                     agent.stopServer(order.get());
                 } else if (exit == AgentExit.OK) {
-                    agent.keepLease();
+                    agent.extendLeaseForRestart();
                 }
                 return exit;
             }
         }
 
         @Override
-        public AgentExit refused(FoundingResult.Refused refused) {
+        public AgentExit refused(BootstrapResult.Refused refused) {
             if (refused.isLeftBehind() && !fence()) {
-                return refuse(AgentExit.FENCED, STILL_THERE + "; " + refused.message());
+                return refuse(AgentExit.FENCED, SERVER_STILL_RUNNING + "; " + refused.message());
             }
             return refuse(refused.exit(), refused.message());
         }

@@ -14,296 +14,296 @@ import java.util.stream.Collectors;
 public enum ProblemCode {
     // The cluster as a whole
     NOT_INITIALIZED(
-            Harm.NO_PRIMARY,
+            ProblemSeverity.NO_PRIMARY,
             "the cluster has not been initialized",
             Hint.of("start every configured agent with --bootstrap; the cluster is created when all of them run")),
     NO_QUORUM(
-            Harm.NO_PRIMARY,
+            ProblemSeverity.NO_PRIMARY,
             "a majority of the voters is unreachable",
             Hint.of(
                     "start the agents that are down, or repair the network between them; no node can accept writes"
                             + " until then",
                     Hint.SHOW_AGENT_STATUS)),
     STATUS_UNCONFIRMED(
-            Harm.NO_PRIMARY,
+            ProblemSeverity.NO_PRIMARY,
             "no majority confirmed this status",
             Hint.of("try again in a few seconds, with the endpoints of all nodes")),
     NO_PRIMARY(
-            Harm.NO_PRIMARY,
+            ProblemSeverity.NO_PRIMARY,
             "the cluster has no primary",
             Hint.of("a failover takes a few seconds; if this persists, see the other problems and the agent logs")),
     PRIMARY_UNKNOWN(
-            Harm.NO_PRIMARY,
+            ProblemSeverity.NO_PRIMARY,
             "this node cannot determine the primary",
             Hint.of("query the other nodes: a majority of them may have continued without NODE")),
     LEASE_HOLDER_UNREACHABLE(
-            Harm.NO_PRIMARY,
+            ProblemSeverity.NO_PRIMARY,
             "the lease holder is unreachable",
             Hint.of("wait: the lease expires unless it is renewed, and then another node is promoted")),
     PROMOTION_PENDING(
-            Harm.NO_PRIMARY,
+            ProblemSeverity.NO_PRIMARY,
             "the lease holder is not yet primary",
             Hint.of("wait for the promotion; if this persists, see the agent log on NODE", Hint.SHOW_AGENT_LOG)),
     NO_LEASE_HOLDER(
-            Harm.NO_PRIMARY,
+            ProblemSeverity.NO_PRIMARY,
             "no node holds the lease",
             Hint.of("wait for the election; if this persists, the problems of the nodes show why none can be"
                     + " promoted")),
     DETACHING(
-            Harm.NO_PRIMARY,
+            ProblemSeverity.NO_PRIMARY,
             "the data is being detached from Quorate",
             Hint.of(
                     "wait until PostgreSQL on NODE has stopped, or resume the cluster with 'clusterctl detach"
                             + " --cancel'",
                     "clusterctl detach --cancel")),
     DETACHED(
-            Harm.NO_PRIMARY,
+            ProblemSeverity.NO_PRIMARY,
             "the data has been detached from Quorate",
             Hint.of(
                     "run 'quorate-agent stop' on NODE, which waits until the data directory is free, then start"
                             + " PostgreSQL there without Quorate",
                     "quorate-agent stop")),
     SYSTEM_IDENTIFIERS_DIFFER(
-            Harm.NO_PRIMARY,
+            ProblemSeverity.NO_PRIMARY,
             "the nodes have data of different database systems",
             Hint.of("keep the data directory that the cluster should use, and move the others aside")),
     WRITES_BLOCKED(
-            Harm.WRITES_WAIT,
+            ProblemSeverity.WRITES_WAIT,
             "the primary does not accept writes",
             Hint.of("wait a few seconds; if this persists, see the problems of the nodes")),
     SWITCHOVER_PENDING(
-            Harm.WRITES_WAIT,
+            ProblemSeverity.WRITES_WAIT,
             "a switchover or failover is taking unusually long",
             Hint.of("wait: the coordinator cancels it when it makes no progress; the agent log on NODE shows what"
                     + " it waits for")),
-    PAUSED(Harm.NO_SUCCESSOR, "automatic failover is paused", Hint.of("clusterctl resume", "clusterctl resume")),
+    PAUSED(ProblemSeverity.NO_SUCCESSOR, "automatic failover is paused", Hint.of("clusterctl resume", "clusterctl resume")),
     RESUMING(
-            Harm.NO_SUCCESSOR,
+            ProblemSeverity.NO_SUCCESSOR,
             "automatic failover is being resumed",
             Hint.of("wait; if this persists, start the agent of the lease holder")),
     NO_FAILOVER_CANDIDATE(
-            Harm.NO_SUCCESSOR,
+            ProblemSeverity.NO_SUCCESSOR,
             "no standby could be promoted",
             Hint.of("repair a standby or add one; the problems of the nodes show why they cannot be promoted")),
-    EVEN_VOTER_COUNT(Harm.ADVICE, "the number of voters is even", Hint.of("add a witness, or remove a node")),
+    EVEN_VOTER_COUNT(ProblemSeverity.ADVICE, "the number of voters is even", Hint.of("add a witness, or remove a node")),
     AGENT_OUTDATED(
-            Harm.ADVICE,
+            ProblemSeverity.ADVICE,
             "an agent does not support the newest Raft log format",
             Hint.of("upgrade that agent; until then the other agents can still be downgraded")),
 
     // Availability and role of a node
     NODE_UNREACHABLE(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the node does not report",
             Hint.of(
                     "check the host and the network, and start the agent; the node rejoins automatically",
                     Hint.SHOW_AGENT_STATUS)),
     ENDPOINT_UNREACHABLE(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "an endpoint did not answer the client",
             Hint.of("check the address, and the network between this host and that node")),
-    PEER_CONNECTION_FAILED(Harm.NODE, "the agent cannot connect to another agent", Hints.AGENT_LOG),
-    AGENT_TLS_SETUP_FAILED(Harm.NODE, "the agent could not set up TLS", Hints.AGENT_LOG),
-    RAFT_LOG_BEHIND(Harm.NODE, "the agent has not caught up with the Raft log", Hints.AGENT_LOG),
+    PEER_CONNECTION_FAILED(ProblemSeverity.NODE, "the agent cannot connect to another agent", Hints.AGENT_LOG),
+    AGENT_TLS_SETUP_FAILED(ProblemSeverity.NODE, "the agent could not set up TLS", Hints.AGENT_LOG),
+    RAFT_LOG_BEHIND(ProblemSeverity.NODE, "the agent has not caught up with the Raft log", Hints.AGENT_LOG),
     MAINTENANCE(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the node is in maintenance",
             Hint.of(
                     "when you are done: clusterctl member set NODE --maintenance off",
                     "clusterctl member set NODE --maintenance off")),
     MAINTENANCE_PENDING(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the node is entering maintenance",
             Hint.of("wait a few seconds until the primary no longer depends on this node; do not touch its"
                     + " PostgreSQL before then")),
-    NODE_STOPPING(Harm.NODE, "the node is being stopped", Hints.AGENT_LOG),
-    NODE_FENCED(Harm.NODE, "PostgreSQL is fenced and does not stream", Hints.AGENT_LOG),
+    NODE_STOPPING(ProblemSeverity.NODE, "the node is being stopped", Hints.AGENT_LOG),
+    NODE_FENCED(ProblemSeverity.NODE, "PostgreSQL is fenced and does not stream", Hints.AGENT_LOG),
     PRIMARY_WITHOUT_LEASE(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "PostgreSQL runs as a primary without the lease",
             Hint.of("the node is fenced when its lease deadline passes; if that does not happen, stop PostgreSQL"
                     + " on it")),
     GUARD_DOWN(
-            Harm.WRITES_WAIT,
+            ProblemSeverity.WRITES_WAIT,
             "the guard of the lease holder is not running",
             Hint.of(
                     "the node cannot renew the lease or be promoted without a guard; the agent log shows why the"
                             + " guard exited",
                     Hint.SHOW_AGENT_LOG)),
-    GUARD_NOT_READY(Harm.NODE, "the guard is untested or too slow for the lease duration", Hints.AGENT_LOG),
-    LEASE_RETURNED(Harm.NODE, "the node has just returned the lease", Hints.AGENT_LOG),
-    NOT_ELECTABLE(Harm.NODE, "the node cannot be promoted", Hints.AGENT_LOG),
-    ADOPTION_BLOCKED(Harm.NODE, "the existing data directory cannot be adopted", Hints.AGENT_LOG),
+    GUARD_NOT_READY(ProblemSeverity.NODE, "the guard is untested or too slow for the lease duration", Hints.AGENT_LOG),
+    LEASE_RETURNED(ProblemSeverity.NODE, "the node has just returned the lease", Hints.AGENT_LOG),
+    NOT_ELECTABLE(ProblemSeverity.NODE, "the node cannot be promoted", Hints.AGENT_LOG),
+    ADOPTION_BLOCKED(ProblemSeverity.NODE, "the existing data directory cannot be adopted", Hints.AGENT_LOG),
 
     // The server and its data directory
-    POSTGRES_STOPPED(Harm.NODE, "PostgreSQL is stopped", Hints.AGENT_LOG),
-    POSTGRES_UNRESPONSIVE(Harm.NODE, "PostgreSQL does not respond", Hints.AGENT_LOG),
-    POSTGRES_QUERY_FAILED(Harm.NODE, "the agent could not query PostgreSQL", Hints.AGENT_LOG),
-    DISK_WRITES_HANG(Harm.NODE, "PostgreSQL cannot complete writes to its disk", Hints.AGENT_LOG),
-    AGENT_LOGIN_REFUSED(Harm.NODE, "PostgreSQL refuses connections of the agent", Hints.AGENT_LOG),
-    START_FAILED(Harm.NODE, "could not start PostgreSQL", Hints.RETRIED),
-    PROMOTION_FAILED(Harm.NODE, "could not promote PostgreSQL", Hints.RETRIED),
-    OPERATION_FAILED(Harm.NODE, "an operation of the agent failed", Hints.RETRIED),
-    SERVER_LOG_UNREADABLE(Harm.NODE, "could not read the server log", Hints.RETRIED),
-    SERVER_LOG_REDIRECTED(Harm.NODE, "the server log is redirected until the next restart", Hints.AGENT_LOG),
+    POSTGRES_STOPPED(ProblemSeverity.NODE, "PostgreSQL is stopped", Hints.AGENT_LOG),
+    POSTGRES_UNRESPONSIVE(ProblemSeverity.NODE, "PostgreSQL does not respond", Hints.AGENT_LOG),
+    POSTGRES_QUERY_FAILED(ProblemSeverity.NODE, "the agent could not query PostgreSQL", Hints.AGENT_LOG),
+    DISK_WRITES_HANG(ProblemSeverity.NODE, "PostgreSQL cannot complete writes to its disk", Hints.AGENT_LOG),
+    AGENT_LOGIN_REFUSED(ProblemSeverity.NODE, "PostgreSQL refuses connections of the agent", Hints.AGENT_LOG),
+    START_FAILED(ProblemSeverity.NODE, "could not start PostgreSQL", Hints.RETRIED),
+    PROMOTION_FAILED(ProblemSeverity.NODE, "could not promote PostgreSQL", Hints.RETRIED),
+    OPERATION_FAILED(ProblemSeverity.NODE, "an operation of the agent failed", Hints.RETRIED),
+    SERVER_LOG_UNREADABLE(ProblemSeverity.NODE, "could not read the server log", Hints.RETRIED),
+    SERVER_LOG_REDIRECTED(ProblemSeverity.NODE, "the server log is redirected until the next restart", Hints.AGENT_LOG),
     DATA_REPLACED(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the node has data that the cluster has replaced",
             Hint.of("wait: the node clones the primary as soon as there is one")),
     DATA_FOREIGN(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the node has data of another database system",
             Hint.of("move the data directory aside, so that the node clones the primary")),
-    DATA_UNMANAGED(Harm.NODE, "the data directory does not belong to this cluster", Hints.AGENT_LOG),
-    DATA_DIRECTORY_MOVED(Harm.NODE, "the data directory was moved while PostgreSQL was running", Hints.AGENT_LOG),
-    INCARNATION_UNKNOWN(Harm.NODE, "could not determine the incarnation of the data directory", Hints.AGENT_LOG),
-    TIMELINE_UNKNOWN(Harm.NODE, "the WAL is on a timeline that this cluster did not create", Hints.AGENT_LOG),
-    TABLESPACE_SHARED(Harm.NODE, "a tablespace shares a directory with retained data", Hints.AGENT_LOG),
-    RETAINED_DATA_UNREADABLE(Harm.NODE, "could not inspect the retained WAL and data directories", Hints.AGENT_LOG),
+    DATA_UNMANAGED(ProblemSeverity.NODE, "the data directory does not belong to this cluster", Hints.AGENT_LOG),
+    DATA_DIRECTORY_MOVED(ProblemSeverity.NODE, "the data directory was moved while PostgreSQL was running", Hints.AGENT_LOG),
+    INCARNATION_UNKNOWN(ProblemSeverity.NODE, "could not determine the incarnation of the data directory", Hints.AGENT_LOG),
+    TIMELINE_UNKNOWN(ProblemSeverity.NODE, "the WAL is on a timeline that this cluster did not create", Hints.AGENT_LOG),
+    TABLESPACE_SHARED(ProblemSeverity.NODE, "a tablespace shares a directory with retained data", Hints.AGENT_LOG),
+    RETAINED_DATA_UNREADABLE(ProblemSeverity.NODE, "could not inspect the retained WAL and data directories", Hints.AGENT_LOG),
 
     // Replication
     NOT_STREAMING(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the standby does not stream",
             Hint.of("wait; if this persists, see the agent log and the server log", Hint.SHOW_AGENT_LOG)),
     WRONG_UPSTREAM(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the standby streams from a node that is not the primary",
             Hint.of(
                     "wait: the agent points the standby to the primary; if this persists, see the agent log",
                     Hint.SHOW_AGENT_LOG)),
     REPLICATION_LAG(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the standby lags too far for an automatic failover",
             Hint.of("check the disk and the network of this node, and look for long interruptions of replication")),
     REPLAY_PAUSED(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "WAL replay is paused",
             Hint.of("run SELECT pg_wal_replay_resume() on this standby", "SELECT pg_wal_replay_resume()")),
     REPLAY_DELAYED(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "recovery_min_apply_delay is set",
             Hint.of(
                     "if the delay is not intended, set it to 0 and run 'clusterctl reload NODE'",
                     "clusterctl reload NODE")),
-    WAL_RECEIVER_ERROR(Harm.NODE, "the WAL receiver reports an error", Hints.RETRIED),
-    WAL_RECEIVER_IDLE(Harm.NODE, "the standby has not requested the WAL that the primary has", Hints.RETRIED),
-    WAL_DIVERGED(Harm.NODE, "the standby's WAL has diverged from the primary's", Hints.RETRIED),
-    WAL_REMOVED(Harm.NODE, "the primary has removed WAL that the standby needs", Hints.RETRIED),
-    UPSTREAM_CHECK_FAILED(Harm.NODE, "could not compare the standby's WAL with the primary's", Hints.RETRIED),
+    WAL_RECEIVER_ERROR(ProblemSeverity.NODE, "the WAL receiver reports an error", Hints.RETRIED),
+    WAL_RECEIVER_IDLE(ProblemSeverity.NODE, "the standby has not requested the WAL that the primary has", Hints.RETRIED),
+    WAL_DIVERGED(ProblemSeverity.NODE, "the standby's WAL has diverged from the primary's", Hints.RETRIED),
+    WAL_REMOVED(ProblemSeverity.NODE, "the primary has removed WAL that the standby needs", Hints.RETRIED),
+    UPSTREAM_CHECK_FAILED(ProblemSeverity.NODE, "could not compare the standby's WAL with the primary's", Hints.RETRIED),
     CLONE_FAILED(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "could not clone the primary",
             Hint.of(
                     "the previous data is still in use; to replace it, fix the error and run 'clusterctl reinit"
                             + " NODE'",
                     "clusterctl reinit NODE")),
     REWIND_FAILED(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "could not rewind the node",
             Hint.of(
                     "wait: the agent retries the rewind, and clones the node if it keeps failing; 'clusterctl"
                             + " reinit NODE' starts a clone now",
                     "clusterctl reinit NODE")),
-    REJOIN_UNFINISHED(Harm.NODE, "a clone or rewind is unfinished", Hints.AGENT_LOG),
-    REPLICATION_LOGIN_REFUSED(Harm.NODE, "PostgreSQL refuses replication connections of the agent", Hints.AGENT_LOG),
-    REPLICATION_TLS_REFUSED(Harm.NODE, "PostgreSQL refuses replication connections over TLS", Hints.AGENT_LOG),
-    SLOT_NOT_READY(Harm.NODE, "a permanent replication slot is not in its configured state", Hints.AGENT_LOG),
-    SLOT_DATA_LOST(Harm.NODE, "the consumer of a replication slot has missed changes", Hints.AGENT_LOG),
-    SLOTS_EXCEED_SETTINGS(Harm.NODE, "logical replication slots prevent lowering a parameter", Hints.AGENT_LOG),
+    REJOIN_UNFINISHED(ProblemSeverity.NODE, "a clone or rewind is unfinished", Hints.AGENT_LOG),
+    REPLICATION_LOGIN_REFUSED(ProblemSeverity.NODE, "PostgreSQL refuses replication connections of the agent", Hints.AGENT_LOG),
+    REPLICATION_TLS_REFUSED(ProblemSeverity.NODE, "PostgreSQL refuses replication connections over TLS", Hints.AGENT_LOG),
+    SLOT_NOT_READY(ProblemSeverity.NODE, "a permanent replication slot is not in its configured state", Hints.AGENT_LOG),
+    SLOT_DATA_LOST(ProblemSeverity.NODE, "the consumer of a replication slot has missed changes", Hints.AGENT_LOG),
+    SLOTS_EXCEED_SETTINGS(ProblemSeverity.NODE, "logical replication slots prevent lowering a parameter", Hints.AGENT_LOG),
 
     // Configuration
     RESTART_PENDING(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "a change requires a restart",
             Hint.of("run 'clusterctl restart --pending' to apply it", "clusterctl restart --pending")),
-    SETTINGS_NOT_APPLIED(Harm.NODE, "the cluster-wide settings are not in effect on this node", Hints.AGENT_LOG),
-    SETTINGS_RAISED(Harm.NODE, "parameters were raised to match the primary", Hints.AGENT_LOG),
-    SETTING_IGNORED(Harm.NODE, "a parameter in a configuration file has no effect", Hints.AGENT_LOG),
-    SETTING_REVERTED(Harm.NODE, "the agent reverted a parameter change", Hints.AGENT_LOG),
-    SESSION_SETTING_UNSAFE(Harm.NODE, "a role or database has an unsafe parameter", Hints.AGENT_LOG),
-    CONFIGURATION_SUSPECT(Harm.NODE, "a configuration file looks incomplete or malformed", Hints.AGENT_LOG),
+    SETTINGS_NOT_APPLIED(ProblemSeverity.NODE, "the cluster-wide settings are not in effect on this node", Hints.AGENT_LOG),
+    SETTINGS_RAISED(ProblemSeverity.NODE, "parameters were raised to match the primary", Hints.AGENT_LOG),
+    SETTING_IGNORED(ProblemSeverity.NODE, "a parameter in a configuration file has no effect", Hints.AGENT_LOG),
+    SETTING_REVERTED(ProblemSeverity.NODE, "the agent reverted a parameter change", Hints.AGENT_LOG),
+    SESSION_SETTING_UNSAFE(ProblemSeverity.NODE, "a role or database has an unsafe parameter", Hints.AGENT_LOG),
+    CONFIGURATION_SUSPECT(ProblemSeverity.NODE, "a configuration file looks incomplete or malformed", Hints.AGENT_LOG),
     TLS_SETTINGS_INVALID(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the TLS settings of PostgreSQL are invalid",
             Hint.of("correct the file or the parameter; the agent applies the change within seconds")),
-    LIBRARY_MISSING(Harm.NODE, "a preloaded library is not installed", Hints.AGENT_LOG),
-    ROLES_INVALID(Harm.NODE, "the database roles that Quorate needs could not be repaired", Hints.AGENT_LOG),
+    LIBRARY_MISSING(ProblemSeverity.NODE, "a preloaded library is not installed", Hints.AGENT_LOG),
+    ROLES_INVALID(ProblemSeverity.NODE, "the database roles that Quorate needs could not be repaired", Hints.AGENT_LOG),
 
     // Conditions that the health checks find
-    XID_LIMIT(Harm.WRITES_WAIT, "PostgreSQL refuses writes to avoid transaction ID wraparound", Hints.VACUUM),
+    XID_LIMIT(ProblemSeverity.WRITES_WAIT, "PostgreSQL refuses writes to avoid transaction ID wraparound", Hints.VACUUM),
     MULTIXACT_LIMIT(
-            Harm.WRITES_WAIT, "PostgreSQL refuses shared row locks to avoid multixact wraparound", Hints.VACUUM),
+            ProblemSeverity.WRITES_WAIT, "PostgreSQL refuses shared row locks to avoid multixact wraparound", Hints.VACUUM),
     READ_ONLY(
-            Harm.WRITES_WAIT,
+            ProblemSeverity.WRITES_WAIT,
             "the application's transactions are read-only",
             Hint.of("reset default_transaction_read_only where it is set, in a session that has run SET"
                     + " default_transaction_read_only = off")),
     CONNECTIONS_REFUSED(
-            Harm.WRITES_WAIT,
+            ProblemSeverity.WRITES_WAIT,
             "PostgreSQL refuses the application's connections",
             Hint.of("correct the cause as a superuser; if the application uses another role or database, set postgres.application_role and postgres.application_database in the agent configuration files")),
     CONNECTIONS_EXHAUSTED(
-            Harm.WRITES_WAIT,
+            ProblemSeverity.WRITES_WAIT,
             "PostgreSQL has no free connection for clients",
             Hint.of("terminate idle sessions as a superuser, or raise max_connections")),
     COMMITS_WAIT(
-            Harm.WRITES_WAIT,
+            ProblemSeverity.WRITES_WAIT,
             "commits are waiting for a synchronous standby",
             Hint.of("check the standbys in pg_stat_replication; with synchronous_commit = remote_apply, also check"
                     + " their replay")),
     CERTIFICATE_INVALID(
-            Harm.WRITES_WAIT, "clients that verify the server certificate cannot connect", Hints.CERTIFICATE),
-    VOLUME_FULL(Harm.WRITES_WAIT, "a volume of PostgreSQL is full or not writable", Hints.DISK),
+            ProblemSeverity.WRITES_WAIT, "clients that verify the server certificate cannot connect", Hints.CERTIFICATE),
+    VOLUME_FULL(ProblemSeverity.WRITES_WAIT, "a volume of PostgreSQL is full or not writable", Hints.DISK),
     REPLAY_STALLED(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "WAL replay is stalled",
             Hint.of(
                     "cancel the queries that conflict with recovery on this standby, or restart it with"
                             + " 'clusterctl restart NODE'",
                     "clusterctl restart NODE")),
     CHECK_FAILED(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the state of PostgreSQL is unknown",
             Hint.of("check the server log and the load of this node; the agent repeats its check")),
-    WRAPAROUND_NEAR(Harm.NODE, "PostgreSQL is approaching wraparound", Hints.VACUUM),
-    CERTIFICATE_EXPIRING(Harm.NODE, "the server certificate expires soon", Hints.CERTIFICATE),
+    WRAPAROUND_NEAR(ProblemSeverity.NODE, "PostgreSQL is approaching wraparound", Hints.VACUUM),
+    CERTIFICATE_EXPIRING(ProblemSeverity.NODE, "the server certificate expires soon", Hints.CERTIFICATE),
     CONFIGURATION_INVALID(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "a configuration file of PostgreSQL is invalid",
             Hint.of("correct the file, then run 'clusterctl reload'", "clusterctl reload")),
-    DISK_LOW(Harm.NODE, "disk space is low", Hints.DISK),
-    DISK_CRITICAL(Harm.NODE, "disk space is almost exhausted", Hints.DISK),
+    DISK_LOW(ProblemSeverity.NODE, "disk space is low", Hints.DISK),
+    DISK_CRITICAL(ProblemSeverity.NODE, "disk space is almost exhausted", Hints.DISK),
     STOPPED_FOR_DISK(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "PostgreSQL was stopped to protect the Raft log from a full volume",
             Hint.of("enlarge the volume or remove other files from it, but never files in pg_wal; PostgreSQL then"
                     + " starts by itself")),
 
     // WAL archive, backups and dumps
     ARCHIVE_STUCK(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "WAL archiving fails",
             Hint.of("fix the error of archive_command, which is in the server log. Until then WAL accumulates on"
                     + " disk and is lost if the nodes are lost")),
-    INHERITED_WAL_NOT_ARCHIVED(Harm.NODE, "could not archive WAL of a previous primary", Hints.AGENT_LOG),
-    OWN_WAL_NOT_ARCHIVED(Harm.NODE, "could not archive WAL that this node wrote as primary", Hints.AGENT_LOG),
+    INHERITED_WAL_NOT_ARCHIVED(ProblemSeverity.NODE, "could not archive WAL of a previous primary", Hints.AGENT_LOG),
+    OWN_WAL_NOT_ARCHIVED(ProblemSeverity.NODE, "could not archive WAL that this node wrote as primary", Hints.AGENT_LOG),
     REPOSITORY_FULL(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the backup repository is low on disk space",
             Hint.of(
                     "free disk space there, or keep fewer backups with 'clusterctl backup setup --keep N'",
                     "clusterctl backup setup --keep N")),
     BACKUP_FAILED(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "could not make a backup",
             Hint.of(
                     "fix the error; the agent retries automatically, and 'clusterctl backup now' retries"
                             + " immediately",
                     "clusterctl backup now")),
-    BACKUP_OVERDUE(Harm.NODE, "a scheduled backup is overdue", Hints.BACK_UP),
+    BACKUP_OVERDUE(ProblemSeverity.NODE, "a scheduled backup is overdue", Hints.BACK_UP),
     PROOF_FAILED(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the newest backup failed verification",
             Hint.of(
                     "fix the error, or make a new backup with 'clusterctl backup now --type full'; then run"
@@ -311,22 +311,22 @@ public enum ProblemCode {
                     "clusterctl backup now --type full",
                     "clusterctl backup verify")),
     PROOF_OVERDUE(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "a scheduled backup verification is overdue",
             Hint.of(
                     "'clusterctl backup verify' verifies the newest backup, or reports why it cannot",
                     "clusterctl backup verify")),
     DUMP_FAILED(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "could not dump the databases",
             Hint.of("fix the error; the agent retries automatically and keeps the previous dumps")),
     DUMP_OVERDUE(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "a scheduled dump is overdue",
             Hint.of("check whether the dump directory responds and whether pg_dump waits for a lock"
                     + " (pg_stat_activity)")),
     BACKUP_DAMAGED(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the newest backup is damaged",
             Hint.of(
                     "if pages are damaged, repair them on the primary (REINDEX an index, or switch over to a"
@@ -334,18 +334,18 @@ public enum ProblemCode {
                             + " backups do not expire meanwhile",
                     "clusterctl backup now --type full")),
     BACKUP_INCOMPLETE(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "files of older backups are missing from the repository",
             Hint.of("copy the files back, or remove these backups with pgBackRest's expire command and its option"
                     + " --set")),
-    BACKUP_MISSING(Harm.NODE, "the current data has no backup", Hints.BACK_UP),
+    BACKUP_MISSING(ProblemSeverity.NODE, "the current data has no backup", Hints.BACK_UP),
     BACKUP_IN_FUTURE(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "a backup is dated in the future",
             Hint.of("correct the clocks. pgBackRest may refuse new backups until that time has come or that backup"
                     + " is removed")),
     ARCHIVING_OFF(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "WAL is not archived",
             Hint.of(
                     "run 'clusterctl restart --pending' to apply archive_mode, which 'clusterctl backup setup'"
@@ -353,31 +353,31 @@ public enum ProblemCode {
                     "clusterctl restart --pending",
                     "clusterctl backup setup")),
     ARCHIVE_GAP(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "WAL is missing from the archive",
             Hint.of(
                     "check archive_command, archive-push-queue-max and the repository's mount on each node."
                             + " Recovery is possible again after the next backup: 'clusterctl backup now'",
                     "clusterctl backup now")),
     PAST_ARCHIVE_GAP(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "WAL between older backups is missing from the archive",
             Hint.of(
                     "a later backup exists. Find the cause, then run 'clusterctl backup verify' to clear this"
                             + " alarm",
                     "clusterctl backup verify")),
     REPOSITORY_UNAVAILABLE(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the backup repository is unavailable",
             Hint.of("mount the repository on this node, or correct pgBackRest's configuration. WAL stays in pg_wal"
                     + " until then")),
     REPOSITORY_DIFFERS(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "this node does not see the primary's backup repository",
             Hint.of("mount the same repository on all nodes. After a failover this node would archive WAL to the"
                     + " wrong location")),
     REPOSITORY_OUTDATED(
-            Harm.NODE,
+            ProblemSeverity.NODE,
             "the backup repository has lost its newest backup",
             Hint.of(
                     "check whether the repository was replaced by an older copy or the wrong volume is mounted. If"
@@ -386,19 +386,19 @@ public enum ProblemCode {
                     "clusterctl backup verify")),
 
     // Notes
-    OPERATION_IN_PROGRESS(Harm.NOTE, "a long operation is in progress", Hint.NONE),
-    POSTGRES_SLOW(Harm.NOTE, "PostgreSQL is slow", Hint.NONE),
-    LOAD_UNPROTECTED(Harm.NOTE, "the agent is not protected from PostgreSQL's CPU load", Hint.NONE),
-    WAL_DISCARDED(Harm.NOTE, "a rewind or clone discarded WAL, and a copy is retained", Hint.NONE),
-    DATA_DIRECTORY_RETAINED(Harm.NOTE, "a previous data directory is retained", Hint.NONE),
-    UNCONFIRMED_WAL_RETAINED(Harm.NOTE, "copies of WAL segments that archive_command refused are retained", Hint.NONE),
-    SETTING_NOT_ADOPTED(Harm.NOTE, "a setting of the adopted server was not made cluster-wide", Hint.NONE),
-    DATABASE_NOT_DUMPED(Harm.NOTE, "the newest dump omits a database", Hint.NONE),
-    EXTERNAL_BACKUPS(Harm.NOTE, "backups are started on the repository host", Hint.NONE),
-    ARCHIVE_GAP_ACKNOWLEDGED(Harm.NOTE, "an acknowledged gap remains in the WAL archive", Hint.NONE),
+    OPERATION_IN_PROGRESS(ProblemSeverity.NOTE, "a long operation is in progress", Hint.NONE),
+    POSTGRES_SLOW(ProblemSeverity.NOTE, "PostgreSQL is slow", Hint.NONE),
+    LOAD_UNPROTECTED(ProblemSeverity.NOTE, "the agent is not protected from PostgreSQL's CPU load", Hint.NONE),
+    WAL_DISCARDED(ProblemSeverity.NOTE, "a rewind or clone discarded WAL, and a copy is retained", Hint.NONE),
+    DATA_DIRECTORY_RETAINED(ProblemSeverity.NOTE, "a previous data directory is retained", Hint.NONE),
+    UNCONFIRMED_WAL_RETAINED(ProblemSeverity.NOTE, "copies of WAL segments that archive_command refused are retained", Hint.NONE),
+    SETTING_NOT_ADOPTED(ProblemSeverity.NOTE, "a setting of the adopted server was not made cluster-wide", Hint.NONE),
+    DATABASE_NOT_DUMPED(ProblemSeverity.NOTE, "the newest dump omits a database", Hint.NONE),
+    EXTERNAL_BACKUPS(ProblemSeverity.NOTE, "backups are started on the repository host", Hint.NONE),
+    ARCHIVE_GAP_ACKNOWLEDGED(ProblemSeverity.NOTE, "an acknowledged gap remains in the WAL archive", Hint.NONE),
 
     // Other versions
-    UNKNOWN(Harm.NODE, "the details are not shown without a login", Hints.AGENT_LOG);
+    UNKNOWN(ProblemSeverity.NODE, "the details are not shown without a login", Hints.AGENT_LOG);
 
     /** Holds the hints that several codes share. */
     private static final class Hints {
@@ -422,13 +422,13 @@ public enum ProblemCode {
     private static final Map<String, ProblemCode> BY_ID =
             Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(ProblemCode::id, code -> code));
 
-    private final Harm harm;
+    private final ProblemSeverity harm;
     private final String summary;
 
     @SuppressWarnings("ImmutableEnumChecker") // A hint copies its list of commands.
     private final Hint hint;
 
-    ProblemCode(Harm harm, String summary, Hint hint) {
+    ProblemCode(ProblemSeverity harm, String summary, Hint hint) {
         this.harm = harm;
         this.summary = summary;
         this.hint = hint;
@@ -445,7 +445,7 @@ public enum ProblemCode {
     }
 
     /** Returns the usual effect. A condition that blocks writes on the primary is only a warning on a standby. */
-    public Harm harm() {
+    public ProblemSeverity harm() {
         return harm;
     }
 

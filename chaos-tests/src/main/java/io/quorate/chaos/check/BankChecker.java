@@ -34,12 +34,12 @@ public record BankChecker(Set<Integer> accounts, long total, boolean allowsNegat
         long transfers =
                 history.attempts(Transfer.class).stream().filter(Attempt::isOk).count();
         findings.reads(reads);
-        findings.figure("transfers-acknowledged", transfers);
+        findings.recordStatistic("transfers-acknowledged", transfers);
         if (reads.isEmpty()) {
-            findings.doubt("no client read the balances");
+            findings.markInconclusive("no client read the balances");
         }
         if (transfers == 0) {
-            findings.doubt("no transfer was acknowledged");
+            findings.markInconclusive("no transfer was acknowledged");
         }
         reads.forEach(read -> check(read, findings));
         return findings.result(name(), reads.size() + " snapshots with a sum of " + total);
@@ -49,11 +49,11 @@ public record BankChecker(Set<Integer> accounts, long total, boolean allowsNegat
         Map<Integer, Long> balances = ((Balances) read.operation()).byAccount().orElseThrow();
         long sum = balances.values().stream().mapToLong(Long::longValue).sum();
         if (!balances.keySet().equals(accounts)) {
-            findings.offend("the accounts are " + balances.keySet() + ", not " + accounts, read);
+            findings.reportViolation("the accounts are " + balances.keySet() + ", not " + accounts, read);
         } else if (sum != total) {
-            findings.offend("the balances add up to " + sum + ", not " + total, read);
+            findings.reportViolation("the balances add up to " + sum + ", not " + total, read);
         } else if (!allowsNegative && balances.values().stream().anyMatch(balance -> balance < 0)) {
-            findings.offend("an account is overdrawn: " + balances, read);
+            findings.reportViolation("an account is overdrawn: " + balances, read);
         }
     }
 }

@@ -27,7 +27,7 @@ public final class Commits {
     /** Returns the commit that completed first among those of all later epochs. */
     public Optional<Attempt> firstAfter(long epoch) {
         return byCompletion.stream()
-                .filter(commit -> EpochLadder.epoch(commit) > epoch)
+                .filter(commit -> NewestEpochIndex.epoch(commit) > epoch)
                 .findFirst();
     }
 

@@ -35,9 +35,9 @@ public record ConvergenceChecker(Set<String> nodes, List<NodeReport> reports) im
         nodes.stream()
                 .filter(node -> !answered.contains(node))
                 .sorted()
-                .forEach(node -> findings.doubt(node + " did not report its role"));
+                .forEach(node -> findings.markInconclusive(node + " did not report its role"));
         List<NodeReport> primaries = of(Role.PRIMARY);
-        findings.figure("primaries", primaries.size());
+        findings.recordStatistic("primaries", primaries.size());
         if (primaries.size() > 1) {
             findings.offend("there are several primaries: " + primaries, List.of());
         } else if (primaries.size() == 1) {
@@ -65,7 +65,7 @@ public record ConvergenceChecker(Set<String> nodes, List<NodeReport> reports) im
                     List.of());
         }
         if (standby.digest().isEmpty() || primary.digest().isEmpty()) {
-            findings.doubt("the content of " + standby.node() + " was not compared with that of " + primary.node());
+            findings.markInconclusive("the content of " + standby.node() + " was not compared with that of " + primary.node());
         } else if (!standby.digest().equals(primary.digest())) {
             findings.offend("the content of " + standby.node() + " differs from that of " + primary.node(), List.of());
         }

@@ -24,38 +24,38 @@ public final class CounterChecker implements Checker {
     public CheckResult check(History history) {
         Findings findings = new Findings();
         Epochs epochs = new Epochs(history);
-        NavigableMap<Long, Long> least = new TreeMap<>();
-        NavigableMap<Long, Long> most = new TreeMap<>();
+        NavigableMap<Long, Long> lowerBounds = new TreeMap<>();
+        NavigableMap<Long, Long> upperBounds = new TreeMap<>();
         for (Attempt increment : history.attempts(Increment.class)) {
             long by = ((Increment) increment.operation()).by();
             if (increment.isOk()) {
-                least.merge(increment.last().index(), by, Long::sum);
+                lowerBounds.merge(increment.last().index(), by, Long::sum);
             }
             if (increment.outcome() != Outcome.FAIL) {
-                most.merge(increment.invocation().index(), by, Long::sum);
+                upperBounds.merge(increment.invocation().index(), by, Long::sum);
             }
         }
-        if (least.isEmpty()) {
-            findings.doubt("no increment was acknowledged");
+        if (lowerBounds.isEmpty()) {
+            findings.markInconclusive("no increment was acknowledged");
         }
-        accumulate(least);
-        accumulate(most);
+        accumulate(lowerBounds);
+        accumulate(upperBounds);
         List<Attempt> reads =
                 history.attempts(Count.class).stream().filter(Attempt::isOk).toList();
         for (Attempt read : reads) {
             long value = ((Count) read.operation()).value().orElseThrow();
             long lower = epochs.isOfNewestPrimary(read)
-                    ? before(least, read.invocation().index())
+                    ? before(lowerBounds, read.invocation().index())
                     : 0;
-            long upper = before(most, read.last().index());
+            long upper = before(upperBounds, read.last().index());
             if (value < lower) {
-                findings.offend("the counter is " + value + ", below the " + lower + " acknowledged before the read", read);
+                findings.reportViolation("the counter is " + value + ", below the " + lower + " acknowledged before the read", read);
             } else if (value > upper) {
-                findings.offend("the counter is " + value + ", above the " + upper + " requested so far", read);
+                findings.reportViolation("the counter is " + value + ", above the " + upper + " requested so far", read);
             }
         }
         if (reads.stream().noneMatch(epochs::isOfNewestPrimary)) {
-            findings.doubt("no read was answered by the newest primary");
+            findings.markInconclusive("no read was answered by the newest primary");
         }
         findings.reads(reads);
         return findings.result(name(), reads.size() + " reads within their bounds");

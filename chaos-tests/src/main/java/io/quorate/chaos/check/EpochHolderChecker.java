@@ -21,19 +21,19 @@ public final class EpochHolderChecker implements Checker {
     @Override
     public CheckResult check(History history) {
         Findings findings = new Findings();
-        new Epochs(history).doubtUnlessStamped(findings);
+        new Epochs(history).requireStamps(findings);
         Map<Long, Attempt> firstOfEpoch = new HashMap<>();
-        Map<String, EpochLadder> ladders = new HashMap<>();
+        Map<String, NewestEpochIndex> indexes = new HashMap<>();
         for (Attempt answer : stamped(history)) {
             Stamp stamp = answer.stamp().orElseThrow();
             if (stamp.isPrimary()) {
                 checkHolder(firstOfEpoch.computeIfAbsent(stamp.epoch(), epoch -> answer), answer, findings);
-                checkGrowth(ladders.computeIfAbsent(stamp.node(), node -> new EpochLadder()), answer, findings);
+                checkGrowth(indexes.computeIfAbsent(stamp.node(), node -> new NewestEpochIndex()), answer, findings);
             } else if (answer.isAcknowledgement()) {
-                findings.offend(stamp.node() + " acknowledged a write while in recovery", answer);
+                findings.reportViolation(stamp.node() + " acknowledged a write while in recovery", answer);
             }
         }
-        findings.figure("epochs", firstOfEpoch.size());
+        findings.recordStatistic("epochs", firstOfEpoch.size());
         return findings.result(name(), firstOfEpoch.size() + " epochs, each held by one node");
     }
 
@@ -48,17 +48,17 @@ public final class EpochHolderChecker implements Checker {
         Stamp stamp = answer.stamp().orElseThrow();
         String holder = first.stamp().orElseThrow().node();
         if (!holder.equals(stamp.node())) {
-            findings.offend("epoch " + stamp.epoch() + " is held by both " + holder + " and " + stamp.node(), first, answer);
+            findings.reportViolation("epoch " + stamp.epoch() + " is held by both " + holder + " and " + stamp.node(), first, answer);
         }
     }
 
-    private static void checkGrowth(EpochLadder ladder, Attempt answer, Findings findings) {
+    private static void checkGrowth(NewestEpochIndex index, Attempt answer, Findings findings) {
         Stamp stamp = answer.stamp().orElseThrow();
-        ladder.newerBefore(answer, stamp.epoch())
-                .ifPresent(earlier -> findings.offend(
-                        stamp.node() + " went back from epoch " + EpochLadder.epoch(earlier) + " to " + stamp.epoch(),
+        index.newerBefore(answer, stamp.epoch())
+                .ifPresent(earlier -> findings.reportViolation(
+                        stamp.node() + " went back from epoch " + NewestEpochIndex.epoch(earlier) + " to " + stamp.epoch(),
                         earlier,
                         answer));
-        ladder.add(answer);
+        index.add(answer);
     }
 }

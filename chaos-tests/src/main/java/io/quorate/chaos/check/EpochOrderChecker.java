@@ -16,12 +16,12 @@ public final class EpochOrderChecker implements Checker {
     public CheckResult check(History history) {
         Findings findings = new Findings();
         Epochs epochs = new Epochs(history);
-        epochs.doubtUnlessStamped(findings);
+        epochs.requireStamps(findings);
         epochs.acknowledgements().stream()
                 .filter(attempt -> attempt.stamp().isPresent())
                 .forEach(attempt -> epochs.supersededBy(attempt)
-                        .ifPresent(newer -> findings.offend(
-                                "a write was acknowledged in epoch " + EpochLadder.epoch(attempt) + " although epoch " + EpochLadder.epoch(newer) + " had acknowledged a write before it began",
+                        .ifPresent(newer -> findings.reportViolation(
+                                "a write was acknowledged in epoch " + NewestEpochIndex.epoch(attempt) + " although epoch " + NewestEpochIndex.epoch(newer) + " had acknowledged a write before it began",
                                 newer,
                                 attempt)));
         return findings.result(name(), "no epoch acknowledged a write after a later epoch had done so");

@@ -10,14 +10,14 @@ import java.util.Optional;
 /** Determines which epochs had acknowledged writes at each point of a history. */
 public final class Epochs {
     private final List<Attempt> acknowledgements;
-    private final EpochLadder ladder = new EpochLadder();
+    private final NewestEpochIndex newestEpochs = new NewestEpochIndex();
 
     public Epochs(History history) {
         acknowledgements = history.attempts().stream()
                 .filter(Attempt::isAcknowledgement)
                 .sorted(Comparator.comparingLong(attempt -> attempt.last().index()))
                 .toList();
-        acknowledgements.forEach(ladder::add);
+        acknowledgements.forEach(newestEpochs::add);
     }
 
     /** Returns every acknowledged write, in the order of completion. */
@@ -42,23 +42,23 @@ public final class Epochs {
      * there is one.
      */
     Optional<Attempt> supersededBy(Attempt attempt) {
-        return ladder.newerBefore(attempt, EpochLadder.epoch(attempt));
+        return newestEpochs.newerBefore(attempt, NewestEpochIndex.epoch(attempt));
     }
 
     /**
      * Marks the result as inconclusive if nothing was acknowledged, or if an acknowledgement does not identify its node
      * and epoch.
      */
-    void doubtUnlessStamped(Findings findings) {
+    void requireStamps(Findings findings) {
         long unstamped = acknowledgements.stream()
                 .filter(attempt -> attempt.stamp().isEmpty())
                 .count();
-        findings.figure("acknowledged", acknowledgements.size());
+        findings.recordStatistic("acknowledged", acknowledgements.size());
         if (acknowledgements.isEmpty()) {
-            findings.doubt("nothing was acknowledged");
+            findings.markInconclusive("nothing was acknowledged");
         }
         if (unstamped > 0) {
-            findings.doubt(unstamped + " acknowledgements do not identify their node");
+            findings.markInconclusive(unstamped + " acknowledgements do not identify their node");
         }
     }
 }

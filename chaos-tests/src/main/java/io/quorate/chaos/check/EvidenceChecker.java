@@ -15,13 +15,13 @@ public final class EvidenceChecker implements Checker {
     public CheckResult check(History history) {
         Findings findings = new Findings();
         List<FaultWindow> faults = FaultWindow.of(history);
-        findings.figure("faults", faults.size());
+        findings.recordStatistic("faults", faults.size());
         if (faults.isEmpty()) {
-            findings.doubt("there was no fault");
+            findings.markInconclusive("there was no fault");
         }
         faults.stream()
                 .filter(window -> window.evidence().isEmpty())
-                .forEach(window -> findings.doubt("there is no evidence that fault " + window.fault().id() + " (" + window.fault().name() + ") took effect"));
+                .forEach(window -> findings.markInconclusive("there is no evidence that fault " + window.fault().id() + " (" + window.fault().name() + ") took effect"));
         return findings.result(name(), faults.size() + " faults, each with evidence that it took effect");
     }
 }

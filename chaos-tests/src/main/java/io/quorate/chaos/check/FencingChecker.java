@@ -42,7 +42,7 @@ public record FencingChecker(Duration allowedOverlap, Set<String> suspendingFaul
         long allowed = 0;
         for (Attempt commit : local) {
             Optional<Attempt> successor = successors
-                    .computeIfAbsent(EpochLadder.epoch(commit), commits::firstAfter)
+                    .computeIfAbsent(NewestEpochIndex.epoch(commit), commits::firstAfter)
                     .filter(first -> first.isBefore(commit));
             if (successor.isEmpty()) {
                 continue;
@@ -52,13 +52,13 @@ public record FencingChecker(Duration allowedOverlap, Set<String> suspendingFaul
             if (delay.compareTo(allowedOverlap) < 0 || faults.stream().anyMatch(fault -> excuses(fault, commit))) {
                 allowed++;
             } else {
-                findings.offend(describe(commit, successor.get(), delay), successor.get(), commit);
+                findings.reportViolation(describe(commit, successor.get(), delay), successor.get(), commit);
             }
         }
-        findings.figure("local-commits", local.size());
-        findings.figure("allowed-late-commits", allowed);
+        findings.recordStatistic("local-commits", local.size());
+        findings.recordStatistic("allowed-late-commits", allowed);
         if (local.isEmpty()) {
-            findings.doubt("no commit with synchronous_commit=local succeeded");
+            findings.markInconclusive("no commit with synchronous_commit=local succeeded");
         }
         return findings.result(name(), "no old primary committed later than the guarantees allow");
     }
@@ -75,10 +75,10 @@ public record FencingChecker(Duration allowedOverlap, Set<String> suspendingFaul
         return "%s committed in epoch %d a transaction that was sent %d ms after the first commit of %s in epoch %d"
                 .formatted(
                         node(commit),
-                        EpochLadder.epoch(commit),
+                        NewestEpochIndex.epoch(commit),
                         delay.toMillis(),
                         node(successor),
-                        EpochLadder.epoch(successor));
+                        NewestEpochIndex.epoch(successor));
     }
 
     private static String node(Attempt commit) {

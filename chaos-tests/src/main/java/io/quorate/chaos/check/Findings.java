@@ -13,16 +13,16 @@ import java.util.stream.Stream;
  * parts are inconclusive. Not thread-safe.
  */
 public final class Findings {
-    private static final int KEPT = 10;
-    private static final int EVENTS_KEPT = 20;
+    private static final int MAX_VIOLATIONS = 10;
+    private static final int MAX_EVENTS = 20;
 
     private final List<Offence> offences = new ArrayList<>();
-    private final List<String> doubts = new ArrayList<>();
+    private final List<String> inconclusiveReasons = new ArrayList<>();
     private final Map<String, Long> figures = new TreeMap<>();
     private long offenceCount;
 
     /** Records a violation that the completions of the given operations demonstrate. */
-    public void offend(String what, Attempt... shownBy) {
+    public void reportViolation(String what, Attempt... shownBy) {
         offend(what, Stream.of(shownBy).map(Attempt::last).toList());
     }
 
@@ -32,39 +32,39 @@ public final class Findings {
      */
     public void offend(String what, List<Event> shownBy) {
         offenceCount++;
-        if (offences.size() < KEPT) {
-            offences.add(new Offence(what, shownBy.stream().limit(EVENTS_KEPT).toList()));
+        if (offences.size() < MAX_VIOLATIONS) {
+            offences.add(new Offence(what, shownBy.stream().limit(MAX_EVENTS).toList()));
         }
     }
 
     /** Records a reason why the history cannot be declared valid, although it shows no violation. */
-    public void doubt(String reason) {
-        doubts.add(reason);
+    public void markInconclusive(String reason) {
+        inconclusiveReasons.add(reason);
     }
 
-    public void figure(String name, long value) {
+    public void recordStatistic(String name, long value) {
         figures.put(name, value);
     }
 
     /** Records how many reads were checked, and how many of them were served by standbys. */
     void reads(List<Attempt> reads) {
-        figure("reads", reads.size());
-        figure("reads-of-standbys", reads.stream().filter(Attempt::isOfStandby).count());
+        recordStatistic("reads", reads.size());
+        recordStatistic("reads-of-standbys", reads.stream().filter(Attempt::isOfStandby).count());
     }
 
     /**
      * Returns the result: INVALID if there is a violation, otherwise UNKNOWN if anything is inconclusive, and otherwise
      * VALID.
      */
-    public CheckResult result(String checker, String acquittal) {
+    public CheckResult result(String checker, String validReason) {
         if (offenceCount > 0) {
             String more = offenceCount > 1 ? " (and " + (offenceCount - 1) + " more)" : "";
             return result(checker, Verdict.INVALID, offences.get(0).what() + more);
         }
-        if (!doubts.isEmpty()) {
-            return result(checker, Verdict.UNKNOWN, String.join("; ", doubts));
+        if (!inconclusiveReasons.isEmpty()) {
+            return result(checker, Verdict.UNKNOWN, String.join("; ", inconclusiveReasons));
         }
-        return result(checker, Verdict.VALID, acquittal);
+        return result(checker, Verdict.VALID, validReason);
     }
 
     private CheckResult result(String checker, Verdict verdict, String reason) {

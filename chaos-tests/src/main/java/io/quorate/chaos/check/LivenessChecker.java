@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  *
  * @param calm the fault-free periods; those shorter than the limit are not checked
  */
-public record LivenessChecker(List<Stretch> calm, Duration limit) implements Checker {
+public record LivenessChecker(List<TimeInterval> calm, Duration limit) implements Checker {
     public LivenessChecker {
         calm = List.copyOf(calm);
     }
@@ -32,39 +32,39 @@ public record LivenessChecker(List<Stretch> calm, Duration limit) implements Che
         List<Attempt> writes = history.attempts().stream()
                 .filter(attempt -> attempt.operation().isWrite())
                 .toList();
-        List<Stretch> judged = calm.stream()
+        List<TimeInterval> judged = calm.stream()
                 .filter(stretch -> stretch.length() >= limit.toNanos())
                 .toList();
         if (judged.isEmpty()) {
-            findings.doubt("no fault-free period is as long as " + limit);
+            findings.markInconclusive("no fault-free period is as long as " + limit);
         }
         long worst = 0;
-        for (Stretch stretch : judged) {
+        for (TimeInterval stretch : judged) {
             List<Event> inside = acknowledged.stream()
                     .filter(event -> stretch.from() <= event.time() && event.time() <= stretch.until())
                     .toList();
-            for (Stretch gap : gaps(stretch, inside)) {
+            for (TimeInterval gap : gaps(stretch, inside)) {
                 worst = Math.max(worst, gap.length());
                 judge(gap, inside, writes, findings);
             }
         }
-        findings.figure("stretches-judged", judged.size());
-        findings.figure("longest-gap-ms", worst / 1_000_000);
+        findings.recordStatistic("stretches-judged", judged.size());
+        findings.recordStatistic("longest-gap-ms", worst / 1_000_000);
         return findings.result(name(), "acknowledgements were never more than " + limit + " apart in fault-free periods");
     }
 
-    private static List<Stretch> gaps(Stretch stretch, List<Event> inside) {
-        List<Stretch> gaps = new ArrayList<>();
+    private static List<TimeInterval> gaps(TimeInterval stretch, List<Event> inside) {
+        List<TimeInterval> gaps = new ArrayList<>();
         long from = stretch.from();
         for (Event event : inside) {
-            gaps.add(new Stretch(from, event.time()));
+            gaps.add(new TimeInterval(from, event.time()));
             from = event.time();
         }
-        gaps.add(new Stretch(from, stretch.until()));
+        gaps.add(new TimeInterval(from, stretch.until()));
         return gaps;
     }
 
-    private void judge(Stretch gap, List<Event> inside, List<Attempt> writes, Findings findings) {
+    private void judge(TimeInterval gap, List<Event> inside, List<Attempt> writes, Findings findings) {
         if (gap.length() <= limit.toNanos()) {
             return;
         }
@@ -73,16 +73,16 @@ public record LivenessChecker(List<Stretch> calm, Duration limit) implements Che
         if (writes.stream().anyMatch(write -> isTried(write, gap))) {
             findings.offend(what, around(gap, inside).toList());
         } else {
-            findings.doubt(what + ", but no write was attempted");
+            findings.markInconclusive(what + ", but no write was attempted");
         }
     }
 
-    private static boolean isTried(Attempt write, Stretch gap) {
+    private static boolean isTried(Attempt write, TimeInterval gap) {
         return write.invocation().time() < gap.until()
                 && write.completion().map(Event::time).orElse(Long.MAX_VALUE) > gap.from();
     }
 
-    private static Stream<Event> around(Stretch gap, List<Event> inside) {
+    private static Stream<Event> around(TimeInterval gap, List<Event> inside) {
         return inside.stream().filter(event -> event.time() == gap.from() || event.time() == gap.until());
     }
 }

@@ -21,7 +21,7 @@ public record RecoveryTimeChecker(Duration bound) implements Checker {
         Findings findings = new Findings();
         List<RecoveryTime> times = RecoveryTime.of(history);
         if (times.isEmpty()) {
-            findings.doubt("there was no fault");
+            findings.markInconclusive("there was no fault");
         }
         times.forEach(time -> judge(time, findings));
         return findings.result(name(), times.size() + " faults, writes resumed within " + bound);
@@ -29,8 +29,8 @@ public record RecoveryTimeChecker(Duration bound) implements Checker {
 
     private void judge(RecoveryTime time, Findings findings) {
         String fault = "fault-" + time.fault().id() + "-" + time.fault().name().replace(' ', '-');
-        time.gap().ifPresent(gap -> findings.figure(fault + "-gap-ms", gap.toMillis()));
-        time.afterHeal().ifPresent(after -> findings.figure(fault + "-after-heal-ms", after.toMillis()));
+        time.gap().ifPresent(gap -> findings.recordStatistic(fault + "-gap-ms", gap.toMillis()));
+        time.afterHeal().ifPresent(after -> findings.recordStatistic(fault + "-after-heal-ms", after.toMillis()));
         if (time.judged().isEmpty()) {
             findings.offend("no write was acknowledged after " + fault, List.of());
         } else if (time.judged().get().compareTo(bound) > 0) {

@@ -25,21 +25,21 @@ public final class SetChecker implements Checker {
         Epochs epochs = new Epochs(history);
         List<Attempt> adds = history.attempts(SetAdd.class);
         long acknowledged = adds.stream().filter(Attempt::isOk).count();
-        findings.figure("attempted", adds.size());
-        findings.figure("acknowledged", acknowledged);
-        findings.figure(
+        findings.recordStatistic("attempted", adds.size());
+        findings.recordStatistic("acknowledged", acknowledged);
+        findings.recordStatistic(
                 "unknown",
                 adds.stream().filter(add -> add.outcome() == Outcome.INFO).count());
         if (acknowledged == 0) {
-            findings.doubt("no write was acknowledged");
+            findings.markInconclusive("no write was acknowledged");
         }
         Optional<Attempt> last = finalRead(history);
         if (last.isEmpty()) {
-            findings.doubt("no final read of the whole set succeeded");
+            findings.markInconclusive("no final read of the whole set succeeded");
             return findings.result(name(), "");
         }
         if (!epochs.isOfNewestPrimary(last.get())) {
-            findings.doubt("the final read was not answered by the newest primary");
+            findings.markInconclusive("the final read was not answered by the newest primary");
         }
         compare(adds, last.get(), findings);
         return findings.result(name(), "all " + acknowledged + " acknowledged writes are present");
@@ -56,7 +56,7 @@ public final class SetChecker implements Checker {
         Set<Long> found = new HashSet<>();
         for (long element : ((SetRead) last.operation()).elements().orElseThrow()) {
             if (!found.add(element)) {
-                findings.offend(element + " appears twice", last);
+                findings.reportViolation(element + " appears twice", last);
             }
         }
         Map<Long, Attempt> attempted = new HashMap<>();
@@ -67,17 +67,17 @@ public final class SetChecker implements Checker {
                 continue;
             }
             if (!add.isBefore(last)) {
-                findings.doubt("the final read began before the write of " + element + " was acknowledged");
+                findings.markInconclusive("the final read began before the write of " + element + " was acknowledged");
             } else if (!found.contains(element)) {
-                findings.offend("acknowledged write of " + element + " is lost", add, last);
+                findings.reportViolation("acknowledged write of " + element + " is lost", add, last);
             }
         }
         for (long element : found) {
             Attempt add = attempted.get(element);
             if (add == null) {
-                findings.offend(element + " is present, although it was never written", last);
+                findings.reportViolation(element + " is present, although it was never written", last);
             } else if (add.outcome() == Outcome.FAIL) {
-                findings.offend(element + " is present, although its write failed", add, last);
+                findings.reportViolation(element + " is present, although its write failed", add, last);
             }
         }
     }

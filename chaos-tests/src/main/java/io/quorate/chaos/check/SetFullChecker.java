@@ -42,9 +42,9 @@ public final class SetFullChecker implements Checker {
         private @Nullable Attempt seen;
         private final TreeMap<Long, Attempt> seenByPrimary = new TreeMap<>();
         private @Nullable Attempt missedBy;
-        private boolean isBack;
-        private String broken = "";
-        private @Nullable Attempt proof;
+        private boolean hasReappeared;
+        private String violation = "";
+        private @Nullable Attempt evidence;
 
         Element(long id) {
             this.id = id;
@@ -52,20 +52,20 @@ public final class SetFullChecker implements Checker {
 
         /** Records that a read lacks this element, and determines whether the read was required to contain it. */
         void miss(Attempt read) {
-            isBack = false;
+            hasReappeared = false;
             if (seen != null && seen.isBefore(read) && missedBy == null) {
                 missedBy = read;
             }
-            if (!broken.isEmpty()) {
+            if (!violation.isEmpty()) {
                 return;
             }
-            Attempt inSameEpoch = seenByPrimary.get(EpochLadder.epoch(read));
+            Attempt inSameEpoch = seenByPrimary.get(NewestEpochIndex.epoch(read));
             if (add != null && add.isOk() && add.isBefore(read)) {
-                convict("acknowledged", add, read);
+                markViolation("acknowledged", add, read);
             } else if (inSameEpoch != null && inSameEpoch.isBefore(read)) {
-                convict("read in the same epoch", inSameEpoch, read);
+                markViolation("read in the same epoch", inSameEpoch, read);
             } else if (seenByPrimary.size() > 1 && seenInSecondEpoch().isBefore(read)) {
-                convict("read in two epochs", seenInSecondEpoch(), read);
+                markViolation("read in two epochs", seenInSecondEpoch(), read);
             }
         }
 
@@ -73,9 +73,9 @@ public final class SetFullChecker implements Checker {
             return seenByPrimary.higherEntry(seenByPrimary.firstKey()).getValue();
         }
 
-        private void convict(String why, Attempt shownBy, Attempt read) {
-            broken = why;
-            proof = shownBy;
+        private void markViolation(String why, Attempt shownBy, Attempt read) {
+            violation = why;
+            evidence = shownBy;
             missedBy = read;
         }
     }
@@ -120,13 +120,13 @@ public final class SetFullChecker implements Checker {
                 element.seen = read;
                 Attempt add = element.add;
                 if (add == null || read.last().index() < add.invocation().index()) {
-                    findings.offend("read " + id + ", which was never written", read);
+                    findings.reportViolation("read " + id + ", which was never written", read);
                 } else if (add.outcome() == Outcome.FAIL) {
-                    findings.offend("read " + id + ", whose write failed", add, read);
+                    findings.reportViolation("read " + id + ", whose write failed", add, read);
                 }
             }
             if (isOfPrimary(read)) {
-                element.seenByPrimary.putIfAbsent(EpochLadder.epoch(read), read);
+                element.seenByPrimary.putIfAbsent(NewestEpochIndex.epoch(read), read);
             }
         }
 
@@ -134,7 +134,7 @@ public final class SetFullChecker implements Checker {
             judged++;
             for (Element element : elements.values()) {
                 if (found.contains(element.id)) {
-                    element.isBack = element.missedBy != null;
+                    element.hasReappeared = element.missedBy != null;
                 } else if (read.covers(element.id)) {
                     element.miss(attempt);
                 }
@@ -148,20 +148,20 @@ public final class SetFullChecker implements Checker {
         void finish() {
             long lost = 0;
             for (Element element : elements.values()) {
-                if (element.proof != null && element.missedBy != null) {
-                    String end = element.isBack ? " is missing in a stale read" : " is missing later";
-                    findings.offend(element.id + ", " + element.broken + "," + end, element.proof, element.missedBy);
-                } else if (element.missedBy != null && !element.isBack) {
+                if (element.evidence != null && element.missedBy != null) {
+                    String end = element.hasReappeared ? " is missing in a stale read" : " is missing later";
+                    findings.reportViolation(element.id + ", " + element.violation + "," + end, element.evidence, element.missedBy);
+                } else if (element.missedBy != null && !element.hasReappeared) {
                     lost++;
                 }
             }
-            findings.figure("seen-and-lost", lost);
-            findings.figure("reads-judged", judged);
-            findings.figure("reads-of-superseded-primaries", ofSuperseded);
+            findings.recordStatistic("seen-and-lost", lost);
+            findings.recordStatistic("reads-judged", judged);
+            findings.recordStatistic("reads-of-superseded-primaries", ofSuperseded);
             if (judged == 0) {
-                findings.doubt("no read was answered by the newest primary");
+                findings.markInconclusive("no read was answered by the newest primary");
             }
-            epochs.doubtUnlessStamped(findings);
+            epochs.requireStamps(findings);
         }
     }
 }

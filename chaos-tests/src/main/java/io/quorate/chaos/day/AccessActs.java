@@ -1,6 +1,6 @@
 package io.quorate.chaos.day;
 
-import static io.quorate.chaos.day.Place.DATABASE;
+import static io.quorate.chaos.day.ActTarget.DATABASE;
 
 import io.quorate.common.ProblemCode;
 import java.util.List;
@@ -15,11 +15,11 @@ final class AccessActs {
                 application("may not log in", "NOLOGIN", "ALTER ROLE app LOGIN"),
                 application("may not connect", "CONNECTION LIMIT 0", "ALTER ROLE app CONNECTION LIMIT -1"),
                 database("app", "is closed", "ALLOW_CONNECTIONS false", "ALLOW_CONNECTIONS true")
-                        .shutsClientsOut(),
+                        .rejectsClients(),
                 database("postgres", "is closed", "ALLOW_CONNECTIONS false", "ALLOW_CONNECTIONS true")
-                        .tells(ProblemCode.AGENT_LOGIN_REFUSED, "ALLOW_CONNECTIONS true"),
+                        .expectingProblems(ProblemCode.AGENT_LOGIN_REFUSED, "ALLOW_CONNECTIONS true"),
                 database("postgres", "has a connection limit of 0", "CONNECTION LIMIT 0", "CONNECTION LIMIT -1")
-                        .tells(ProblemCode.AGENT_LOGIN_REFUSED, "CONNECTION LIMIT -1"),
+                        .expectingProblems(ProblemCode.AGENT_LOGIN_REFUSED, "CONNECTION LIMIT -1"),
                 Act.at(
                                 DATABASE,
                                 "database postgres is renamed",
@@ -28,16 +28,16 @@ final class AccessActs {
                                         + " WHERE datname = 'postgres'\" template1 && sleep 1"
                                         + " && sql 'ALTER DATABASE postgres RENAME TO postgres_before' template1"
                                         + " && sql 'ALTER DATABASE postgres_before ALLOW_CONNECTIONS true' template1")
-                        .ended("is true || sql 'ALTER DATABASE postgres ALLOW_CONNECTIONS true' template1"
+                        .revertedBy("is true || sql 'ALTER DATABASE postgres ALLOW_CONNECTIONS true' template1"
                                 + " || sql 'ALTER DATABASE postgres_before RENAME TO postgres' template1")
-                        .tells(ProblemCode.AGENT_LOGIN_REFUSED));
+                        .expectingProblems(ProblemCode.AGENT_LOGIN_REFUSED));
     }
 
     private static Act application(String what, String change, String back) {
         return Act.at(DATABASE, "the application's role " + what, "sql 'ALTER ROLE app " + change + "'")
-                .ended("is \"count(*) = 1 FROM pg_roles WHERE rolname = 'app' AND rolcanlogin AND rolconnlimit < 0\""
+                .revertedBy("is \"count(*) = 1 FROM pg_roles WHERE rolname = 'app' AND rolcanlogin AND rolconnlimit < 0\""
                         + " || sql '" + back + "'")
-                .shutsClientsOut();
+                .rejectsClients();
     }
 
     private static Act database(String name, String what, String change, String back) {
@@ -45,6 +45,6 @@ final class AccessActs {
                         DATABASE,
                         "database " + name + " " + what,
                         "sql 'ALTER DATABASE " + name + " " + change + "' template1")
-                .ended("sql 'ALTER DATABASE " + name + " " + back + "' template1");
+                .revertedBy("sql 'ALTER DATABASE " + name + " " + back + "' template1");
     }
 }

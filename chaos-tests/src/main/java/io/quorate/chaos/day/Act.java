@@ -8,56 +8,56 @@ import java.util.stream.Stream;
  * One thing that a DBA does.
  *
  * @param name for people and tables
- * @param does a script for a shell on a host, as PostgreSQL's account, which knows what {@link ShellWords} defines
- * @param ends a script that is tried until it succeeds: it takes the act back, or asks whether the agents have. Empty where nothing is left
- * @param told problem codes, parameter names or SQL that the problems of the cluster's status have to have while it lasts, because a person has to do something
+ * @param does a script for a shell on a host, as PostgreSQL's account, which knows what {@link ShellFunctions} defines
+ * @param revertScript a script that is tried until it succeeds: it takes the act back, or asks whether the agents have. Empty where nothing is left
+ * @param expectedProblems problem codes, parameter names or SQL that the problems of the cluster's status have to have while it lasts, because a person has to do something
  * @param keepsClients that clients are expected to go on writing while it lasts
- * @param bearsLoss that another host is expected to take over while it lasts
+ * @param allowsFailover that another host is expected to take over while it lasts
  */
 public record Act(
         String name,
-        Place place,
+        ActTarget place,
         String does,
-        String ends,
-        List<String> told,
+        String revertScript,
+        List<String> expectedProblems,
         boolean keepsClients,
-        boolean bearsLoss) {
+        boolean allowsFailover) {
     public Act {
-        told = List.copyOf(told);
+        expectedProblems = List.copyOf(expectedProblems);
     }
 
-    static Act at(Place place, String name, String does) {
-        return new Act(name, place, does, "", List.of(), true, true);
+    static Act at(ActTarget place, String name, String script) {
+        return new Act(name, place, script, "", List.of(), true, true);
     }
 
     /** Returns a copy that the DBA reverts with the given script. */
-    Act ended(String script) {
-        return new Act(name, place, does, script, told, keepsClients, bearsLoss);
+    Act revertedBy(String script) {
+        return new Act(name, place, does, script, expectedProblems, keepsClients, allowsFailover);
     }
 
     /** Returns a copy that the agents are expected to revert. The SQL condition becomes true once they have. */
-    Act rightAgainWhen(String condition) {
-        return ended("is \"" + condition + "\"");
+    Act repairedWhen(String condition) {
+        return revertedBy("is \"" + condition + "\"");
     }
 
-    Act tells(String... words) {
-        return new Act(name, place, does, ends, List.of(words), keepsClients, bearsLoss);
+    Act expectingProblems(String... phrases) {
+        return new Act(name, place, does, revertScript, List.of(phrases), keepsClients, allowsFailover);
     }
 
     /** Expects a problem with this code, and the given names or values in the problems. */
-    Act tells(ProblemCode code, String... values) {
-        return tells(Stream.concat(Stream.of("[" + code.id() + "]"), Stream.of(values))
+    Act expectingProblems(ProblemCode code, String... values) {
+        return expectingProblems(Stream.concat(Stream.of("[" + code.id() + "]"), Stream.of(values))
                 .toArray(String[]::new));
     }
 
     /** Returns a copy during which new client connections are intentionally rejected. */
-    Act shutsClientsOut() {
-        return new Act(name, place, does, ends, told, false, bearsLoss);
+    Act rejectsClients() {
+        return new Act(name, place, does, revertScript, expectedProblems, false, allowsFailover);
     }
 
     /** Returns a copy during which failover is intentionally disabled. */
-    Act holdsFailover() {
-        return new Act(name, place, does, ends, told, keepsClients, false);
+    Act disablesFailover() {
+        return new Act(name, place, does, revertScript, expectedProblems, keepsClients, false);
     }
 
     @Override

@@ -32,7 +32,7 @@ public final class Day {
                         SettingActs.all(),
                         LoadActs.all(),
                         LoadActs.onStandbys(),
-                        HandActs.all(),
+                        ManualActs.all(),
                         PlannedActs.all())
                 .flatMap(List::stream)
                 .toList();

@@ -1,7 +1,7 @@
 package io.quorate.chaos.day;
 
-import static io.quorate.chaos.day.Place.DATABASE;
-import static io.quorate.chaos.day.Place.STANDBY;
+import static io.quorate.chaos.day.ActTarget.DATABASE;
+import static io.quorate.chaos.day.ActTarget.STANDBY;
 
 import io.quorate.common.ProblemCode;
 import java.util.List;
@@ -24,21 +24,21 @@ final class PlannedActs {
                 Act.at(DATABASE, "clusterctl reloads every server", "ctl reload"),
                 // The agent never deletes the old data, and reports that the operator has to.
                 Act.at(STANDBY, "clusterctl rebuilds a standby", "ctl reinit \"$(hostname)\" --yes")
-                        .ended("rm -rf /pg/data.moved-*"),
+                        .revertedBy("rm -rf /pg/data.moved-*"),
                 Act.at(STANDBY, "a standby is in maintenance", "ctl member set \"$(hostname)\" --maintenance on")
-                        .ended("ctl member set \"$(hostname)\" --maintenance off")
-                        .tells(ProblemCode.MAINTENANCE),
+                        .revertedBy("ctl member set \"$(hostname)\" --maintenance off")
+                        .expectingProblems(ProblemCode.MAINTENANCE),
                 Act.at(DATABASE, "the cluster is paused", "ctl pause")
-                        .ended("ctl resume")
-                        .tells(ProblemCode.PAUSED)
-                        .holdsFailover(),
+                        .revertedBy("ctl resume")
+                        .expectingProblems(ProblemCode.PAUSED)
+                        .disablesFailover(),
                 // The revert script is retried until it succeeds, and --reset fails for a parameter that is no longer
                 // set, so set the value instead.
                 Act.at(
                                 DATABASE,
                                 "max_connections is lowered, and back",
                                 "ctl settings set max_connections=60" + RESTART)
-                        .ended("ctl settings set max_connections=100" + RESTART),
+                        .revertedBy("ctl settings set max_connections=100" + RESTART),
                 Act.at(
                                 DATABASE,
                                 "a transaction stays prepared while the primary moves",
@@ -47,6 +47,6 @@ final class PlannedActs {
                                         + " --in-place; }"
                                         + " && sql \"BEGIN; CREATE TABLE prepared (id int); PREPARE TRANSACTION 'day'\" app"
                                         + " && ctl switchover --yes")
-                        .ended("sql \"COMMIT PREPARED 'day'\" app && sql 'DROP TABLE prepared' app"));
+                        .revertedBy("sql \"COMMIT PREPARED 'day'\" app && sql 'DROP TABLE prepared' app"));
     }
 }

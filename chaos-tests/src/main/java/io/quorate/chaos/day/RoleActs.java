@@ -1,6 +1,6 @@
 package io.quorate.chaos.day;
 
-import static io.quorate.chaos.day.Place.DATABASE;
+import static io.quorate.chaos.day.ActTarget.DATABASE;
 
 import java.util.List;
 
@@ -16,9 +16,9 @@ final class RoleActs {
     static List<Act> all() {
         return List.of(
                 Act.at(DATABASE, "the superuser may not log in", "sql 'ALTER ROLE postgres NOLOGIN'")
-                        .rightAgainWhen("true"),
+                        .repairedWhen("true"),
                 Act.at(DATABASE, "the superuser loses SUPERUSER", "sql 'ALTER ROLE postgres NOSUPERUSER'")
-                        .rightAgainWhen("rolsuper FROM pg_roles WHERE rolname = 'postgres'"),
+                        .repairedWhen("rolsuper FROM pg_roles WHERE rolname = 'postgres'"),
                 replication("has another password", "PASSWORD 'another'"),
                 replication("may not connect", "CONNECTION LIMIT 0"),
                 replication("has expired", "VALID UNTIL '2000-01-01'"),
@@ -28,19 +28,19 @@ final class RoleActs {
                                 DATABASE,
                                 "CONNECT on database postgres is revoked from PUBLIC",
                                 "sql 'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC'")
-                        .rightAgainWhen("has_database_privilege('quorate_replication', 'postgres', 'CONNECT')"),
-                everybody("another role", "role = 'pg_monitor'", "role"),
-                everybody("a short statement timeout", "statement_timeout = '300ms'", "statement_timeout"),
-                everybody("a lock timeout", "lock_timeout = '100ms'", "lock_timeout"),
-                everybody("another search_path", "search_path = 'public, pg_catalog'", "search_path"),
-                everybody(
+                        .repairedWhen("has_database_privilege('quorate_replication', 'postgres', 'CONNECT')"),
+                forAllRoles("another role", "role = 'pg_monitor'", "role"),
+                forAllRoles("a short statement timeout", "statement_timeout = '300ms'", "statement_timeout"),
+                forAllRoles("a lock timeout", "lock_timeout = '100ms'", "lock_timeout"),
+                forAllRoles("another search_path", "search_path = 'public, pg_catalog'", "search_path"),
+                forAllRoles(
                                 "a missing preload library",
                                 "session_preload_libraries = " + LIBRARY,
                                 "session_preload_libraries")
-                        .tells(LIBRARY)
-                        .shutsClientsOut(),
-                everybody("read-only transactions", "default_transaction_read_only = on", "default_transaction_read_only")
-                        .shutsClientsOut());
+                        .expectingProblems(LIBRARY)
+                        .rejectsClients(),
+                forAllRoles("read-only transactions", "default_transaction_read_only = on", "default_transaction_read_only")
+                        .rejectsClients());
     }
 
     /**
@@ -52,11 +52,11 @@ final class RoleActs {
                         DATABASE,
                         "the replication role " + what,
                         "sql \"ALTER ROLE quorate_replication " + change + "\"" + RECONNECT)
-                .rightAgainWhen(ALL_STREAM);
+                .repairedWhen(ALL_STREAM);
     }
 
-    private static Act everybody(String what, String setting, String name) {
+    private static Act forAllRoles(String what, String setting, String name) {
         return Act.at(DATABASE, "all sessions have " + what, "sql \"ALTER ROLE ALL SET " + setting + "\"")
-                .ended("sql 'ALTER ROLE ALL RESET " + name + "'");
+                .revertedBy("sql 'ALTER ROLE ALL RESET " + name + "'");
     }
 }

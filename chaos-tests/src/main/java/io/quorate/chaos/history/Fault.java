@@ -26,7 +26,7 @@ public record Fault(
     }
 
     /** Returns a copy with the given evidence. */
-    public Fault seen(String what) {
+    public Fault withEvidence(String what) {
         return new Fault(id, name, stage, keepsMajority, targets, Optional.of(what));
     }
 

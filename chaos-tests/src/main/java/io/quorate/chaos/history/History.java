@@ -81,18 +81,18 @@ public final class History {
     private static int begun(Map<ProcessId, Integer> open, Event completion) {
         Integer begun = open.remove(completion.process());
         if (begun == null) {
-            throw refused(completion, "has no matching invocation");
+            throw invalid(completion, "has no matching invocation");
         }
         return begun;
     }
 
-    private static void require(boolean isWell, Event event, String problem) {
-        if (!isWell) {
-            throw refused(event, problem);
+    private static void require(boolean condition, Event event, String problem) {
+        if (!condition) {
+            throw invalid(event, problem);
         }
     }
 
-    private static IllegalArgumentException refused(Event event, String problem) {
+    private static IllegalArgumentException invalid(Event event, String problem) {
         return new IllegalArgumentException("invalid history: event " + problem + ": " + event);
     }
 }

@@ -62,14 +62,14 @@ public final class Recorder implements AutoCloseable {
 
     /** Records that the operation succeeded, with its result. */
     public synchronized Event ok(ProcessId process, Operation operation, Optional<Stamp> stamp) {
-        Event begun = ended(process);
+        Event begun = completePending(process);
         require(begun.operation().getClass() == operation.getClass(), process, "invoked a different operation");
         return record(EventType.OK, process, operation, stamp, Optional.empty());
     }
 
     /** Records that the operation certainly did not take effect. */
     public synchronized Event fail(ProcessId process, String error) {
-        return record(EventType.FAIL, process, ended(process).operation(), Optional.empty(), Optional.of(error));
+        return record(EventType.FAIL, process, completePending(process).operation(), Optional.empty(), Optional.of(error));
     }
 
     /**
@@ -77,7 +77,7 @@ public final class Recorder implements AutoCloseable {
      * replaces it.
      */
     public synchronized ProcessId info(ProcessId process, String error) {
-        record(EventType.INFO, process, ended(process).operation(), Optional.empty(), Optional.of(error));
+        record(EventType.INFO, process, completePending(process).operation(), Optional.empty(), Optional.of(error));
         ProcessId next = new ProcessId(Math.addExact(process.number(), concurrency));
         current.set(process.number() % concurrency, next);
         return next;
@@ -103,7 +103,7 @@ public final class Recorder implements AutoCloseable {
         files.forEach(HistoryFile::close);
     }
 
-    private Event ended(ProcessId process) {
+    private Event completePending(ProcessId process) {
         Event begun = open.remove(process);
         if (begun == null) {
             throw new IllegalStateException("process " + process + " has no operation to complete");

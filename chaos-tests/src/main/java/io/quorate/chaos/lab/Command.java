@@ -14,8 +14,8 @@ final class Command {
     private Command() {}
 
     /** Runs the command and returns its standard output and standard error combined. */
-    static String run(String... words) {
-        return run(List.of(words));
+    static String run(String... command) {
+        return run(List.of(command));
     }
 
     /**
@@ -23,26 +23,26 @@ final class Command {
      *
      * @throws InfrastructureException if the command fails, or has not exited after a minute
      */
-    static String run(List<String> words) {
+    static String run(List<String> command) {
         try {
-            Process process = new ProcessBuilder(words)
+            Process process = new ProcessBuilder(command)
                     .redirectErrorStream(true)
                     .redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")))
                     .start();
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             if (!process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS)) {
                 process.destroyForcibly();
-                throw new InfrastructureException(words + " did not exit within " + LIMIT);
+                throw new InfrastructureException(command + " did not exit within " + LIMIT);
             }
             if (process.exitValue() != 0) {
-                throw new InfrastructureException(words + " exited with code " + process.exitValue() + ": " + output);
+                throw new InfrastructureException(command + " exited with code " + process.exitValue() + ": " + output);
             }
             return output;
         } catch (IOException e) {
-            throw new InfrastructureException("could not run " + words, e);
+            throw new InfrastructureException("could not run " + command, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InfrastructureException(words + " was interrupted", e);
+            throw new InfrastructureException(command + " was interrupted", e);
         }
     }
 }

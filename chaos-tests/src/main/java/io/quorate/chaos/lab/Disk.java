@@ -31,7 +31,7 @@ public final class Disk implements AutoCloseable {
         this.mount = mount;
     }
 
-    static Disk make(Path image, Path mount, long megabytes) {
+    static Disk create(Path image, Path mount, long megabytes) {
         Disk disk = new Disk(image, mount);
         try {
             Files.createDirectories(mount);
@@ -171,7 +171,7 @@ public final class Disk implements AutoCloseable {
     }
 
     /** Saves a copy of the disk's contents. No file may be open. */
-    public void keepCopy() {
+    public void saveCopy() {
         Command.run("sh", "-c", "rm -rf '" + copy() + "' && cp -a '" + mount + "' '" + copy() + "'");
     }
 

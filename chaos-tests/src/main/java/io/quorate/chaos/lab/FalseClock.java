@@ -13,7 +13,7 @@ public final class FalseClock {
     /** The clock runs fast as long as this file exists. */
     private static final String DRIFTS = "/run/clock-drifts";
 
-    private static final String POSTGRESQLS_TIME = "PGCONNECT_TIMEOUT=5 timeout 20 psql -X -At -U postgres -d app"
+    private static final String QUERY_SERVER_TIME = "PGCONNECT_TIMEOUT=5 timeout 20 psql -X -At -U postgres -d app"
             + " -h \"$(sed -n 5p " + Host.DATA_DISK + "/data/postmaster.pid)\" -p " + Lab.POSTGRES_PORT
             + " -c 'SELECT (extract(epoch FROM clock_timestamp()) * 1000)::bigint'";
 
@@ -47,15 +47,15 @@ public final class FalseClock {
                 .text();
     }
 
-    public void right() {
+    public void reset() {
         host.exec("sh", "-c", "rm -f " + DRIFTS + "; sleep 1.5").text();
         set("+0");
     }
 
     /** Returns how far PostgreSQL's clock is ahead of the test machine's, or zero if PostgreSQL does not respond. */
     public Duration error() {
-        Answer answer = host.execAsAccount("sh", "-c", POSTGRESQLS_TIME);
+        ExecResult answer = host.execAsAccount("sh", "-c", QUERY_SERVER_TIME);
         long now = System.currentTimeMillis();
-        return answer.isDone() ? Duration.ofMillis(Long.parseLong(answer.text()) - now) : Duration.ZERO;
+        return answer.isSuccess() ? Duration.ofMillis(Long.parseLong(answer.text()) - now) : Duration.ZERO;
     }
 }

@@ -27,14 +27,14 @@ public final class Host {
     /** The exit status of a shell for a command that was not found. */
     private static final int NOT_FOUND = 127;
 
-    private final Box box;
+    private final LabContainer container;
     private final Optional<Disk> dataDisk;
     private final Disk raftDisk;
     private final HostResources resources;
     private final EnumSet<DiskUse> slowed = EnumSet.noneOf(DiskUse.class);
 
     /** The groups of processes that can be killed or stopped separately. */
-    public enum Part {
+    public enum ProcessGroup {
         AGENT("agent"),
         GUARDS("guards"),
         /** The agent and the guards, which are all processes that stop PostgreSQL when its lease expires. */
@@ -46,7 +46,7 @@ public final class Host {
 
         private final String text;
 
-        Part(String text) {
+        ProcessGroup(String text) {
             this.text = text;
         }
 
@@ -75,19 +75,19 @@ public final class Host {
         }
     }
 
-    Host(Box box, Optional<Disk> dataDisk, Disk raftDisk) {
-        this.box = box;
+    Host(LabContainer container, Optional<Disk> dataDisk, Disk raftDisk) {
+        this.container = container;
         this.dataDisk = dataDisk;
         this.raftDisk = raftDisk;
-        this.resources = new HostResources(box, dataDisk);
+        this.resources = new HostResources(container, dataDisk);
     }
 
     public String name() {
-        return box.name();
+        return container.name();
     }
 
     public String address() {
-        return box.address();
+        return container.address();
     }
 
     /** Returns the agent's state directory in the container, which also holds the node's own configuration files. */
@@ -122,18 +122,18 @@ public final class Host {
 
     /** Returns a view that is valid until the host is killed. */
     public HostProcesses processes() {
-        return new HostProcesses(box.pid());
+        return new HostProcesses(container.pid());
     }
 
     /** Throttles the host's writes to the disk to the given number per second. */
     public void limitWrites(DiskUse use, int perSecond) {
-        ControlGroup.of(box.pid()).limitWrites(disk(use).device(), perSecond);
+        ControlGroup.of(container.pid()).limitWrites(disk(use).device(), perSecond);
         slowed.add(use);
     }
 
     public void unlimitWrites(DiskUse use) {
         if (slowed.remove(use)) {
-            ControlGroup.of(box.pid()).unlimitWrites(disk(use).device());
+            ControlGroup.of(container.pid()).unlimitWrites(disk(use).device());
         }
     }
 
@@ -155,11 +155,11 @@ public final class Host {
      * @param percent the limit, in percent of one processor
      */
     public void limitProcessor(int percent) {
-        box.limitProcessor(percent);
+        container.limitProcessor(percent);
     }
 
     public void unlimitProcessor() {
-        box.unlimitProcessor();
+        container.unlimitProcessor();
     }
 
     /** Returns how often the host has been throttled by its CPU limit. */
@@ -173,32 +173,32 @@ public final class Host {
     }
 
     /** Runs a command on the host as root. */
-    public Answer exec(String... command) {
-        return box.exec(command);
+    public ExecResult exec(String... command) {
+        return container.exec(command);
     }
 
     /** Runs a command on the host as the user that runs the agent and PostgreSQL. */
-    public Answer execAsAccount(String... command) {
-        return box.execAs(ACCOUNT, command);
+    public ExecResult execAsAccount(String... command) {
+        return container.execAs(ACCOUNT, command);
     }
 
     /** Kills all processes at once. Data that was written to the kernel is preserved. */
     public void kill() {
-        box.kill();
+        container.kill();
     }
 
     /** Kills all processes at once, and discards all unflushed data on every disk. */
     public void losePower() {
         dataDisk.ifPresent(Disk::losePower);
         raftDisk.losePower();
-        box.kill();
+        container.kill();
     }
 
     /** Starts the host again after {@link #kill} or {@link #losePower}. */
     public void start() {
-        if (!box.isRunning()) {
+        if (!container.isRunning()) {
             remount();
-            box.start();
+            container.start();
         }
     }
 
@@ -211,28 +211,28 @@ public final class Host {
 
     /** Freezes all processes, like a virtual machine that is not scheduled. */
     public void pause() {
-        box.pause();
+        container.pause();
     }
 
     public void unpause() {
-        box.unpause();
+        container.unpause();
     }
 
     public boolean isRunning() {
-        return box.isRunning();
+        return container.isRunning();
     }
 
     public boolean isPaused() {
-        return box.isPaused();
+        return container.isPaused();
     }
 
     /** Prevents the supervisor from restarting the agent until {@link #releaseAgent} is called. */
     public void holdAgent() {
-        box.exec("touch", HOME + name() + "/agent.hold");
+        container.exec("touch", HOME + name() + "/agent.hold");
     }
 
     public void releaseAgent() {
-        box.exec("rm", "-f", HOME + name() + "/agent.hold");
+        container.exec("rm", "-f", HOME + name() + "/agent.hold");
     }
 
     /**
@@ -269,7 +269,7 @@ public final class Host {
     }
 
     /** Sends a signal to a group of processes, and returns their process IDs in the container. */
-    public List<Long> signal(Part part, String signal) {
+    public List<Long> signal(ProcessGroup part, String signal) {
         List<Long> pids = pids(part);
         signal(pids, signal);
         return pids;
@@ -279,11 +279,11 @@ public final class Host {
     public void signal(List<Long> pids, String signal) {
         if (!pids.isEmpty()) {
             String numbers = String.join(" ", pids.stream().map(String::valueOf).toList());
-            box.exec("sh", "-c", "kill -" + signal + " " + numbers + " 2>/dev/null; true");
+            container.exec("sh", "-c", "kill -" + signal + " " + numbers + " 2>/dev/null; true");
         }
     }
 
-    public List<Long> pids(Part part) {
+    public List<Long> pids(ProcessGroup part) {
         String script = switch (part) {
             case AGENT -> "cat " + HOME + name() + "/agent.pid";
             case GUARDS -> "cat " + GUARD_PIDS;
@@ -293,7 +293,7 @@ public final class Host {
             // The option -o selects only the oldest backend.
             case BACKEND -> FIRST_PID + "pgrep -o -P $p -f ' app app '";
         };
-        Answer answer = box.exec("sh", "-c", script);
+        ExecResult answer = container.exec("sh", "-c", script);
         if (answer.exitCode() == NOT_FOUND) {
             throw new InfrastructureException("a program is missing in the image: " + answer.stderr());
         }
@@ -306,7 +306,7 @@ public final class Host {
     }
 
     /** Reverts all faults on this host. This is used after a fault that was only partly injected. */
-    void mend() {
+    void healAll() {
         dataDisk.ifPresent(Disk::thaw);
         raftDisk.thaw();
         if (isPaused()) {
@@ -327,6 +327,6 @@ public final class Host {
 
     /** Returns the container's log, for diagnosing a failure. */
     public String containerLog() {
-        return box.logs();
+        return container.logs();
     }
 }

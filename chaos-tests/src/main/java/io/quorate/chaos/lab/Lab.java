@@ -30,7 +30,7 @@ public final class Lab implements AutoCloseable {
     public static final int RAFT_PORT = 7400;
     public static final int API_PORT = 7401;
 
-    private static final Duration ANSWER = Duration.ofSeconds(2);
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
     /**
      * The size of a data disk, which occupies only the space that is written. PostgreSQL is configured to keep up to
      * 1.5 GB of WAL, and a clone retains as much again.
@@ -47,20 +47,20 @@ public final class Lab implements AutoCloseable {
     private final LabNetwork network;
     private final ProcessorShare share;
     private final Future<String> image;
-    private final List<Box> boxes = new ArrayList<>();
+    private final List<LabContainer> boxes = new ArrayList<>();
     private final List<Host> hosts = new ArrayList<>();
-    private final List<ClientPlace> clients = new ArrayList<>();
+    private final List<ClientMachine> clients = new ArrayList<>();
     /** The resources to close, in creation order. */
     private final List<AutoCloseable> owned = new ArrayList<>();
 
     private Lab(Shape shape, DockerClient docker, Path parent) {
         this.shape = shape;
-        this.directory = LabDirectory.make(parent, label);
+        this.directory = LabDirectory.create(parent, label);
         this.image = LabImage.build();
-        this.network = LabNetwork.make(docker, label);
+        this.network = LabNetwork.create(docker, label);
         owned.add(network);
         String group = String.valueOf(directory.path().getFileName());
-        this.share = ProcessorShare.make(docker, group, shape.hosts() + shape.clients());
+        this.share = ProcessorShare.create(docker, group, shape.hosts() + shape.clients());
         owned.add(share);
     }
 
@@ -73,7 +73,7 @@ public final class Lab implements AutoCloseable {
     public static Lab start(Shape shape, Path parent) {
         requireRoot();
         DockerClient docker = engine();
-        new Leftovers(docker).removeOfDeadRuns();
+        new Leftovers(docker).removeOrphans();
         Lab lab = new Lab(shape, docker, parent);
         try {
             lab.start();
@@ -106,7 +106,7 @@ public final class Lab implements AutoCloseable {
         for (String name : shape.clientNames()) {
             clients.add(makeClient(name, network.address(FIRST_CLIENT + clients.size())));
         }
-        boxes.parallelStream().forEach(Box::create);
+        boxes.parallelStream().forEach(LabContainer::create);
         hosts.get(0)
                 .execAsAccount("/opt/quorate/bin/quorate-agent", "secrets", "--directory", Host.HOME + "secrets")
                 .text();
@@ -123,7 +123,7 @@ public final class Lab implements AutoCloseable {
         Optional<Disk> dataDisk =
                 shape.hasData(name) ? Optional.of(disk(name + "-pg", DATA_MEGABYTES)) : Optional.empty();
         Disk raftDisk = disk(name + "-raft", RAFT_MEGABYTES);
-        Box box = new Box(name, hostAddress(name), network, share, label, image, hostCommand(name))
+        LabContainer box = new LabContainer(name, hostAddress(name), network, share, label, image, hostCommand(name))
                 .with(home, Host.HOME + name)
                 .with(directory.of("secrets"), Host.HOME + "secrets")
                 .with(raftDisk.mountPoint(), Host.RAFT_DISK)
@@ -144,21 +144,21 @@ public final class Lab implements AutoCloseable {
     }
 
     private Disk disk(String name, long megabytes) {
-        Disk disk = Disk.make(
+        Disk disk = Disk.create(
                 directory.path().resolve(name + ".img"), directory.path().resolve(name), megabytes);
         owned.add(disk);
         return disk;
     }
 
-    private ClientPlace makeClient(String name, String address) {
+    private ClientMachine makeClient(String name, String address) {
         List<String> dataHosts =
                 shape.hostNames().stream().filter(shape::hasData).toList();
-        Box box = new Box(name, address, network, share, label, image, ClientPlace.command(dataHosts));
+        LabContainer box = new LabContainer(name, address, network, share, label, image, ClientMachine.command(dataHosts));
         add(box);
-        return new ClientPlace(box, dataHosts);
+        return new ClientMachine(box, dataHosts);
     }
 
-    private void add(Box box) {
+    private void add(LabContainer box) {
         owned.add(box);
         boxes.add(box);
     }
@@ -194,8 +194,8 @@ public final class Lab implements AutoCloseable {
     }
 
     /** Applies the query to all hosts in parallel, and returns the results in host order. */
-    public <R> List<R> askHosts(Function<Host, R> question) {
-        return hosts.parallelStream().map(question).toList();
+    public <R> List<R> queryHosts(Function<Host, R> query) {
+        return hosts.parallelStream().map(query).toList();
     }
 
     public Host host(String name) {
@@ -205,13 +205,13 @@ public final class Lab implements AutoCloseable {
                 .orElseThrow(() -> new IllegalArgumentException("unknown host " + name + ": expected one of " + shape.hostNames()));
     }
 
-    public List<ClientPlace> clients() {
+    public List<ClientMachine> clients() {
         return List.copyOf(clients);
     }
 
     /** Heals every fault on every host, regardless of what injected it. */
-    public void mend() {
-        hosts.forEach(Host::mend);
+    public void healAll() {
+        hosts.forEach(Host::healAll);
     }
 
     /** Returns how often the agents have decided to clone the primary since the lab was started, according to their logs. */
@@ -237,11 +237,11 @@ public final class Lab implements AutoCloseable {
 
     /** Returns the cluster status, or empty if no agent responds. */
     public Optional<ClusterStatus> status() {
-        if (accessFile().isEmpty()) {
+        if (clientCertificateFile().isEmpty()) {
             return Optional.empty();
         }
         try (ClusterClient client = client(endpoints())) {
-            Outcome<ClusterStatus> outcome = client.status(ANSWER);
+            Outcome<ClusterStatus> outcome = client.status(STATUS_TIMEOUT);
             return outcome instanceof Outcome.Done<ClusterStatus> done ? Optional.of(done.value()) : Optional.empty();
         }
     }
@@ -254,14 +254,14 @@ public final class Lab implements AutoCloseable {
     private Access access() {
         try {
             return Access.read(
-                    accessFile().orElseThrow(() -> new InfrastructureException("no agent has run in this lab yet")));
+                    clientCertificateFile().orElseThrow(() -> new InfrastructureException("no agent has run in this lab yet")));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /** Returns an operator's client certificate file. Each agent creates one for its own machine. */
-    private Optional<Path> accessFile() {
+    private Optional<Path> clientCertificateFile() {
         return hosts.stream()
                 .map(host -> directory.of(host.name()).resolve("state/tls/operator.pem"))
                 .filter(Files::exists)
@@ -274,7 +274,7 @@ public final class Lab implements AutoCloseable {
     }
 
     /** Returns the API endpoints of all agents except that of the given host. */
-    public List<Endpoint> endpointsBeside(Host one) {
+    public List<Endpoint> endpointsExcept(Host one) {
         return endpoints(hosts.stream().filter(host -> host != one));
     }
 

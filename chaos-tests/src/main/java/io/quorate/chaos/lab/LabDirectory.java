@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 record LabDirectory(Path path) {
     private static final Pattern NAME = Pattern.compile("/lab-[0-9a-f]{8}-(\\d+@\\d+)(/|$)");
 
-    static LabDirectory make(Path parent, Label label) {
+    static LabDirectory create(Path parent, Label label) {
         Path path = parent.toAbsolutePath().resolve("lab-" + label.run() + "-" + label.owner());
         try {
             Files.createDirectories(path);

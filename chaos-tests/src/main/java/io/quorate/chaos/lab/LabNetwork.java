@@ -25,7 +25,7 @@ final class LabNetwork implements Network {
         this.prefix = prefix;
     }
 
-    static LabNetwork make(DockerClient docker, Label label) {
+    static LabNetwork create(DockerClient docker, Label label) {
         for (int attempt = 1; ; attempt++) {
             String prefix = "198.18." + ThreadLocalRandom.current().nextInt(256) + ".";
             try {

@@ -31,7 +31,7 @@ final class Leftovers {
     /**
      * Removes the leftovers under a file lock, so that concurrent processes do not try to remove the same resources.
      */
-    void removeOfDeadRuns() {
+    void removeOrphans() {
         try (FileChannel channel = FileChannel.open(LOCK, CREATE, WRITE)) {
             FileLock unused = channel.lock();
             remove();
@@ -57,7 +57,7 @@ final class Leftovers {
             }
         }
         removeMounts();
-        ProcessorShare.removeOfDeadRuns();
+        ProcessorShare.removeOrphans();
     }
 
     private void remove(String id) {

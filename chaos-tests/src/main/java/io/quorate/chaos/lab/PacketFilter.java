@@ -16,7 +16,7 @@ public final class PacketFilter {
     private final List<String> rules = new ArrayList<>();
 
     /** The direction of a packet. */
-    public enum Way {
+    public enum Direction {
         IN,
         OUT
     }
@@ -26,12 +26,12 @@ public final class PacketFilter {
     }
 
     /** Drops all packets from or to these addresses, in the given directions. */
-    public PacketFilter drop(Set<Way> ways, List<String> addresses) {
+    public PacketFilter drop(Set<Direction> directions, List<String> addresses) {
         for (String address : addresses) {
-            if (ways.contains(Way.IN)) {
+            if (directions.contains(Direction.IN)) {
                 rules.add("-A " + IN + " -s " + address + " -j DROP");
             }
-            if (ways.contains(Way.OUT)) {
+            if (directions.contains(Direction.OUT)) {
                 rules.add("-A " + OUT + " -d " + address + " -j DROP");
             }
         }
@@ -90,7 +90,7 @@ public final class PacketFilter {
     }
 
     /** Returns how many packets the rules of this host have matched since they were applied. */
-    public static long taken(Host host) {
+    public static long matchedPackets(Host host) {
         String counters = host.exec(
                         "sh",
                         "-c",
@@ -98,7 +98,7 @@ public final class PacketFilter {
                 .text();
         return counters.lines()
                 .map(line -> line.strip().split("\\s+", -1))
-                .filter(words -> words.length > 3 && words[0].matches("\\d+"))
+                .filter(fields -> fields.length > 3 && fields[0].matches("\\d+"))
                 .mapToLong(words -> Long.parseLong(words[0]))
                 .sum();
     }

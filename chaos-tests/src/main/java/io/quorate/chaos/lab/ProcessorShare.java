@@ -32,19 +32,19 @@ final class ProcessorShare implements AutoCloseable {
      * @param lab the name of the lab's directory, which identifies its owner
      * @param containers the number of containers that the lab will have
      */
-    static ProcessorShare make(DockerClient docker, String lab, int containers) {
+    static ProcessorShare create(DockerClient docker, String lab, int containers) {
         if (!OWN_GROUPS.equals(docker.infoCmd().exec().getCGroupDriver())) {
             return new ProcessorShare(Optional.empty());
         }
-        boolean isFirstVersion = Files.isDirectory(GROUPS.resolve("cpu"));
-        Path group = (isFirstVersion ? GROUPS.resolve("cpu") : GROUPS).resolve(lab);
+        boolean isCgroupV1 = Files.isDirectory(GROUPS.resolve("cpu"));
+        Path group = (isCgroupV1 ? GROUPS.resolve("cpu") : GROUPS).resolve(lab);
         try {
             Files.createDirectory(group);
             // Multiply the default weight of a process or group: see cpu.shares in sched-design-CFS and cpu.weight in
             // cgroup-v2 (Linux documentation).
             Files.writeString(
-                    group.resolve(isFirstVersion ? "cpu.shares" : "cpu.weight"),
-                    String.valueOf(containers * (isFirstVersion ? 1024 : 100)));
+                    group.resolve(isCgroupV1 ? "cpu.shares" : "cpu.weight"),
+                    String.valueOf(containers * (isCgroupV1 ? 1024 : 100)));
         } catch (IOException e) {
             throw new InfrastructureException("could not create control group " + group, e);
         }
@@ -56,7 +56,7 @@ final class ProcessorShare implements AutoCloseable {
         return name.map(group -> "/" + group);
     }
 
-    static void removeOfDeadRuns() {
+    static void removeOrphans() {
         directories("lab-*").stream().filter(LabDirectory::isOrphan).forEach(ProcessorShare::remove);
     }
 

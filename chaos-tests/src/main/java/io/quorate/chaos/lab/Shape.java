@@ -43,7 +43,7 @@ public record Shape(
     private static final String EAGER_FAILOVER = "QUORATE_EAGER_FAILOVER";
     private static final String PRELOADED = "LD_PRELOAD";
     /** A shape in which every program gets the time from libfaketime. The loader expands $LIB (ld.so(8)). */
-    public static final Shape WITH_FALSE_CLOCKS = THREE.with(PRELOADED, "/usr/$LIB/faketime/libfaketimeMT.so.1")
+    public static final Shape WITH_FAKE_CLOCKS = THREE.with(PRELOADED, "/usr/$LIB/faketime/libfaketimeMT.so.1")
             .with("FAKETIME_DONT_FAKE_MONOTONIC", "1")
             // With a newer C library, libfaketime's workaround for old ones makes every wait in a JVM return
             // immediately.
@@ -85,7 +85,7 @@ public record Shape(
     }
 
     /** Returns true if this run creates its clusters with eager failover ({@code -Dchaos.eager=true}). */
-    public static boolean isEagerAsked() {
+    public static boolean isEagerRequested() {
         return Boolean.getBoolean("chaos.eager");
     }
 
@@ -96,11 +96,11 @@ public record Shape(
 
     /** Returns whether the cluster of this shape uses eager failover in this run. */
     public boolean isEager() {
-        return "true".equals((isEagerAsked() ? eager() : this).settings.get(EAGER_FAILOVER));
+        return "true".equals((isEagerRequested() ? eager() : this).settings.get(EAGER_FAILOVER));
     }
 
     /** Returns true if the wall clocks of the hosts can be faked. */
-    public boolean hasFalseClocks() {
+    public boolean hasFakeClocks() {
         return settings.containsKey(PRELOADED);
     }
 

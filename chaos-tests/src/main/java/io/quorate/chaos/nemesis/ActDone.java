@@ -1,9 +1,9 @@
 package io.quorate.chaos.nemesis;
 
 import io.quorate.chaos.day.Act;
-import io.quorate.chaos.day.Place;
-import io.quorate.chaos.day.ShellWords;
-import io.quorate.chaos.lab.Answer;
+import io.quorate.chaos.day.ActTarget;
+import io.quorate.chaos.day.ShellFunctions;
+import io.quorate.chaos.lab.ExecResult;
 import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.Lab;
 import io.quorate.client.Endpoint;
@@ -25,10 +25,10 @@ record ActDone(Act act) implements Nemesis {
      * How long to wait for the status to report the problem. The agents check every 5 s, and open a new session every
      * 10 s.
      */
-    private static final Duration UNTIL_TOLD = Duration.ofSeconds(45);
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(45);
 
-    private static final Duration UNTIL_ENDED = Duration.ofSeconds(90);
-    private static final Duration LOOK = Duration.ofMillis(500);
+    private static final Duration REVERT_TIMEOUT = Duration.ofSeconds(90);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     @Override
     public String name() {
@@ -46,21 +46,21 @@ record ActDone(Act act) implements Nemesis {
         List<Host> hosts = hosts(scene);
         List<String> names = hosts.stream().map(Host::name).toList();
         List<String> objections = new ArrayList<>();
-        List<String> said = new ArrayList<>();
+        List<String> outputs = new ArrayList<>();
         for (Host host : hosts) {
-            Answer answer = run(lab, host, act.does());
-            said.add("on " + host.name() + " " + text(answer));
-            if (!answer.isDone()) {
+            ExecResult answer = run(lab, host, act.does());
+            outputs.add("on " + host.name() + " " + text(answer));
+            if (!answer.isSuccess()) {
                 objections.add("'" + act + "' failed on " + host.name() + ": " + text(answer));
             }
         }
-        if (objections.isEmpty() && !act.told().isEmpty() && !await(UNTIL_TOLD, () -> isTold(lab))) {
-            objections.add("while '" + act + "' was in effect, the status did not report " + act.told() + " within " + UNTIL_TOLD + "; it reported " + problems(lab));
+        if (objections.isEmpty() && !act.expectedProblems().isEmpty() && !await(REPORT_TIMEOUT, () -> isReported(lab))) {
+            objections.add("while '" + act + "' was in effect, the status did not report " + act.expectedProblems() + " within " + REPORT_TIMEOUT + "; it reported " + problems(lab));
         }
         return new Injection(
                 names,
-                () -> Optional.of(String.join("; ", said)),
-                () -> end(lab, hosts).ifPresent(objections::add),
+                () -> Optional.of(String.join("; ", outputs)),
+                () -> revert(lab, hosts).ifPresent(objections::add),
                 () -> List.copyOf(objections));
     }
 
@@ -74,24 +74,24 @@ record ActDone(Act act) implements Nemesis {
     }
 
     /** Reverts the action, and returns a description of the failure if that is not possible. */
-    private Optional<String> end(Lab lab, List<Host> hosts) {
-        if (act.ends().isEmpty()) {
+    private Optional<String> revert(Lab lab, List<Host> hosts) {
+        if (act.revertScript().isEmpty()) {
             return Optional.empty();
         }
         List<Host> left = new ArrayList<>(hosts);
         List<String> last = new ArrayList<>();
-        boolean isEnded = await(UNTIL_ENDED, () -> {
+        boolean isReverted = await(REVERT_TIMEOUT, () -> {
             last.clear();
             left.removeIf(host -> {
-                Host where = act.place() == Place.DATABASE ? primary(lab).orElse(host) : host;
-                Answer answer = run(lab, where, act.ends());
+                Host where = act.place() == ActTarget.DATABASE ? primary(lab).orElse(host) : host;
+                ExecResult answer = run(lab, where, act.revertScript());
                 last.add("on " + where.name() + " " + text(answer));
-                return answer.isDone();
+                return answer.isSuccess();
             });
             return left.isEmpty();
         });
         return Evidence.when(
-                !isEnded, "could not revert '" + act + "' within " + UNTIL_ENDED + ": " + String.join("; ", last));
+                !isReverted, "could not revert '" + act + "' within " + REVERT_TIMEOUT + ": " + String.join("; ", last));
     }
 
     private static Optional<Host> primary(Lab lab) {
@@ -101,14 +101,14 @@ record ActDone(Act act) implements Nemesis {
                 .map(lab::host);
     }
 
-    private static Answer run(Lab lab, Host host, String script) {
+    private static ExecResult run(Lab lab, Host host, String script) {
         String endpoints = lab.endpoints().stream().map(Endpoint::toString).collect(Collectors.joining(","));
         String settings = "ENDPOINTS=" + endpoints + " STATE=" + host.stateDirectory() + "\n";
-        return host.execAsAccount("sh", "-c", settings + ShellWords.DEFINITIONS + script);
+        return host.execAsAccount("sh", "-c", settings + ShellFunctions.DEFINITIONS + script);
     }
 
     /** Describes the last line of output and the exit code of a command. */
-    private static String text(Answer answer) {
+    private static String text(ExecResult answer) {
         String last = Stream.of(answer.stdout(), answer.stderr())
                 .flatMap(String::lines)
                 .filter(line -> !line.isBlank())
@@ -116,9 +116,9 @@ record ActDone(Act act) implements Nemesis {
         return "printed '" + last.strip() + "' and exited with code " + answer.exitCode();
     }
 
-    private boolean isTold(Lab lab) {
-        String told = problems(lab).toLowerCase(Locale.ROOT);
-        return act.told().stream().allMatch(word -> told.contains(word.toLowerCase(Locale.ROOT)));
+    private boolean isReported(Lab lab) {
+        String reported = problems(lab).toLowerCase(Locale.ROOT);
+        return act.expectedProblems().stream().allMatch(word -> reported.contains(word.toLowerCase(Locale.ROOT)));
     }
 
     private static String problems(Lab lab) {
@@ -132,13 +132,13 @@ record ActDone(Act act) implements Nemesis {
         return problem.getNode() + ": [" + problem.getCode() + "] " + problem.getWhat() + " -> " + problem.getRemedy();
     }
 
-    private static boolean await(Duration limit, BooleanSupplier wish) {
+    private static boolean await(Duration limit, BooleanSupplier condition) {
         long begin = System.nanoTime();
-        while (!wish.getAsBoolean()) {
+        while (!condition.getAsBoolean()) {
             if (System.nanoTime() - begin > limit.toNanos()) {
                 return false;
             }
-            LockSupport.parkNanos(LOOK.toNanos());
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
         return true;
     }

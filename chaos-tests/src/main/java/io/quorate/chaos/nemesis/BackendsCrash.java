@@ -1,6 +1,6 @@
 package io.quorate.chaos.nemesis;
 
-import io.quorate.chaos.lab.Host.Part;
+import io.quorate.chaos.lab.Host.ProcessGroup;
 import io.quorate.chaos.lab.Lab;
 import io.quorate.proto.v1.ClusterStatus;
 import java.time.Duration;
@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
  * violation if a node is cloned meanwhile.
  */
 record BackendsCrash() implements Nemesis {
-    private static final Duration SHORTEST_PAUSE = Duration.ofSeconds(2);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(6);
+    private static final Duration MIN_PAUSE = Duration.ofSeconds(2);
+    private static final Duration MAX_PAUSE = Duration.ofSeconds(6);
 
     @Override
     public String name() {
@@ -64,7 +64,7 @@ record BackendsCrash() implements Nemesis {
         private void repeat() {
             try {
                 while (!end.await(
-                        random.nextLong(SHORTEST_PAUSE.toMillis(), LONGEST_PAUSE.toMillis()), TimeUnit.MILLISECONDS)) {
+                        random.nextLong(MIN_PAUSE.toMillis(), MAX_PAUSE.toMillis()), TimeUnit.MILLISECONDS)) {
                     lab.status()
                             .map(ClusterStatus::getPrimary)
                             .filter(name -> !name.isEmpty())
@@ -76,7 +76,7 @@ record BackendsCrash() implements Nemesis {
         }
 
         private void crash(String host) {
-            if (!lab.host(host).signal(Part.BACKEND, "KILL").isEmpty()) {
+            if (!lab.host(host).signal(ProcessGroup.BACKEND, "KILL").isEmpty()) {
                 hosts.add(host);
             }
         }

@@ -7,25 +7,25 @@ import java.time.Duration;
 import java.util.List;
 
 /** Falsifies the wall clock of the primary's host. Its monotonic clocks stay correct. */
-record ClockSet(Wrong wrong) implements Nemesis {
-    private static final Duration SEEN = Duration.ofSeconds(2);
+record ClockSet(Skew skew) implements Nemesis {
+    private static final Duration MIN_EVIDENT_SKEW = Duration.ofSeconds(2);
 
     /** The kind of clock error. */
-    enum Wrong {
+    enum Skew {
         AHEAD("jumps ahead"),
         BACK("jumps back"),
         FAST("runs twice as fast");
 
         private final String text;
 
-        Wrong(String text) {
+        Skew(String text) {
             this.text = text;
         }
     }
 
     @Override
     public String name() {
-        return "the primary's clock " + wrong.text;
+        return "the primary's clock " + skew.text;
     }
 
     @Override
@@ -34,15 +34,15 @@ record ClockSet(Wrong wrong) implements Nemesis {
     }
 
     @Override
-    public boolean suits(Shape shape) {
-        return shape.hasFalseClocks();
+    public boolean appliesTo(Shape shape) {
+        return shape.hasFakeClocks();
     }
 
     @Override
     public Injection inject(Scene scene) {
         Host host = scene.primaryHost();
         FalseClock clock = new FalseClock(host);
-        switch (wrong) {
+        switch (skew) {
             case AHEAD -> clock.set("+300s");
             case BACK -> clock.set("-300s");
             case FAST -> clock.runTwiceAsFast();
@@ -52,8 +52,8 @@ record ClockSet(Wrong wrong) implements Nemesis {
                 () -> {
                     Duration ahead = clock.error();
                     return Evidence.when(
-                            ahead.abs().compareTo(SEEN) > 0, "PostgreSQL was " + ahead.toSeconds() + " s ahead");
+                            ahead.abs().compareTo(MIN_EVIDENT_SKEW) > 0, "PostgreSQL was " + ahead.toSeconds() + " s ahead");
                 },
-                clock::right);
+                clock::reset);
     }
 }

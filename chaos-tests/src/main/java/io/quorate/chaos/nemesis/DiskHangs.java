@@ -22,6 +22,6 @@ record DiskHangs(DiskUse use) implements Nemesis {
         Host host = scene.primaryHost();
         Disk disk = host.disk(use);
         disk.freeze();
-        return Injection.seen(List.of(host.name()), "fsfreeze of a disk of " + host.name(), disk::thaw);
+        return Injection.withEvidence(List.of(host.name()), "fsfreeze of a disk of " + host.name(), disk::thaw);
     }
 }

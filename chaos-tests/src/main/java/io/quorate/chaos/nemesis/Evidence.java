@@ -7,7 +7,7 @@ import java.util.function.BooleanSupplier;
 
 /** Helpers for collecting evidence that a fault took effect. */
 final class Evidence {
-    private static final Duration LONGEST_WAIT = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Duration POLL = Duration.ofMillis(200);
 
     private Evidence() {}
@@ -15,7 +15,7 @@ final class Evidence {
     /** Waits a bounded time for a fault to take effect. If it does not, the fault has no evidence and the run's verdict is UNKNOWN. */
     static void await(BooleanSupplier hasEffect) {
         long begin = System.nanoTime();
-        while (!hasEffect.getAsBoolean() && System.nanoTime() - begin < LONGEST_WAIT.toNanos()) {
+        while (!hasEffect.getAsBoolean() && System.nanoTime() - begin < TIMEOUT.toNanos()) {
             LockSupport.parkNanos(POLL.toNanos());
         }
     }

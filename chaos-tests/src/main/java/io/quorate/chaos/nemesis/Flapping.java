@@ -2,7 +2,7 @@ package io.quorate.chaos.nemesis;
 
 import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.PacketFilter;
-import io.quorate.chaos.lab.PacketFilter.Way;
+import io.quorate.chaos.lab.PacketFilter.Direction;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Repeatedly partitions and reconnects the primary, for up to two seconds each. */
 record Flapping() implements Nemesis {
-    private static final int SHORTEST = 200;
-    private static final int LONGEST = 2000;
+    private static final int MIN_MILLIS = 200;
+    private static final int MAX_MILLIS = 2000;
 
     @Override
     public String name() {
@@ -28,14 +28,14 @@ record Flapping() implements Nemesis {
     @Override
     public Injection inject(Scene scene) {
         Host host = scene.primaryHost();
-        List<String> addresses = scene.addressesAround(host);
+        List<String> addresses = scene.peerAddresses(host);
         Flaps flaps = new Flaps(host, addresses, scene.random().split());
         flaps.thread.start();
         return new Injection(
                 List.of(host.name()),
                 () -> {
                     long packets = flaps.packets.get();
-                    return Evidence.when(packets > 0, packets + " packets were dropped in " + flaps.cuts.get() + " partitions");
+                    return Evidence.when(packets > 0, packets + " packets were dropped in " + flaps.partitions.get() + " partitions");
                 },
                 flaps::end);
     }
@@ -47,7 +47,7 @@ record Flapping() implements Nemesis {
         private final SplittableRandom random;
         private final CountDownLatch ending = new CountDownLatch(1);
         private final AtomicLong packets = new AtomicLong();
-        private final AtomicLong cuts = new AtomicLong();
+        private final AtomicLong partitions = new AtomicLong();
         private final Thread thread = new Thread(this::run, "flaps");
 
         private Flaps(Host host, List<String> addresses, SplittableRandom random) {
@@ -60,24 +60,24 @@ record Flapping() implements Nemesis {
             try {
                 do {
                     new PacketFilter(host)
-                            .drop(EnumSet.allOf(Way.class), addresses)
+                            .drop(EnumSet.allOf(Direction.class), addresses)
                             .apply();
-                    boolean isEnding = rests();
-                    packets.addAndGet(PacketFilter.taken(host));
-                    cuts.incrementAndGet();
+                    boolean isEnding = pause();
+                    packets.addAndGet(PacketFilter.matchedPackets(host));
+                    partitions.incrementAndGet();
                     PacketFilter.clear(host);
                     if (isEnding) {
                         return;
                     }
-                } while (!rests());
+                } while (!pause());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         }
 
         /** Waits for a random time, and returns true if the fault should stop. */
-        private boolean rests() throws InterruptedException {
-            return ending.await(SHORTEST + random.nextInt(LONGEST - SHORTEST), TimeUnit.MILLISECONDS);
+        private boolean pause() throws InterruptedException {
+            return ending.await(MIN_MILLIS + random.nextInt(MAX_MILLIS - MIN_MILLIS), TimeUnit.MILLISECONDS);
         }
 
         private void end() {

@@ -7,7 +7,7 @@ import java.util.List;
 record HostFrozen(Target target) implements Nemesis {
     @Override
     public String name() {
-        return target.whose() + " host is frozen";
+        return target.possessive() + " host is frozen";
     }
 
     @Override

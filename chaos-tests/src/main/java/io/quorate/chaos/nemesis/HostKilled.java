@@ -10,7 +10,7 @@ import java.util.List;
 record HostKilled(Target target, boolean losesPower) implements Nemesis {
     @Override
     public String name() {
-        return target.whose() + " host " + (losesPower ? "loses power" : "is killed");
+        return target.possessive() + " host " + (losesPower ? "loses power" : "is killed");
     }
 
     @Override

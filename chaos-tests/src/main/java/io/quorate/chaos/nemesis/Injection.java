@@ -10,11 +10,11 @@ import java.util.function.Supplier;
  * @param targets the names of the affected hosts; empty for all
  * @param evidence called just before healing; returns evidence that the fault took effect, or empty
  * @param heal ends the fault; afterwards every host is running, and nothing of the fault remains
- * @param objections called after healing; returns a message for each violation that the fault observed in the cluster's
+ * @param violations called after healing; returns a message for each violation that the fault observed in the cluster's
  *     behaviour
  */
 public record Injection(
-        List<String> targets, Supplier<Optional<String>> evidence, Runnable heal, Supplier<List<String>> objections) {
+        List<String> targets, Supplier<Optional<String>> evidence, Runnable heal, Supplier<List<String>> violations) {
     public Injection {
         targets = List.copyOf(targets);
     }
@@ -24,7 +24,7 @@ public record Injection(
     }
 
     /** Returns an injection whose evidence was collected when the fault started. */
-    static Injection seen(List<String> targets, String evidence, Runnable heal) {
+    static Injection withEvidence(List<String> targets, String evidence, Runnable heal) {
         return new Injection(targets, () -> Optional.of(evidence), heal);
     }
 }

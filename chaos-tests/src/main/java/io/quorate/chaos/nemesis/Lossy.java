@@ -21,9 +21,9 @@ record Lossy(boolean resets) implements Nemesis {
     @Override
     public Injection inject(Scene scene) {
         Host host = scene.primaryHost();
-        List<String> addresses = scene.addressesAround(host);
+        List<String> addresses = scene.peerAddresses(host);
         PacketFilter filter = new PacketFilter(host);
         (resets ? filter.reset(addresses) : filter.lose(PROBABILITY, addresses)).apply();
-        return Cut.injection(List.of(host));
+        return NetworkPartition.injection(List.of(host));
     }
 }

@@ -3,7 +3,7 @@ package io.quorate.chaos.nemesis;
 import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.InfrastructureException;
 import io.quorate.chaos.lab.PacketFilter;
-import io.quorate.chaos.lab.PacketFilter.Way;
+import io.quorate.chaos.lab.PacketFilter.Direction;
 import io.quorate.chaos.lab.Shape;
 import java.util.EnumSet;
 import java.util.List;
@@ -24,7 +24,7 @@ record NamesFail() implements Nemesis {
     }
 
     @Override
-    public boolean suits(Shape shape) {
+    public boolean appliesTo(Shape shape) {
         return shape.usesNames();
     }
 
@@ -39,7 +39,7 @@ record NamesFail() implements Nemesis {
         }
         for (Host host : hosts) {
             new PacketFilter(host)
-                    .drop(EnumSet.of(Way.OUT), List.of(NAME_SERVER))
+                    .drop(EnumSet.of(Direction.OUT), List.of(NAME_SERVER))
                     .apply();
         }
         boolean isSeen = hosts.stream()
@@ -55,6 +55,6 @@ record NamesFail() implements Nemesis {
      * file.
      */
     private static boolean resolves(Host host, Host other) {
-        return host.exec("timeout", "2", "getent", "ahosts", other.name()).isDone();
+        return host.exec("timeout", "2", "getent", "ahosts", other.name()).isSuccess();
     }
 }

@@ -2,7 +2,7 @@ package io.quorate.chaos.nemesis;
 
 import io.quorate.chaos.day.Act;
 import io.quorate.chaos.lab.Host.DiskUse;
-import io.quorate.chaos.lab.Host.Part;
+import io.quorate.chaos.lab.Host.ProcessGroup;
 import io.quorate.chaos.lab.Shape;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -14,8 +14,8 @@ public final class Nemeses {
     private Nemeses() {}
 
     /** Returns the faults that apply to a lab of this shape. */
-    public static List<Nemesis> suiting(Shape shape) {
-        return all().stream().filter(nemesis -> nemesis.suits(shape)).toList();
+    public static List<Nemesis> applicableTo(Shape shape) {
+        return all().stream().filter(nemesis -> nemesis.appliesTo(shape)).toList();
     }
 
     static List<Nemesis> all() {
@@ -27,23 +27,23 @@ public final class Nemeses {
         }
         all.add(new AllHostsKilled(false));
         all.add(new AllHostsKilled(true));
-        for (Part part : List.of(Part.AGENT, Part.GUARDS, Part.FIRST_PROCESS, Part.POSTGRESQL, Part.BACKEND)) {
+        for (ProcessGroup part : List.of(ProcessGroup.AGENT, ProcessGroup.GUARDS, ProcessGroup.FIRST_PROCESS, ProcessGroup.POSTGRESQL, ProcessGroup.BACKEND)) {
             all.add(new PartKilled(Target.PRIMARY, part));
         }
-        for (Part part : List.of(Part.AGENT, Part.GUARDS, Part.FENCES, Part.FIRST_PROCESS, Part.POSTGRESQL)) {
+        for (ProcessGroup part : List.of(ProcessGroup.AGENT, ProcessGroup.GUARDS, ProcessGroup.FENCES, ProcessGroup.FIRST_PROCESS, ProcessGroup.POSTGRESQL)) {
             all.add(new PartStopped(Target.PRIMARY, part));
         }
         addNetworks(all);
         addDisks(all);
         addClocks(all);
         addLoads(all);
-        addHands(all);
+        addManualActions(all);
         addPairs(all);
         return List.copyOf(all);
     }
 
     private static void addNetworks(List<Nemesis> all) {
-        Arrays.stream(Cut.Line.values()).map(Cut::new).forEach(all::add);
+        Arrays.stream(NetworkPartition.Kind.values()).map(NetworkPartition::new).forEach(all::add);
         Arrays.stream(PortCut.Service.values()).map(PortCut::new).forEach(all::add);
         all.add(new Lossy(false));
         all.add(new Lossy(true));
@@ -62,21 +62,21 @@ public final class Nemeses {
     }
 
     private static void addClocks(List<Nemesis> all) {
-        Arrays.stream(ClockSet.Wrong.values()).map(ClockSet::new).forEach(all::add);
+        Arrays.stream(ClockSet.Skew.values()).map(ClockSet::new).forEach(all::add);
     }
 
     private static void addLoads(List<Nemesis> all) {
         all.add(new CpuStarved());
         all.add(new Overloaded(Optional.empty()));
-        all.add(new Overloaded(Optional.of(new Cut(Cut.Line.PRIMARY_WITH_CLIENT))));
-        all.add(new Overloaded(Optional.of(new PartStopped(Target.PRIMARY, Part.AGENT))));
+        all.add(new Overloaded(Optional.of(new NetworkPartition(NetworkPartition.Kind.PRIMARY_WITH_CLIENT))));
+        all.add(new Overloaded(Optional.of(new PartStopped(Target.PRIMARY, ProcessGroup.AGENT))));
         all.add(new DiskThrottled());
         all.add(new MemoryPressure());
         all.add(new BackendsCrash());
     }
 
-    private static void addHands(List<Nemesis> all) {
-        all.add(new SwitchoverAsked());
+    private static void addManualActions(List<Nemesis> all) {
+        all.add(new SwitchoverRequested());
         all.add(new StartedByHand(true));
         all.add(new StartedByHand(false));
         all.add(new OldCopyRestored());
@@ -87,11 +87,11 @@ public final class Nemeses {
     private static void addPairs(List<Nemesis> all) {
         Nemesis primaryIsGone = new HostKilled(Target.PRIMARY, false);
         all.add(new Together(primaryIsGone, new HostKilled(Target.STANDBY, true), false));
-        all.add(new Together(new Cut(Cut.Line.PRIMARY_WITH_CLIENT), new PartKilled(Target.STANDBY, Part.AGENT), false));
-        all.add(new Together(new PartStopped(Target.PRIMARY, Part.AGENT), new HostFrozen(Target.STANDBY), false));
+        all.add(new Together(new NetworkPartition(NetworkPartition.Kind.PRIMARY_WITH_CLIENT), new PartKilled(Target.STANDBY, ProcessGroup.AGENT), false));
+        all.add(new Together(new PartStopped(Target.PRIMARY, ProcessGroup.AGENT), new HostFrozen(Target.STANDBY), false));
         all.add(new Together(new NamesFail(), primaryIsGone, false));
         all.add(new Together(new SettingsChanged(), primaryIsGone, false));
-        all.add(new Together(new StandbyReplaced(), new PartKilled(Target.PRIMARY, Part.AGENT), false));
+        all.add(new Together(new StandbyReplaced(), new PartKilled(Target.PRIMARY, ProcessGroup.AGENT), false));
     }
 
     /** Returns a fault that performs a DBA action. It is not part of any fault list. */

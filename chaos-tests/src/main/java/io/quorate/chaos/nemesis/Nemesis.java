@@ -11,7 +11,7 @@ public interface Nemesis {
     boolean keepsMajority();
 
     /** Returns true if a lab of this shape has the components that the fault targets. */
-    default boolean suits(Shape shape) {
+    default boolean appliesTo(Shape shape) {
         return true;
     }
 

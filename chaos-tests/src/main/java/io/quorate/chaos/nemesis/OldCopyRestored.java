@@ -12,9 +12,9 @@ record OldCopyRestored() implements Nemesis {
      * The maximum age of the copy. On a busy machine the standby may need the whole usual time to start, and restoring
      * an unchanged copy would prove nothing.
      */
-    private static final Duration LONGEST_AGE = Duration.ofMinutes(1);
+    private static final Duration MAX_AGE = Duration.ofMinutes(1);
 
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     @Override
     public String name() {
@@ -30,12 +30,12 @@ record OldCopyRestored() implements Nemesis {
     public Injection inject(Scene scene) {
         Host host = scene.standby();
         host.kill();
-        host.dataDisk().keepCopy();
+        host.dataDisk().saveCopy();
         host.start();
         long started = System.nanoTime();
         LockSupport.parkNanos(AGE.toNanos());
-        while (host.dataDisk().changedSinceCopy() == 0 && System.nanoTime() - started < LONGEST_AGE.toNanos()) {
-            LockSupport.parkNanos(LOOK.toNanos());
+        while (host.dataDisk().changedSinceCopy() == 0 && System.nanoTime() - started < MAX_AGE.toNanos()) {
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
         host.kill();
         long replaced = host.dataDisk().restoreCopy();

@@ -51,7 +51,7 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
                         load.stop();
                         second.ifPresent(fault -> fault.heal().run());
                     },
-                    load::objections);
+                    load::violations);
         } catch (RuntimeException | Error e) {
             load.stop();
             throw e;
@@ -66,7 +66,7 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
         private final ComputingSessions sessions;
         private final List<ProcessHandle> backends;
         private final KillWatch watch;
-        private final List<String> objections = new ArrayList<>();
+        private final List<String> violations = new ArrayList<>();
         private long runnable;
 
         private Load(Scene scene) {
@@ -111,7 +111,7 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
             KillTiming timing = watch.stop(firstCommit());
             Shape shape = scene.lab().shape();
             if (timing.isLate() && !shape.isEager()) {
-                objections.add(host.name() + " was fenced late: " + timing.text());
+                violations.add(host.name() + " was fenced late: " + timing.text());
             }
             return Evidence.when(
                     runnable > count / 2,
@@ -125,8 +125,8 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
                     .map(commit -> commit.last().time());
         }
 
-        private List<String> objections() {
-            return List.copyOf(objections);
+        private List<String> violations() {
+            return List.copyOf(violations);
         }
 
         private void stop() {

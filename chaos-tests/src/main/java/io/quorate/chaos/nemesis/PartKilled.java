@@ -1,17 +1,17 @@
 package io.quorate.chaos.nemesis;
 
 import io.quorate.chaos.lab.Host;
-import io.quorate.chaos.lab.Host.Part;
+import io.quorate.chaos.lab.Host.ProcessGroup;
 import java.util.List;
 
 /**
  * Sends SIGKILL to a component of a host. A killed agent stays down until the fault is healed. The agent recovers any
  * other component.
  */
-record PartKilled(Target target, Part part) implements Nemesis {
+record PartKilled(Target target, ProcessGroup part) implements Nemesis {
     @Override
     public String name() {
-        return target.whose() + " " + part + " killed";
+        return target.possessive() + " " + part + " killed";
     }
 
     @Override
@@ -22,7 +22,7 @@ record PartKilled(Target target, Part part) implements Nemesis {
     @Override
     public Injection inject(Scene scene) {
         Host host = scene.target(target);
-        if (part == Part.AGENT) {
+        if (part == ProcessGroup.AGENT) {
             host.holdAgent();
         }
         List<Long> pids = host.signal(part, "KILL");

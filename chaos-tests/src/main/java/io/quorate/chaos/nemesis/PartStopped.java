@@ -1,14 +1,14 @@
 package io.quorate.chaos.nemesis;
 
 import io.quorate.chaos.lab.Host;
-import io.quorate.chaos.lab.Host.Part;
+import io.quorate.chaos.lab.Host.ProcessGroup;
 import java.util.List;
 
 /** Sends SIGSTOP to a component of a host, and SIGCONT when the fault is healed. */
-record PartStopped(Target target, Part part) implements Nemesis {
+record PartStopped(Target target, ProcessGroup part) implements Nemesis {
     @Override
     public String name() {
-        return target.whose() + " " + part + " stopped";
+        return target.possessive() + " " + part + " stopped";
     }
 
     @Override
@@ -18,7 +18,7 @@ record PartStopped(Target target, Part part) implements Nemesis {
 
     @Override
     public boolean suspendsFencing() {
-        return part == Part.FENCES;
+        return part == ProcessGroup.FENCES;
     }
 
     @Override

@@ -38,6 +38,6 @@ record PortCut(Service service) implements Nemesis {
         List<String> others =
                 scene.others(host.name()).stream().map(Host::address).toList();
         new PacketFilter(host).dropPort(service.port, others).apply();
-        return Cut.injection(List.of(host));
+        return NetworkPartition.injection(List.of(host));
     }
 }

@@ -1,7 +1,7 @@
 package io.quorate.chaos.nemesis;
 
 import io.quorate.chaos.history.Recorder;
-import io.quorate.chaos.lab.ClientPlace;
+import io.quorate.chaos.lab.ClientMachine;
 import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.Lab;
 import java.util.ArrayList;
@@ -29,10 +29,10 @@ public record Scene(
     }
 
     /** Returns the addresses of all other hosts and of all client machines. */
-    List<String> addressesAround(Host host) {
+    List<String> peerAddresses(Host host) {
         List<String> addresses = new ArrayList<>();
         others(host.name()).forEach(other -> addresses.add(other.address()));
-        lab.clients().stream().map(ClientPlace::address).forEach(addresses::add);
+        lab.clients().stream().map(ClientMachine::address).forEach(addresses::add);
         return addresses;
     }
 
@@ -51,7 +51,7 @@ public record Scene(
     }
 
     /** Returns the first client machine, which stays with the primary when a client is partitioned with it. */
-    ClientPlace firstClient() {
+    ClientMachine firstClient() {
         return lab.clients().get(0);
     }
 }

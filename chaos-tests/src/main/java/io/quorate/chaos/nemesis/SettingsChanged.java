@@ -15,9 +15,9 @@ import java.util.List;
  * or be refused.
  */
 record SettingsChanged() implements Nemesis {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final int LEAST_MEGABYTES = 4;
-    private static final int MOST_MEGABYTES = 64;
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final int MIN_MEGABYTES = 4;
+    private static final int MAX_MEGABYTES = 64;
 
     @Override
     public String name() {
@@ -33,18 +33,18 @@ record SettingsChanged() implements Nemesis {
     public Injection inject(Scene scene) {
         Parameter memory = Parameter.newBuilder()
                 .setName("work_mem")
-                .setValue(scene.random().nextInt(LEAST_MEGABYTES, MOST_MEGABYTES) + "MB")
+                .setValue(scene.random().nextInt(MIN_MEGABYTES, MAX_MEGABYTES) + "MB")
                 .build();
         try (ClusterClient client = scene.lab().client(scene.lab().endpoints())) {
-            Outcome<ChangeSettingsReply> outcome = client.settings(PATIENCE)
+            Outcome<ChangeSettingsReply> outcome = client.settings(TIMEOUT)
                     .then(before -> client.changeSettings(
                             ChangeSettingsRequest.newBuilder()
                                     .setAfter(lastOf(before))
                                     .addParameters(memory)
                                     .setRequestedBy("chaos")
                                     .build(),
-                            PATIENCE));
-            return Injection.seen(
+                            TIMEOUT));
+            return Injection.withEvidence(
                     List.of(), "work_mem " + memory.getValue() + ": " + outcome.map(SettingsChanged::text), () -> {});
         }
     }

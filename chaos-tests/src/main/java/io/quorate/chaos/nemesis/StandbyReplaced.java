@@ -18,10 +18,10 @@ import java.util.concurrent.locks.LockSupport;
  */
 record StandbyReplaced() implements Nemesis {
     /** How long to retry the replacement. The cluster must first notice that the node is unreachable. */
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration REPLACE_TIMEOUT = Duration.ofSeconds(60);
 
-    private static final Duration ANSWER = Duration.ofSeconds(10);
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     @Override
     public String name() {
@@ -40,12 +40,12 @@ record StandbyReplaced() implements Nemesis {
         host.kill();
         host.start();
         host.loseFiles();
-        List<Endpoint> others = scene.lab().endpointsBeside(host);
+        List<Endpoint> others = scene.lab().endpointsExcept(host);
         try (ClusterClient client = scene.lab().client(others)) {
             Member joining = replace(client, host.name());
             host.join(others);
             host.releaseAgent();
-            return Injection.seen(
+            return Injection.withEvidence(
                     List.of(host.name()),
                     host.name() + " had lost all files and joined as voter " + joining.getRaftIncarnation(),
                     () -> {});
@@ -57,14 +57,14 @@ record StandbyReplaced() implements Nemesis {
         long begin = System.nanoTime();
         while (true) {
             Outcome<Member> outcome =
-                    client.status(ANSWER).then(status -> client.addMember(inPlaceOf(node, status), ANSWER));
+                    client.status(CALL_TIMEOUT).then(status -> client.addMember(inPlaceOf(node, status), CALL_TIMEOUT));
             if (outcome instanceof Outcome.Done<Member> done) {
                 return done.value();
             }
-            if (System.nanoTime() - begin > PATIENCE.toNanos()) {
-                throw new IllegalStateException(node + " was not replaced within " + PATIENCE + ": " + outcome);
+            if (System.nanoTime() - begin > REPLACE_TIMEOUT.toNanos()) {
+                throw new IllegalStateException(node + " was not replaced within " + REPLACE_TIMEOUT + ": " + outcome);
             }
-            LockSupport.parkNanos(LOOK.toNanos());
+            LockSupport.parkNanos(RETRY_INTERVAL.toNanos());
         }
     }
 

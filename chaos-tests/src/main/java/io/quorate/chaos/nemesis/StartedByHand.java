@@ -1,8 +1,8 @@
 package io.quorate.chaos.nemesis;
 
-import io.quorate.chaos.lab.Answer;
+import io.quorate.chaos.lab.ExecResult;
 import io.quorate.chaos.lab.Host;
-import io.quorate.chaos.lab.Host.Part;
+import io.quorate.chaos.lab.Host.ProcessGroup;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -12,15 +12,15 @@ import java.util.concurrent.locks.LockSupport;
  * Starts and promotes the primary's PostgreSQL manually with pg_ctl, bypassing its agent, which is either running or
  * down.
  */
-record StartedByHand(boolean isAgentAway) implements Nemesis {
-    private static final Duration GUARDS = Duration.ofSeconds(15);
-    private static final Duration LOOK = Duration.ofMillis(200);
+record StartedByHand(boolean isAgentDown) implements Nemesis {
+    private static final Duration FENCE_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
     private static final String PG_CTL =
             "d=$(ls -d /usr/lib/postgresql/*/bin | tail -n 1); $d/pg_ctl -D /pg/data -s -w -t 10 ";
 
     @Override
     public String name() {
-        return "the primary is started by hand" + (isAgentAway ? ", without its agent" : ", beside its agent");
+        return "the primary is started by hand" + (isAgentDown ? ", without its agent" : ", beside its agent");
     }
 
     @Override
@@ -31,25 +31,25 @@ record StartedByHand(boolean isAgentAway) implements Nemesis {
     @Override
     public Injection inject(Scene scene) {
         Host host = scene.primaryHost();
-        if (isAgentAway) {
+        if (isAgentDown) {
             host.holdAgent();
-            host.signal(Part.AGENT, "KILL");
-            awaitEndOf(host);
+            host.signal(ProcessGroup.AGENT, "KILL");
+            awaitServerExit(host);
         } else {
             host.execAsAccount("sh", "-c", PG_CTL + "stop -m immediate");
         }
-        Answer started = host.execAsAccount("sh", "-c", PG_CTL + "-l /tmp/by-hand.log start");
-        Answer promoted = host.execAsAccount("sh", "-c", PG_CTL + "promote");
+        ExecResult started = host.execAsAccount("sh", "-c", PG_CTL + "-l /tmp/by-hand.log start");
+        ExecResult promoted = host.execAsAccount("sh", "-c", PG_CTL + "promote");
         String evidence =
                 "on " + host.name() + " pg_ctl start exited with code " + started.exitCode() + ", and pg_ctl promote with code " + promoted.exitCode();
         return new Injection(List.of(host.name()), () -> Optional.of(evidence), host::releaseAgent);
     }
 
     /** Waits until the guards have killed PostgreSQL at the end of the lease. */
-    private static void awaitEndOf(Host host) {
-        long end = System.nanoTime() + GUARDS.toNanos();
-        while (!host.pids(Part.POSTGRESQL).isEmpty() && System.nanoTime() - end < 0) {
-            LockSupport.parkNanos(LOOK.toNanos());
+    private static void awaitServerExit(Host host) {
+        long end = System.nanoTime() + FENCE_TIMEOUT.toNanos();
+        while (!host.pids(ProcessGroup.POSTGRESQL).isEmpty() && System.nanoTime() - end < 0) {
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
     }
 }

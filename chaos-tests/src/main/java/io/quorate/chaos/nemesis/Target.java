@@ -7,13 +7,13 @@ public enum Target {
     /** The host whose agent is the Raft leader. */
     COORDINATOR("the coordinator's");
 
-    private final String whose;
+    private final String possessive;
 
-    Target(String whose) {
-        this.whose = whose;
+    Target(String possessive) {
+        this.possessive = possessive;
     }
 
-    String whose() {
-        return whose;
+    String possessive() {
+        return possessive;
     }
 }

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 /** Injects a second fault while the cluster is handling the first. The targets of both are chosen beforehand. */
 record Together(Nemesis first, Nemesis second, boolean keepsMajority) implements Nemesis {
     /** The maximum delay of the second fault, which is longer than a failover takes. */
-    private static final Duration LATEST = Duration.ofSeconds(9);
+    private static final Duration MAX_DELAY = Duration.ofSeconds(9);
 
     @Override
     public String name() {
@@ -19,8 +19,8 @@ record Together(Nemesis first, Nemesis second, boolean keepsMajority) implements
     }
 
     @Override
-    public boolean suits(Shape shape) {
-        return first.suits(shape) && second.suits(shape);
+    public boolean appliesTo(Shape shape) {
+        return first.appliesTo(shape) && second.appliesTo(shape);
     }
 
     @Override
@@ -32,7 +32,7 @@ record Together(Nemesis first, Nemesis second, boolean keepsMajority) implements
     public Injection inject(Scene scene) {
         Injection one = first.inject(scene);
         try {
-            LockSupport.parkNanos(Duration.ofMillis(scene.random().nextLong(LATEST.toMillis()))
+            LockSupport.parkNanos(Duration.ofMillis(scene.random().nextLong(MAX_DELAY.toMillis()))
                     .toNanos());
             Injection other = second.inject(scene);
             List<String> targets = new ArrayList<>(one.targets());
@@ -48,7 +48,7 @@ record Together(Nemesis first, Nemesis second, boolean keepsMajority) implements
                         }
                     },
                     () -> Stream.of(one, other)
-                            .flatMap(each -> each.objections().get().stream())
+                            .flatMap(each -> each.violations().get().stream())
                             .toList());
         } catch (RuntimeException | Error e) {
             one.heal().run();

@@ -27,7 +27,7 @@ public final class OutcomeClassifier {
             "25P02"); // in_failed_sql_transaction: pgjdbc also uses this for a COMMIT that the server answered with ROLLBACK
 
     /** The SQLSTATEs that mean that the server rejected the connection. */
-    private static final Set<String> NOT_LET_IN = Set.of(
+    private static final Set<String> CONNECTION_REJECTED = Set.of(
             "57P03", // cannot_connect_now
             "53300", // too_many_connections
             "3D000"); // invalid_catalog_name
@@ -65,10 +65,10 @@ public final class OutcomeClassifier {
     public static Classification ofError(
             boolean isWrite, Phase phase, SQLException error, @Nullable SQLWarning warnings) {
         if (!isWrite) {
-            return new Classification(Outcome.FAIL, "the read failed: " + told(error));
+            return new Classification(Outcome.FAIL, "the read failed: " + describe(error));
         }
         if (phase == Phase.CONNECTING || phase == Phase.BEFORE_FIRST_STATEMENT) {
-            return new Classification(Outcome.FAIL, "nothing was sent: " + told(error));
+            return new Classification(Outcome.FAIL, "nothing was sent: " + describe(error));
         }
         Optional<Classification> warning = warningOf(true, warnings);
         if (warning.isPresent()) {
@@ -85,19 +85,19 @@ public final class OutcomeClassifier {
     private static Classification ofLink(Phase phase, SQLException link) {
         String state = link.getSQLState() == null ? "" : link.getSQLState();
         if (ROLLED_BACK.contains(state)) {
-            return new Classification(Outcome.FAIL, "rolled back: " + told(link));
+            return new Classification(Outcome.FAIL, "rolled back: " + describe(link));
         }
-        if (NOT_LET_IN.contains(state) || state.startsWith(INVALID_AUTHORIZATION)) {
-            return new Classification(Outcome.FAIL, "connection rejected: " + told(link));
+        if (CONNECTION_REJECTED.contains(state) || state.startsWith(INVALID_AUTHORIZATION)) {
+            return new Classification(Outcome.FAIL, "connection rejected: " + describe(link));
         }
         if (phase == Phase.IN_TRANSACTION && STATEMENT_FAILED.contains(state)) {
-            return new Classification(Outcome.FAIL, "failed before COMMIT: " + told(link));
+            return new Classification(Outcome.FAIL, "failed before COMMIT: " + describe(link));
         }
         if (state.equals(UNIQUE_VIOLATION)) {
             // No other operation uses this ID, so an earlier attempt of the same write may have been committed.
-            return new Classification(Outcome.INFO, "the operation's own ID already exists: " + told(link));
+            return new Classification(Outcome.INFO, "the operation's own ID already exists: " + describe(link));
         }
-        return new Classification(Outcome.INFO, "unknown: " + told(link));
+        return new Classification(Outcome.INFO, "unknown: " + describe(link));
     }
 
     /**
@@ -115,7 +115,7 @@ public final class OutcomeClassifier {
             if (text.contains("synchronous replication")
                     || state.equals(PLAIN_WARNING)
                     || state.equals(ADMIN_SHUTDOWN)) {
-                return Optional.of(new Classification(Outcome.INFO, "possibly not replicated: " + told(warning)));
+                return Optional.of(new Classification(Outcome.INFO, "possibly not replicated: " + describe(warning)));
             }
         }
         return Optional.empty();
@@ -133,7 +133,7 @@ public final class OutcomeClassifier {
         return chain;
     }
 
-    private static String told(SQLException error) {
+    private static String describe(SQLException error) {
         return error.getSQLState() + " " + error.getMessage();
     }
 }

@@ -1,6 +1,6 @@
 package io.quorate.chaos.report;
 
-import io.quorate.chaos.check.Stretch;
+import io.quorate.chaos.check.TimeInterval;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -9,7 +9,7 @@ import java.util.OptionalLong;
  *
  * @param leases the intervals in which the host held a valid lease, by its own clock
  */
-public record HostLane(String host, List<RoleSpan> roles, List<Stretch> leases, List<Fence> fences) {
+public record HostLane(String host, List<RoleSpan> roles, List<TimeInterval> leases, List<Fence> fences) {
     public HostLane {
         roles = List.copyOf(roles);
         leases = List.copyOf(leases);
@@ -31,7 +31,7 @@ public record HostLane(String host, List<RoleSpan> roles, List<Stretch> leases, 
      *
      * @param epoch the epoch; empty if it is unknown or does not apply
      */
-    public record RoleSpan(Stretch when, Role role, OptionalLong epoch) {}
+    public record RoleSpan(TimeInterval when, Role role, OptionalLong epoch) {}
 
     /** A moment at which PostgreSQL was killed, or prevented from serving, because the host had no valid lease. */
     public record Fence(long time, String what) {}

@@ -118,7 +118,7 @@ final class HtmlPage {
                     .orElse("");
             markup.open("li").element("a", "#" + event.index(), "href", "#" + OperationDots.anchor(event));
             markup.text(" " + event.type() + ", process " + event.process() + who + ": "
-                    + OperationDots.told(event.operation()));
+                    + OperationDots.describe(event.operation()));
             markup.close();
         }
         markup.close().close();

@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
  * have an anchor.
  */
 final class OperationDots {
-    static final int MOST = 10_000;
-    private static final int TOLD = 120;
+    static final int MAX_DOTS = 10_000;
+    private static final int MAX_TEXT_LENGTH = 120;
 
     private final Run run;
     private final Plane plane;
@@ -37,7 +37,7 @@ final class OperationDots {
 
     /** Returns the sampling interval: one in this many operations is drawn. */
     static int stride(Run run) {
-        return (run.history().attempts().size() + MOST - 1) / MOST;
+        return (run.history().attempts().size() + MAX_DOTS - 1) / MAX_DOTS;
     }
 
     static String anchor(Event event) {
@@ -72,12 +72,12 @@ final class OperationDots {
             case FAIL ->
                 markup.open("path", "class", outcome, "d", "M" + number(x - 2) + " " + number(y - 2) + "l4 4m0-4l-4 4");
         }
-        markup.element("title", told(attempt, ended - begun));
+        markup.element("title", describe(attempt, ended - begun));
         markup.close().close().newLine();
     }
 
-    private static String told(Attempt attempt, long latency) {
-        String operation = told(attempt.operation());
+    private static String describe(Attempt attempt, long latency) {
+        String operation = describe(attempt.operation());
         String who = attempt.stamp()
                 .map(stamp -> ", " + stamp.node() + " in epoch " + stamp.epoch())
                 .orElse("");
@@ -85,8 +85,8 @@ final class OperationDots {
                 + ": " + operation;
     }
 
-    static String told(Operation operation) {
+    static String describe(Operation operation) {
         String text = OperationText.of(operation);
-        return text.length() <= TOLD ? text : text.substring(0, TOLD) + "...";
+        return text.length() <= MAX_TEXT_LENGTH ? text : text.substring(0, MAX_TEXT_LENGTH) + "...";
     }
 }

@@ -58,10 +58,10 @@ final class ResultsJson {
         json.put("offenceCount", result.offenceCount());
         List<Object> offences = new ArrayList<>();
         result.offences().forEach(offence -> {
-            Map<String, Object> told = new LinkedHashMap<>();
-            told.put("what", offence.what());
-            told.put("events", offence.events().stream().map(Event::index).toList());
-            offences.add(told);
+            Map<String, Object> entry = new LinkedHashMap<>();
+            entry.put("what", offence.what());
+            entry.put("events", offence.events().stream().map(Event::index).toList());
+            offences.add(entry);
         });
         json.put("offences", offences);
         return json;

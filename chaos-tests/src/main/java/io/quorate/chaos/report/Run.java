@@ -22,7 +22,7 @@ public record Run(String scenario, long seed, History history, List<CheckResult>
         if (results.stream().anyMatch(result -> result.verdict() == Verdict.INVALID)) {
             return Verdict.INVALID;
         }
-        boolean isProved = !results.isEmpty() && results.stream().allMatch(CheckResult::isValid);
-        return isProved ? Verdict.VALID : Verdict.UNKNOWN;
+        boolean isValid = !results.isEmpty() && results.stream().allMatch(CheckResult::isValid);
+        return isValid ? Verdict.VALID : Verdict.UNKNOWN;
     }
 }

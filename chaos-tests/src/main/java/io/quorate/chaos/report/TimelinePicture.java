@@ -2,7 +2,7 @@ package io.quorate.chaos.report;
 
 import static io.quorate.chaos.report.Plane.number;
 
-import io.quorate.chaos.check.Stretch;
+import io.quorate.chaos.check.TimeInterval;
 import io.quorate.chaos.history.FaultWindow;
 import java.time.Duration;
 import java.util.List;
@@ -20,7 +20,7 @@ final class TimelinePicture {
     private static final int GAP = 16;
     private static final int FOOT = 24;
     /** The narrowest span that can show an epoch number. */
-    private static final double ROOM_FOR_EPOCH = 16;
+    private static final double MIN_EPOCH_WIDTH = 16;
 
     private final Run run;
     private final Plane plane;
@@ -86,7 +86,7 @@ final class TimelinePicture {
             markup.open("g");
             markup.element("title", lane.host() + ": " + role + (epoch.isEmpty() ? "" : ", epoch " + epoch));
             rectangle(plane.x(span.when().from()), top + 4, width, 18, "role " + role);
-            if (!epoch.isEmpty() && width > ROOM_FOR_EPOCH) {
+            if (!epoch.isEmpty() && width > MIN_EPOCH_WIDTH) {
                 label(plane.x(span.when().from()) + 4, top + 17, epoch, "epoch");
             }
             markup.close();
@@ -100,7 +100,7 @@ final class TimelinePicture {
         markup.newLine();
     }
 
-    private double width(Stretch stretch) {
+    private double width(TimeInterval stretch) {
         return Math.max(plane.x(stretch.until()) - plane.x(stretch.from()), 0.5);
     }
 

@@ -18,7 +18,7 @@ import java.util.regex.Matcher;
 /**
  * Collects from the guard logs when the guards of each host killed PostgreSQL, for the timeline picture. The logs use
  * the time since the test machine booted, which all containers share. A log is lost when its host stops, so
- * {@link #look} must be called while all hosts are running.
+ * {@link #collect} must be called while all hosts are running.
  */
 final class FenceLog {
 
@@ -41,8 +41,8 @@ final class FenceLog {
         this.begin = recorder.now();
     }
 
-    void look() {
-        List<String> logs = lab.askHosts(host -> host.exec("sh", "-c", "cat /run/quorate/guard.log 2>/dev/null; true")
+    void collect() {
+        List<String> logs = lab.queryHosts(host -> host.exec("sh", "-c", "cat /run/quorate/guard.log 2>/dev/null; true")
                 .stdout());
         long now = recorder.now();
         long bootTime = bootTime();

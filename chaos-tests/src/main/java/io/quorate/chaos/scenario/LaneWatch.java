@@ -1,6 +1,6 @@
 package io.quorate.chaos.scenario;
 
-import io.quorate.chaos.check.Stretch;
+import io.quorate.chaos.check.TimeInterval;
 import io.quorate.chaos.history.Recorder;
 import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.Lab;
@@ -30,7 +30,7 @@ final class LaneWatch implements AutoCloseable {
     private final Lab lab;
     private final Recorder recorder;
     private final Map<String, List<RoleSpan>> roles = new TreeMap<>();
-    private final Map<String, List<Stretch>> leases = new TreeMap<>();
+    private final Map<String, List<TimeInterval>> leases = new TreeMap<>();
     private final FenceLog fences;
     private final Thread thread = new Thread(this::watch, "lane-watch");
     private volatile boolean isEnding;
@@ -56,29 +56,29 @@ final class LaneWatch implements AutoCloseable {
         while (!isEnding) {
             Optional<ClusterStatus> status = lab.status();
             long until = recorder.now();
-            note(new Stretch(from, until), status);
+            note(new TimeInterval(from, until), status);
             from = until;
             LockSupport.parkNanos(PAUSE.toNanos());
         }
     }
 
-    private void note(Stretch when, Optional<ClusterStatus> status) {
+    private void note(TimeInterval when, Optional<ClusterStatus> status) {
         Map<String, RoleSpan> now = new TreeMap<>();
         status.ifPresent(known -> known.getMembersList()
                 .forEach(member -> now.put(member.getMember().getName(), span(when, member, known))));
         roles.forEach((host, spans) ->
-                lengthen(spans, now.getOrDefault(host, new RoleSpan(when, Role.UNKNOWN, OptionalLong.empty()))));
+                extend(spans, now.getOrDefault(host, new RoleSpan(when, Role.UNKNOWN, OptionalLong.empty()))));
         status.filter(known -> known.hasLease() && known.getLeaseRemainingMs() > 0)
                 .map(known -> leases.get(known.getLease().getHolder()))
                 .ifPresent(stretches -> lengthen(stretches, when));
     }
 
-    private static RoleSpan span(Stretch when, MemberStatus member, ClusterStatus status) {
+    private static RoleSpan span(TimeInterval when, MemberStatus member, ClusterStatus status) {
         MemberView view = MemberView.of(member);
-        boolean isHeard = view.timeline().isPresent() || view.state().isPresent();
+        boolean isReporting = view.timeline().isPresent() || view.state().isPresent();
         Role role = switch (view.role()) {
-            case PRIMARY -> isHeard ? Role.PRIMARY : Role.DOWN;
-            case STANDBY -> isHeard ? Role.STANDBY : Role.DOWN;
+            case PRIMARY -> isReporting ? Role.PRIMARY : Role.DOWN;
+            case STANDBY -> isReporting ? Role.STANDBY : Role.DOWN;
             case WITNESS -> Role.WITNESS;
             case UNKNOWN -> Role.UNKNOWN;
         };
@@ -86,37 +86,37 @@ final class LaneWatch implements AutoCloseable {
                 when, role, role == Role.PRIMARY ? OptionalLong.of(status.getEpoch()) : OptionalLong.empty());
     }
 
-    private static void lengthen(List<RoleSpan> spans, RoleSpan next) {
+    private static void extend(List<RoleSpan> spans, RoleSpan next) {
         int last = spans.size() - 1;
         if (last >= 0
                 && spans.get(last).role() == next.role()
                 && spans.get(last).epoch().equals(next.epoch())) {
-            Stretch whole =
-                    new Stretch(spans.get(last).when().from(), next.when().until());
+            TimeInterval whole =
+                    new TimeInterval(spans.get(last).when().from(), next.when().until());
             spans.set(last, new RoleSpan(whole, next.role(), next.epoch()));
         } else {
             spans.add(next);
         }
     }
 
-    private static void lengthen(List<Stretch> stretches, Stretch next) {
+    private static void lengthen(List<TimeInterval> stretches, TimeInterval next) {
         int last = stretches.size() - 1;
         if (last >= 0 && stretches.get(last).until() == next.from()) {
-            stretches.set(last, new Stretch(stretches.get(last).from(), next.until()));
+            stretches.set(last, new TimeInterval(stretches.get(last).from(), next.until()));
         } else {
             stretches.add(next);
         }
     }
 
     /** Collects the guard logs, which are lost when a host stops. This must be called while all hosts are running. */
-    void lookAtFences() {
-        fences.look();
+    void collectFenceEvents() {
+        fences.collect();
     }
 
     /** Stops polling, and returns the observations for each host. */
     List<HostLane> end() {
         close();
-        lookAtFences();
+        collectFenceEvents();
         return roles.entrySet().stream()
                 .map(lane -> new HostLane(
                         lane.getKey(),

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * @param hasSustainedWrites true if bulk writes run before and during all faults, and no node may be cloned
  */
 public record Plan(
-        String name, Shape shape, long seed, List<Strike> strikes, Duration longestOutage, boolean hasSustainedWrites) {
+        String name, Shape shape, long seed, List<PlannedFault> strikes, Duration longestOutage, boolean hasSustainedWrites) {
     /** The outage limit, which allows for busy machines. The measured values are exported, not asserted. */
     private static final Duration RECOVERY = Duration.ofSeconds(90);
 
@@ -44,8 +44,8 @@ public record Plan(
 
     /** Returns a plan that injects the given faults in turn on three hosts, each for the given time. */
     public static Plan of(long seed, Duration hold, String... faults) {
-        List<Strike> strikes = Stream.of(faults)
-                .map(fault -> new Strike(Nemeses.named(fault), hold))
+        List<PlannedFault> strikes = Stream.of(faults)
+                .map(fault -> new PlannedFault(Nemeses.named(fault), hold))
                 .toList();
         return new Plan(
                 String.join(", then ", faults) + ", " + hold.toSeconds() + " s",
@@ -59,11 +59,11 @@ public record Plan(
     /** Returns a plan with random faults of all kinds, on three hosts. */
     public static Plan random(long seed, int count) {
         SplittableRandom random = new SplittableRandom(seed);
-        List<Nemesis> all = Nemeses.suiting(Shape.THREE);
-        List<Strike> strikes = new ArrayList<>();
+        List<Nemesis> all = Nemeses.applicableTo(Shape.THREE);
+        List<PlannedFault> strikes = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             Nemesis nemesis = all.get(random.nextInt(all.size()));
-            strikes.add(new Strike(nemesis, Duration.ofMillis(500 + random.nextInt(1000 * LONGEST_SECONDS))));
+            strikes.add(new PlannedFault(nemesis, Duration.ofMillis(500 + random.nextInt(1000 * LONGEST_SECONDS))));
         }
         return new Plan("swarm " + seed, Shape.THREE, seed, strikes, RECOVERY, false);
     }
@@ -76,17 +76,17 @@ public record Plan(
      * @param wanted selects actions by name; an action whose name contains no match is left out
      */
     public static List<Plan> days(long seed, int count, boolean losesHost, Pattern wanted) {
-        List<Strike> strikes =
-                Day.of(seed, count, act -> wanted.matcher(act.name()).find() && (act.bearsLoss() || !losesHost))
+        List<PlannedFault> strikes =
+                Day.of(seed, count, act -> wanted.matcher(act.name()).find() && (act.allowsFailover() || !losesHost))
                         .stream()
                         .map(entry -> losesHost
-                                ? new Strike(Nemeses.withLostHost(entry.act()), LOSS)
-                                : new Strike(Nemeses.of(entry.act()), entry.lasts()))
+                                ? new PlannedFault(Nemeses.withLostHost(entry.act()), LOSS)
+                                : new PlannedFault(Nemeses.of(entry.act()), entry.lasts()))
                         .toList();
         List<Plan> days = new ArrayList<>();
         for (int from = 0; from < strikes.size(); from += ACTS) {
             String name = "the DBA's day " + (days.size() + 1) + (losesHost ? " with lost hosts" : "");
-            List<Strike> ofDay = strikes.subList(from, Math.min(from + ACTS, strikes.size()));
+            List<PlannedFault> ofDay = strikes.subList(from, Math.min(from + ACTS, strikes.size()));
             days.add(new Plan(name, Shape.THREE, seed, ofDay, FAILOVER, false));
         }
         return days;

@@ -1,7 +1,7 @@
 package io.quorate.chaos.scenario;
 
 import io.quorate.chaos.check.NodeReport;
-import io.quorate.chaos.check.Stretch;
+import io.quorate.chaos.check.TimeInterval;
 import io.quorate.chaos.history.Fault;
 import io.quorate.chaos.history.History;
 import io.quorate.chaos.history.HistoryFile;
@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * thread-safe.
  */
 public final class ScenarioRun {
-    static final Duration STANDS = Duration.ofMinutes(4);
+    static final Duration HEALTHY_TIMEOUT = Duration.ofMinutes(4);
     /** How long clients write before the first fault, so that there is data to lose. */
     private static final Duration FIRST_WRITES = Duration.ofSeconds(2);
     /** The fault-free period after the faults, for the checkers that test a healthy cluster. */
@@ -54,7 +54,7 @@ public final class ScenarioRun {
     private static final Duration SPREAD_CHECKPOINT = Duration.ofSeconds(60);
 
     /** The size of four WAL segments. */
-    private static final long LEAST_MEGABYTES = 64;
+    private static final long MIN_MEGABYTES = 64;
 
     private static final Logger LOG = LoggerFactory.getLogger(ScenarioRun.class);
 
@@ -62,7 +62,7 @@ public final class ScenarioRun {
     private final Plan plan;
     private final Path directory;
     private final SplittableRandom random;
-    private final Watch watch;
+    private final StatusWatch watch;
     private final List<String> objections = new ArrayList<>();
 
     /**
@@ -72,12 +72,12 @@ public final class ScenarioRun {
      * @param calm the periods in which the cluster was healthy and no fault was active
      * @param lanes the roles that each host reported
      */
-    public record Remains(
+    public record RunData(
             Plan plan,
             History history,
             List<String> objections,
             List<NodeReport> reports,
-            List<Stretch> calm,
+            List<TimeInterval> calm,
             List<HostLane> lanes) {}
 
     /**
@@ -92,7 +92,7 @@ public final class ScenarioRun {
         // Mix in the name, so that the plans of a tier, which share one seed, do not all inject faults at the same
         // moments.
         this.random = new SplittableRandom(plan.seed() + plan.name().hashCode());
-        this.watch = new Watch(lab);
+        this.watch = new StatusWatch(lab);
         try {
             Files.createDirectories(directory);
         } catch (IOException e) {
@@ -105,61 +105,61 @@ public final class ScenarioRun {
      *
      * @throws InfrastructureException if no verdict is possible; all faults are healed in that case too
      */
-    public Remains run() {
+    public RunData run() {
         try {
-            return judgeable();
+            return runScenario();
         } catch (RuntimeException | Error e) {
-            lab.mend();
+            lab.healAll();
             throw e;
         }
     }
 
-    private Remains judgeable() {
+    private RunData runScenario() {
         LOG.atInfo().addKeyValue("seed", plan.seed()).addKeyValue("plan", plan).log("starting a run");
-        ClusterStatus before = watch.require("a healthy cluster", STANDS, Watch::isWhole);
+        ClusterStatus before = watch.require("a healthy cluster", HEALTHY_TIMEOUT, StatusWatch::isHealthy);
         Route toPrimary = Route.toPrimary(lab.clients().get(0));
         String password = lab.applicationPassword();
-        Schema.make(toPrimary, password);
+        Schema.create(toPrimary, password);
         List<String> hosts =
                 lab.hosts().stream().filter(Host::hasData).map(Host::name).toList();
         int concurrency = Workload.concurrency(lab.clients().size(), hosts.size());
         try (Recorder recorder = new Recorder(concurrency, System::nanoTime, files())) {
-            List<Stretch> calm = new ArrayList<>();
+            List<TimeInterval> calm = new ArrayList<>();
             try (LaneWatch lanes = LaneWatch.start(lab, recorder);
                     Workload workload = Workload.start(
                             recorder, password, lab.clients(), hosts, before.getPrimary(), random.split())) {
                 pause(FIRST_WRITES);
                 if (plan.hasSustainedWrites()) {
-                    strikeUnderWrites(recorder, lanes, SustainedWrites.start(toPrimary, password));
+                    injectUnderWrites(recorder, lanes, SustainedWrites.start(toPrimary, password));
                 } else {
-                    strikeAll(recorder, lanes, () -> {});
+                    injectAll(recorder, lanes, () -> {});
                 }
-                if (watch.await(STANDS, Watch::isWhole).isPresent()) {
+                if (watch.await(HEALTHY_TIMEOUT, StatusWatch::isHealthy).isPresent()) {
                     calm.add(calm(recorder));
                 }
-                workload.end();
-                workload.readAtTheEnd(toPrimary);
-                List<NodeReport> reports = new Rest(lab).reports();
-                return new Remains(plan, recorder.history(), objections, reports, calm, lanes.end());
+                workload.stop();
+                workload.runFinalReads(toPrimary);
+                List<NodeReport> reports = new FinalReports(lab).reports();
+                return new RunData(plan, recorder.history(), objections, reports, calm, lanes.end());
             }
         }
     }
 
-    private void strikeAll(Recorder recorder, LaneWatch lanes, Runnable beforeEach) {
+    private void injectAll(Recorder recorder, LaneWatch lanes, Runnable beforeEach) {
         for (int id = 0; id < plan.strikes().size(); id++) {
             beforeEach.run();
             strike(id, plan.strikes().get(id), recorder);
-            lanes.lookAtFences();
+            lanes.collectFenceEvents();
         }
     }
 
     /** Keeps writing until the last old primary has rejoined, because its rewind depends on WAL that the writes push out. */
-    private void strikeUnderWrites(Recorder recorder, LaneWatch lanes, SustainedWrites writes) {
+    private void injectUnderWrites(Recorder recorder, LaneWatch lanes, SustainedWrites writes) {
         long clones = lab.clones();
         try (writes) {
-            strikeAll(recorder, lanes, () -> awaitSpreadCheckpoint(writes));
-            if (watch.await(STANDS, Watch::isWhole).isEmpty()) {
-                objections.add("the cluster did not become healthy under sustained writes within " + STANDS);
+            injectAll(recorder, lanes, () -> awaitSpreadCheckpoint(writes));
+            if (watch.await(HEALTHY_TIMEOUT, StatusWatch::isHealthy).isEmpty()) {
+                objections.add("the cluster did not become healthy under sustained writes within " + HEALTHY_TIMEOUT);
             }
         }
         LOG.atInfo().addKeyValue("megabytes", writes.megabytes()).log("the sustained writes have ended");
@@ -172,20 +172,20 @@ public final class ScenarioRun {
         long before = writes.megabytes();
         long begin = System.nanoTime();
         pause(SPREAD_CHECKPOINT);
-        while (writes.megabytes() - before < LEAST_MEGABYTES) {
-            if (System.nanoTime() - begin > STANDS.toNanos()) {
+        while (writes.megabytes() - before < MIN_MEGABYTES) {
+            if (System.nanoTime() - begin > HEALTHY_TIMEOUT.toNanos()) {
                 throw new InfrastructureException("only " + (writes.megabytes() - before) + " MB were written in "
-                        + STANDS + ": the scenario needs " + LEAST_MEGABYTES + " MB before each fault");
+                        + HEALTHY_TIMEOUT + ": the scenario needs " + MIN_MEGABYTES + " MB before each fault");
             }
             pause(RENEWAL);
         }
     }
 
     /** Waits a few seconds without a fault, in which writes must be acknowledged, and returns that interval. */
-    private static Stretch calm(Recorder recorder) {
+    private static TimeInterval calm(Recorder recorder) {
         long from = recorder.now();
         pause(CALM);
-        return new Stretch(from, recorder.now());
+        return new TimeInterval(from, recorder.now());
     }
 
     private List<HistoryFile> files() {
@@ -194,8 +194,8 @@ public final class ScenarioRun {
                 new HistoryFile(directory.resolve("history.jsonl"), Format.JSON_LINES));
     }
 
-    private void strike(int id, Strike strike, Recorder recorder) {
-        ClusterStatus now = watch.require("a healthy cluster", STANDS, Watch::isWhole);
+    private void strike(int id, PlannedFault strike, Recorder recorder) {
+        ClusterStatus now = watch.require("a healthy cluster", HEALTHY_TIMEOUT, StatusWatch::isHealthy);
         pause(Duration.ofMillis(random.nextLong(RENEWAL.toMillis())));
         Scene scene = new Scene(
                 lab, now.getPrimary(), now.getLease().getEpoch(), now.getCoordinator(), random.split(), recorder);
@@ -216,11 +216,11 @@ public final class ScenarioRun {
             pause(strike.hold());
         } finally {
             Fault healing = fault.healed();
-            healing = injection.evidence().get().map(healing::seen).orElse(healing);
+            healing = injection.evidence().get().map(healing::withEvidence).orElse(healing);
             recorder.nemesis(healing);
             injection.heal().run();
             recorder.nemesis(healing);
-            List<String> found = injection.objections().get();
+            List<String> found = injection.violations().get();
             found.forEach(objection -> LOG.atWarn().log("{}: {}", strike, objection));
             objections.addAll(found);
         }

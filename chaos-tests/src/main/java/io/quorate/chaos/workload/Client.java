@@ -26,7 +26,7 @@ final class Client implements AutoCloseable {
     private final Supplier<Operation> operations;
     private final Duration pause;
     private final Thread thread;
-    private volatile boolean isEnding;
+    private volatile boolean isStopping;
     private volatile @Nullable RuntimeException failure;
 
     /**
@@ -49,7 +49,7 @@ final class Client implements AutoCloseable {
 
     private void run() {
         try {
-            while (!isEnding) {
+            while (!isStopping) {
                 once(number, recorder, session, operations.get());
                 boolean waits = !session.isOpen() && pause.compareTo(RECONNECT) < 0;
                 LockSupport.parkNanos((waits ? RECONNECT : pause).toNanos());
@@ -75,7 +75,7 @@ final class Client implements AutoCloseable {
 
     /** Stops the client from starting new operations. */
     void end() {
-        isEnding = true;
+        isStopping = true;
     }
 
     /**

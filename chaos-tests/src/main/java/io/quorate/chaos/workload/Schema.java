@@ -37,7 +37,7 @@ public final class Schema {
     private Schema() {}
 
     /** Creates the tables over a route to the primary. */
-    public static void make(Route route, String password) {
+    public static void create(Route route, String password) {
         try (Connection connection = DriverManager.getConnection(route.url(), Route.ROLE, password);
                 Statement statement = connection.createStatement()) {
             statement.execute(String.join("; ", STATEMENTS));

@@ -24,7 +24,7 @@ final class Session implements AutoCloseable {
      * The response timeout. It is longer than a failover, because a client that gives up earlier learns less about the
      * outcome.
      */
-    private static final int ANSWER_SECONDS = 12;
+    private static final int RESPONSE_TIMEOUT_SECONDS = 12;
 
     /**
      * The timeout for a local commit. An overloaded server accepts no new connections, so the client that checks for
@@ -35,9 +35,9 @@ final class Session implements AutoCloseable {
     /** The connection timeout, which is short so that a client soon tries another host. */
     private static final int CONNECT_SECONDS = 2;
 
-    private static final int PATIENT_SECONDS = 20;
+    private static final int LONG_CONNECT_SECONDS = 20;
     /** The SQLSTATEs with which a standby rejects a write and SERIALIZABLE. */
-    private static final Set<String> REFUSALS_OF_STANDBYS = Set.of("25006", "0A000");
+    private static final Set<String> STANDBY_ERRORS = Set.of("25006", "0A000");
 
     private final Route route;
     private final String password;
@@ -70,8 +70,8 @@ final class Session implements AutoCloseable {
      * Returns a session with a long connection timeout, for use when all hosts are healthy and a busy machine must not
      * cause a failure.
      */
-    static Session patient(Route route, String password) {
-        return new Session(route, password, PATIENT_SECONDS);
+    static Session withLongTimeout(Route route, String password) {
+        return new Session(route, password, LONG_CONNECT_SECONDS);
     }
 
     Result execute(Operation operation) {
@@ -105,7 +105,7 @@ final class Session implements AutoCloseable {
             Operation found = operation.accept(sql);
             Stamp stamp = reader.isPresent() ? reader.get() : sql.stamp();
             boolean isWrite = found.isWrite();
-            if (Shape.isEagerAsked() && !isWrite && stamp.isPrimary()) {
+            if (Shape.isEagerRequested() && !isWrite && stamp.isPrimary()) {
                 // A replaced primary may keep responding for a few seconds, but cannot commit this message.
                 sql.emitMessage();
             }
@@ -141,7 +141,7 @@ final class Session implements AutoCloseable {
     }
 
     private Result failed(Operation operation, Phase phase, SQLException error) {
-        boolean isRefusal = REFUSALS_OF_STANDBYS.contains(String.valueOf(error.getSQLState()));
+        boolean isRefusal = STANDBY_ERRORS.contains(String.valueOf(error.getSQLState()));
         if (route.host().isEmpty() || !isRefusal || !isRolledBack()) {
             close();
         }
@@ -168,7 +168,7 @@ final class Session implements AutoCloseable {
             properties.setProperty("password", password);
             properties.setProperty("connectTimeout", String.valueOf(connectSeconds));
             properties.setProperty("loginTimeout", String.valueOf(2 * connectSeconds));
-            properties.setProperty("socketTimeout", String.valueOf(ANSWER_SECONDS));
+            properties.setProperty("socketTimeout", String.valueOf(RESPONSE_TIMEOUT_SECONDS));
             Connection made = DriverManager.getConnection(route.url(), properties);
             made.setAutoCommit(false);
             connection = made;

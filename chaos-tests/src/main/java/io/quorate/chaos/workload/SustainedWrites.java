@@ -20,7 +20,7 @@ public final class SustainedWrites implements AutoCloseable {
     private static final int ROWS_PER_MEGABYTE = 2000;
     private static final int TABLE_MEGABYTES = 100;
     private static final Duration PAUSE = Duration.ofMillis(250);
-    private static final Duration LONGEST_END = Duration.ofSeconds(40);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(40);
     private static final String WRITE = "INSERT INTO bulk SELECT id, repeat(md5(random()::text), 15)"
             + " FROM generate_series(?::bigint, ?::bigint) id ON CONFLICT (id) DO UPDATE SET filler = excluded.filler";
 
@@ -74,12 +74,12 @@ public final class SustainedWrites implements AutoCloseable {
     public void close() {
         isClosed = true;
         try {
-            thread.join(LONGEST_END.toMillis());
+            thread.join(STOP_TIMEOUT.toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         if (thread.isAlive()) {
-            throw new IllegalStateException("the bulk writer has not stopped within " + LONGEST_END);
+            throw new IllegalStateException("the bulk writer has not stopped within " + STOP_TIMEOUT);
         }
     }
 }

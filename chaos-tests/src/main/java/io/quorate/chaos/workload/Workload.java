@@ -3,7 +3,7 @@ package io.quorate.chaos.workload;
 import io.quorate.chaos.check.BankChecker;
 import io.quorate.chaos.history.Operation;
 import io.quorate.chaos.history.Recorder;
-import io.quorate.chaos.lab.ClientPlace;
+import io.quorate.chaos.lab.ClientMachine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,8 +39,8 @@ public final class Workload implements AutoCloseable {
     }
 
     /** Returns the number of client numbers that a recorder needs for this workload. */
-    public static int concurrency(int places, int hosts) {
-        return 2 * places + 2 * hosts + 1;
+    public static int concurrency(int locations, int hosts) {
+        return 2 * locations + 2 * hosts + 1;
     }
 
     /**
@@ -52,22 +52,22 @@ public final class Workload implements AutoCloseable {
     public static Workload start(
             Recorder recorder,
             String password,
-            List<ClientPlace> places,
+            List<ClientMachine> locations,
             List<String> hosts,
             String primary,
             SplittableRandom random) {
-        Workload workload = new Workload(recorder, password, concurrency(places.size(), hosts.size()) - 1);
-        for (ClientPlace place : places) {
-            for (Route route : List.of(Route.toPrimary(place), Route.direct(place, primary))) {
-                Mix mix = new Mix(random.split(), workload.elements);
+        Workload workload = new Workload(recorder, password, concurrency(locations.size(), hosts.size()) - 1);
+        for (ClientMachine location : locations) {
+            for (Route route : List.of(Route.toPrimary(location), Route.direct(location, primary))) {
+                OperationMix mix = new OperationMix(random.split(), workload.elements);
                 workload.add(route, mix::next, PAUSE);
             }
         }
-        ClientPlace last = places.get(places.size() - 1);
+        ClientMachine last = locations.get(locations.size() - 1);
         for (String host : hosts) {
             workload.add(Route.direct(last, host), () -> new Operation.Probe(host, Optional.empty()), PROBE);
             // The first client location still reaches a primary that is partitioned together with a client.
-            workload.add(Route.direct(places.get(0), host), () -> new Operation.LocalCommit(host), LOCAL_COMMIT);
+            workload.add(Route.direct(locations.get(0), host), () -> new Operation.LocalCommit(host), LOCAL_COMMIT);
         }
         workload.clients.forEach(Client::start);
         return workload;
@@ -84,12 +84,12 @@ public final class Workload implements AutoCloseable {
         return new BankChecker(accounts, Schema.ACCOUNTS * Schema.BALANCE, true);
     }
 
-    /** Runs the final reads. Must be called after {@link #end}, when all faults have been healed. */
-    public void readAtTheEnd(Route route) {
-        try (Session session = Session.patient(route, password)) {
+    /** Runs the final reads. Must be called after {@link #stop}, when all faults have been healed. */
+    public void runFinalReads(Route route) {
+        try (Session session = Session.withLongTimeout(route, password)) {
             for (Operation operation : List.of(
                     Operation.SetRead.whole(true, Optional.empty()),
-                    Mix.readOfLists(elements.get()),
+                    OperationMix.readOfLists(elements.get()),
                     new Operation.Balances(Optional.empty()),
                     new Operation.Count(Optional.empty()))) {
                 Client.once(lastNumber, recorder, session, operation);
@@ -98,13 +98,13 @@ public final class Workload implements AutoCloseable {
     }
 
     /** Stops all clients. Each one records the outcome of its current operation, and starts no other. */
-    public void end() {
+    public void stop() {
         clients.forEach(Client::end);
         clients.forEach(Client::close);
     }
 
     @Override
     public void close() {
-        end();
+        stop();
     }
 }

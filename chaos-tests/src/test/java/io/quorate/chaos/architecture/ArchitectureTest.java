@@ -11,7 +11,7 @@ import com.tngtech.archunit.lang.ArchRule;
 @AnalyzeClasses(packages = "io.quorate.chaos", importOptions = DoNotIncludeTests.class)
 class ArchitectureTest {
     @ArchTest
-    static final ArchRule nothing_of_the_agent_is_linked = noClasses()
+    static final ArchRule the_chaos_tests_do_not_depend_on_agent_classes = noClasses()
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("io.quorate.agent..", "io.quorate.consensus..", "org.apache.ratis..");
@@ -34,7 +34,7 @@ class ArchitectureTest {
                     "java.util.concurrent..");
 
     @ArchTest
-    static final ArchRule a_history_knows_no_database_and_no_checker = noClasses()
+    static final ArchRule the_history_package_depends_on_no_database_and_no_checker = noClasses()
             .that()
             .resideInAPackage("io.quorate.chaos.history..")
             .should()

@@ -41,32 +41,32 @@ class DayTest {
     }
 
     @Test
-    void a_day_without_an_act_is_refused_with_those_that_there_are() {
+    void a_filter_that_matches_no_act_is_rejected_with_the_list_of_acts() {
         assertThatThrownBy(() -> Day.of(1, 1, act -> false)).hasMessageContaining("a checkpoint is asked for");
     }
 
     @Test
-    void every_act_has_a_name_of_its_own() {
+    void every_act_has_a_unique_name() {
         assertThat(Day.acts()).extracting(Act::name).doesNotHaveDuplicates();
     }
 
     /** An operator who is asked to take action must have a way to do so. */
     @Test
-    void what_takes_a_person_is_ended_by_one() {
+    void an_act_that_needs_an_operator_has_a_script_that_ends_it() {
         assertThat(Day.acts())
-                .filteredOn(act -> !act.told().isEmpty())
-                .allSatisfy(act -> assertThat(act.ends()).isNotEmpty());
+                .filteredOn(act -> !act.expectedProblems().isEmpty())
+                .allSatisfy(act -> assertThat(act.revertScript()).isNotEmpty());
     }
 
     @ParameterizedTest
     @MethodSource("acts")
     void a_shell_can_read_its_scripts(Act act) throws IOException, InterruptedException {
-        String script = ShellWords.DEFINITIONS + act.does() + "\n" + act.ends();
+        String script = ShellFunctions.DEFINITIONS + act.does() + "\n" + act.revertScript();
         Process shell = new ProcessBuilder("sh", "-n", "-c", script)
                 .redirectErrorStream(true)
                 .start();
-        String said = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        String output = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
-        assertThat(shell.waitFor()).as(said + " in " + script).isZero();
+        assertThat(shell.waitFor()).as(output + " in " + script).isZero();
     }
 }

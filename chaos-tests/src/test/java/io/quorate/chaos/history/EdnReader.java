@@ -36,7 +36,7 @@ final class EdnReader {
         Object value = reader.value();
         reader.take(WHITESPACE);
         if (reader.at < text.length()) {
-            throw reader.refused("more than one value");
+            throw reader.syntaxError("more than one value");
         }
         return value;
     }
@@ -55,7 +55,7 @@ final class EdnReader {
                     .replaceAll(escape -> Matcher.quoteReplacement(plain(escape.group(1))));
         }
         String number = take(INTEGER);
-        return number == null ? name() : Long.valueOf(ended(number));
+        return number == null ? name() : Long.valueOf(requireDelimiter(number));
     }
 
     private static String plain(String escape) {
@@ -73,7 +73,7 @@ final class EdnReader {
         for (int i = 0; i < entries.size(); i += 2) {
             Object key = entries.get(i);
             if (key == null || i + 1 == entries.size() || map.containsKey(key)) {
-                throw refused("a key without a value, or a duplicate key");
+                throw syntaxError("a key without a value, or a duplicate key");
             }
             map.put(key, entries.get(i + 1));
         }
@@ -94,9 +94,9 @@ final class EdnReader {
         boolean isKeyword = isTaken(":");
         String symbol = take(SYMBOL);
         if (symbol == null) {
-            throw refused("no value");
+            throw syntaxError("no value");
         }
-        ended(symbol);
+        requireDelimiter(symbol);
         if (isKeyword) {
             return new Keyword(symbol);
         }
@@ -104,13 +104,13 @@ final class EdnReader {
             case "nil" -> null;
             case "true" -> true;
             case "false" -> false;
-            default -> throw refused("a symbol, which is not allowed in a history");
+            default -> throw syntaxError("a symbol, which is not allowed in a history");
         };
     }
 
-    private String ended(String taken) {
+    private String requireDelimiter(String taken) {
         if (take(END) == null) {
-            throw refused("missing delimiter after '" + taken + "'");
+            throw syntaxError("missing delimiter after '" + taken + "'");
         }
         return taken;
     }
@@ -128,7 +128,7 @@ final class EdnReader {
         return text.group();
     }
 
-    private IllegalArgumentException refused(String what) {
+    private IllegalArgumentException syntaxError(String what) {
         return new IllegalArgumentException(what + " at " + at + " of " + text);
     }
 }

@@ -42,13 +42,13 @@ class EdnTextTest {
                 CONTROLS);
     }
 
-    private static Event told(String text) {
+    private static Event failure(String text) {
         Stamp stamp = new Stamp(text, true, 1, 1, text, Isolation.SERIALIZABLE);
         Operation probe = new Operation.Probe(text, Optional.empty());
         return new Event(1, EventType.FAIL, new ProcessId(3), probe, 42, Optional.of(stamp), Optional.of(text));
     }
 
-    private static Event broken(String text) {
+    private static Event nemesis(String text) {
         Fault fault = new Fault(4, text, Fault.Stage.INJECT, true, List.of(text, text), Optional.of(text));
         return new Event(0, EventType.INFO, ProcessId.NEMESIS, fault, 7, Optional.empty(), Optional.empty());
     }
@@ -71,35 +71,35 @@ class EdnTextTest {
 
     @ParameterizedTest
     @MethodSource("texts")
-    void whatever_somebody_says_is_read_back_as_it_was(String text) {
-        Map<?, ?> told = read(told(text));
-        assertThat(at(told, "error")).isEqualTo(text);
-        assertThat(at(told, "node")).isEqualTo(text);
-        assertThat(at(told, "lsn")).isEqualTo(text);
-        assertThat(at(told, "value", "asked")).isEqualTo(text);
+    void arbitrary_text_is_read_back_unchanged(String text) {
+        Map<?, ?> failure = read(failure(text));
+        assertThat(at(failure, "error")).isEqualTo(text);
+        assertThat(at(failure, "node")).isEqualTo(text);
+        assertThat(at(failure, "lsn")).isEqualTo(text);
+        assertThat(at(failure, "value", "asked")).isEqualTo(text);
 
-        Map<?, ?> broken = read(broken(text));
-        assertThat(at(broken, "f")).isEqualTo("inject-" + text.replace(' ', '-'));
-        assertThat(at(broken, "value", "targets")).isEqualTo(List.of(text, text));
-        assertThat(at(broken, "value", "evidence")).isEqualTo(text);
+        Map<?, ?> nemesis = read(nemesis(text));
+        assertThat(at(nemesis, "f")).isEqualTo("inject-" + text.replace(' ', '-'));
+        assertThat(at(nemesis, "value", "targets")).isEqualTo(List.of(text, text));
+        assertThat(at(nemesis, "value", "evidence")).isEqualTo(text);
     }
 
     @ParameterizedTest
     @MethodSource("texts")
     void an_event_has_one_line_in_both_formats(String text) throws Exception {
-        String json = HistoryFile.line(Format.JSON_LINES, broken(text));
+        String json = HistoryFile.line(Format.JSON_LINES, nemesis(text));
 
-        assertThat(HistoryFile.line(Format.EDN, told(text)).lines()).hasSize(1);
-        assertThat(HistoryFile.line(Format.EDN, broken(text)).lines()).hasSize(1);
+        assertThat(HistoryFile.line(Format.EDN, failure(text)).lines()).hasSize(1);
+        assertThat(HistoryFile.line(Format.EDN, nemesis(text)).lines()).hasSize(1);
         assertThat(json.lines()).hasSize(1);
         assertThat(new ObjectMapper().readTree(json).get("f").textValue()).endsWith(text.replace(' ', '-'));
     }
 
     @Test
-    void half_a_character_that_no_file_can_hold_does_not_end_a_run(@TempDir Path directory) throws Exception {
+    void an_unpaired_surrogate_does_not_abort_a_run(@TempDir Path directory) throws Exception {
         Path path = directory.resolve("history.edn");
         try (HistoryFile file = new HistoryFile(path, Format.EDN)) {
-            file.write(told("half \uD83D"));
+            file.write(failure("half \uD83D"));
         }
 
         assertThat(at(read(Files.readString(path)), "error")).isEqualTo("half ?");
@@ -107,7 +107,7 @@ class EdnTextTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "nil,", "1st", "the primary's", "a b", "a/b", "\u00FC"})
-    void no_text_of_somebodys_becomes_a_keyword(String text) {
+    void free_text_is_rejected_as_a_keyword(String text) {
         assertThatThrownBy(() -> new Keyword(text)).isInstanceOf(IllegalArgumentException.class);
     }
 

@@ -41,7 +41,7 @@ class FormatTest {
     }
 
     @Test
-    void each_workload_speaks_jepsens_words() {
+    void each_workload_uses_jepsens_operation_format() {
         assertThat(value(new Operation.SetAdd(5))).isEqualTo(":f :add, :time 42, :value 5");
         assertThat(value(Operation.SetRead.whole(false, Optional.of(List.of(1L, 2L)))))
                 .isEqualTo(":f :read, :time 42, :value [1 2]");
@@ -77,7 +77,7 @@ class FormatTest {
     }
 
     @Test
-    void json_lines_say_the_same_with_texts_for_keywords() throws Exception {
+    void json_lines_have_the_same_content_with_strings_for_keywords() throws Exception {
         String line =
                 HistoryFile.line(Format.JSON_LINES, ok(new Operation.Transaction(List.of(new Step.Append(7, 12)))));
 
@@ -91,7 +91,7 @@ class FormatTest {
     }
 
     @Test
-    void people_are_told_an_operation_in_the_same_words() {
+    void the_readable_form_of_an_operation_uses_the_same_terms() {
         assertThat(OperationText.of(new Operation.SetAdd(5))).isEqualTo("set add 5");
         assertThat(OperationText.of(new Operation.Transaction(List.of(new Step.Append(7, 12)))))
                 .isEqualTo("append txn [[:append 7 12]]");

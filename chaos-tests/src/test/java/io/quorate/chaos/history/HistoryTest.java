@@ -26,7 +26,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_process_that_does_two_things_at_once_or_goes_on_after_an_unknown_outcome_is_refused() {
+    void a_process_that_overlaps_operations_or_continues_after_an_unknown_outcome_is_rejected() {
         assertRefused("has not finished", event(0, EventType.INVOKE, 0, 1), event(1, EventType.INVOKE, 0, 2));
         assertRefused(
                 "has not finished",

@@ -37,7 +37,7 @@ class RecorderTest {
     }
 
     @Test
-    void a_process_whose_outcome_is_unknown_never_speaks_again_and_another_takes_its_place() {
+    void a_process_with_an_unknown_outcome_is_retired_and_replaced() {
         ProcessId process = recorder.process(1);
         recorder.invoke(process, new SetAdd(1));
 
@@ -71,7 +71,7 @@ class RecorderTest {
     }
 
     @Test
-    void an_operation_that_the_end_of_the_run_cut_off_is_unknown() {
+    void an_operation_that_is_unfinished_at_the_end_of_the_run_is_unknown() {
         recorder.invoke(recorder.process(0), new SetAdd(1));
 
         assertThat(recorder.history().attempts()).extracting(Attempt::outcome).containsExactly(Outcome.INFO);

@@ -20,9 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class ComposeIT {
     private static final Path FILE = Path.of("../deploy/compose/compose.yaml");
-    private static final String OWN = "compose" + ProcessHandle.current().pid();
-    private static final Duration STANDS = Duration.ofMinutes(4);
-    private static final Pattern WITHOUT_NAME = Pattern.compile("\\b[0-9a-f]{64}\\b");
+    private static final String PREFIX = "compose" + ProcessHandle.current().pid();
+    private static final Duration CLUSTER_TIMEOUT = Duration.ofMinutes(4);
+    private static final Pattern ANONYMOUS_VOLUME = Pattern.compile("\\b[0-9a-f]{64}\\b");
 
     @TempDir
     private Path directory;
@@ -32,31 +32,31 @@ class ComposeIT {
         Files.writeString(
                 directory.resolve("compose.yaml"),
                 Files.readString(FILE)
-                        .replace("container_name: quorate", "container_name: " + OWN)
-                        .replace("name: quorate\n", "name: " + OWN + "\n")
+                        .replace("container_name: quorate", "container_name: " + PREFIX)
+                        .replace("name: quorate\n", "name: " + PREFIX + "\n")
                         .replaceAll("(QUORATE_\\w*PORT_N\\d):-\\d+", "$1:-0"));
     }
 
     @AfterEach
     void remove() {
-        type("docker-compose down --timeout 1 --volumes");
+        run("docker-compose down --timeout 1 --volumes");
     }
 
     @Test
     void compose_makes_a_cluster_with_tls_that_replaces_a_killed_node() {
-        type("docker-compose up -d");
+        run("docker-compose up -d");
         await("two standbys stream", "docker-compose run --rm clusterctl status", "(?s).* streaming .* streaming .*");
         await("a row is read", "docker-compose run --rm psql -Atc 'SELECT 41 + 1'", "(?s).*\\b42\\b.*");
-        assertThat(tryOut("docker-compose run --rm clusterctl --access none status"))
+        assertThat(runIgnoringFailure("docker-compose run --rm clusterctl --access none status"))
                 .contains("takes calls by TLS only");
-        assertThat(type("docker ps -aq --filter name=" + OWN
+        assertThat(run("docker ps -aq --filter name=" + PREFIX
                         + " | xargs docker inspect --format '{{range .Mounts}}{{.Name}} {{end}}'"))
                 .as("anonymous volumes, which 'down' would never remove")
                 .contains("n1-state")
-                .doesNotContainPattern(WITHOUT_NAME);
+                .doesNotContainPattern(ANONYMOUS_VOLUME);
 
-        type("docker-compose run --rm clusterctl --timeout=240 wait --for healthy");
-        type("docker kill " + OWN + "-n1");
+        run("docker-compose run --rm clusterctl --timeout=240 wait --for healthy");
+        run("docker kill " + PREFIX + "-n1");
         await(
                 "another node writes",
                 "docker-compose run --rm psql -c 'CREATE TABLE written ()'",
@@ -65,19 +65,19 @@ class ComposeIT {
 
     private void await(String what, String command, String pattern) {
         String unused = Awaitility.await(what)
-                .atMost(STANDS)
+                .atMost(CLUSTER_TIMEOUT)
                 .pollInterval(Duration.ofSeconds(1))
-                .until(() -> tryOut(command), output -> output.matches(pattern));
+                .until(() -> runIgnoringFailure(command), output -> output.matches(pattern));
     }
 
-    private String tryOut(String command) {
-        return type(command + " 2>&1 || true");
+    private String runIgnoringFailure(String command) {
+        return run(command + " 2>&1 || true");
     }
 
-    private String type(String command) {
+    private String run(String command) {
         Map<String, String> variables = Map.of(
                 "COMPOSE_PROJECT_NAME",
-                OWN,
+                PREFIX,
                 "QUORATE_NET",
                 "10.214." + ProcessHandle.current().pid() % 250,
                 "QUORATE_IMAGE",

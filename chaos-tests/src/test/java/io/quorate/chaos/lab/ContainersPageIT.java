@@ -28,17 +28,17 @@ class ContainersPageIT {
     private static final Path PAGE = Path.of("../deploy/docs/containers.md");
     private static final Pattern BLOCK = Pattern.compile("```\\n(.*?)```", Pattern.DOTALL);
     private static final Pattern PRIMARY = Pattern.compile("^(\\S+) +primary +running ", Pattern.MULTILINE);
-    private static final String OWN = "page" + ProcessHandle.current().pid();
-    private static final Duration STANDS = Duration.ofMinutes(4);
+    private static final String PREFIX = "page" + ProcessHandle.current().pid();
+    private static final Duration CLUSTER_TIMEOUT = Duration.ofMinutes(4);
 
     private final List<String> nodes =
-            Stream.of("n1", "n2", "n3").map(node -> OWN + node).toList();
+            Stream.of("n1", "n2", "n3").map(node -> PREFIX + node).toList();
 
     @AfterEach
     void remove() {
-        shell("docker ps -aq --filter name=" + OWN + " | xargs -r docker rm -f -v");
-        shell("docker volume ls -q --filter name=" + OWN + " | xargs -r docker volume rm");
-        shell("docker network ls -q --filter name=" + OWN + " | xargs -r docker network rm");
+        shell("docker ps -aq --filter name=" + PREFIX + " | xargs -r docker rm -f -v");
+        shell("docker volume ls -q --filter name=" + PREFIX + " | xargs -r docker volume rm");
+        shell("docker network ls -q --filter name=" + PREFIX + " | xargs -r docker network rm");
     }
 
     @Test
@@ -50,7 +50,7 @@ class ContainersPageIT {
                 .hasMessageContaining("takes calls by TLS only");
 
         // No standby could take over before the cluster is healthy.
-        shell("docker exec " + first + " clusterctl --timeout=" + STANDS.toSeconds() + " wait --for healthy");
+        shell("docker exec " + first + " clusterctl --timeout=" + CLUSTER_TIMEOUT.toSeconds() + " wait --for healthy");
         shell("docker kill " + first);
         List<String> others = nodes.stream().filter(node -> !node.equals(first)).toList();
         assertThat(awaitPrimary(others)).isIn(others);
@@ -63,10 +63,10 @@ class ContainersPageIT {
         String commands =
                 BLOCK.matcher(section).results().map(ContainersPageIT::text).collect(Collectors.joining("\n"));
         assertThat(commands).contains("quorate-agent secrets", "--name $node");
-        return commands.replaceAll("\\bn([123])\\b", OWN + "n$1")
-                .replace("secrets:/", OWN + "secrets:/")
-                .replace("create quorate", "create " + OWN)
-                .replace("--network quorate", "--network " + OWN)
+        return commands.replaceAll("\\bn([123])\\b", PREFIX + "n$1")
+                .replace("secrets:/", PREFIX + "secrets:/")
+                .replace("create quorate", "create " + PREFIX)
+                .replace("--network quorate", "--network " + PREFIX)
                 .replace("--tmpfs /run", "--tmpfs /tmp:ro,noexec --tmpfs /run")
                 .replace("quorate:dev", System.getProperty("chaos.image", "quorate:dev"));
     }
@@ -80,7 +80,7 @@ class ContainersPageIT {
      */
     private static String awaitPrimary(List<String> alive) {
         String status = Awaitility.await("a primary among " + alive)
-                .atMost(STANDS)
+                .atMost(CLUSTER_TIMEOUT)
                 .pollInterval(Duration.ofSeconds(1))
                 .until(
                         () -> shell("docker exec " + alive.get(0) + " clusterctl status 2>&1 || true"),

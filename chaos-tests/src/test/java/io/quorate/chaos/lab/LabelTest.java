@@ -8,14 +8,14 @@ class LabelTest {
     private final Label own = Label.ofThisProcess();
 
     @Test
-    void what_a_running_process_has_made_is_nobodys_leftover() {
+    void resources_of_a_running_process_are_not_orphans() {
         assertThat(Label.isAlive(own.owner())).isTrue();
         assertThat(LabDirectory.isOrphan("/x/lab-" + own.run() + "-" + own.owner() + "/n1-pg"))
                 .isFalse();
     }
 
     @Test
-    void what_a_process_has_made_that_is_gone_is_a_leftover_though_its_pid_is_in_use_again() {
+    void resources_of_an_exited_process_are_orphans_even_if_its_pid_was_reused() {
         String earlier = own.owner().split("@", -1)[0] + "@1";
 
         assertThat(Label.isAlive(earlier)).isFalse();
@@ -24,7 +24,7 @@ class LabelTest {
     }
 
     @Test
-    void what_bears_no_mark_of_ours_is_left_alone() {
+    void unlabelled_directories_are_left_alone() {
         assertThat(LabDirectory.isOrphan("/mnt/backup")).isFalse();
         assertThat(LabDirectory.isOrphan("/x/lab-notes/n1-pg")).isFalse();
     }

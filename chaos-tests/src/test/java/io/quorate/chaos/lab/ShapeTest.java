@@ -17,7 +17,7 @@ class ShapeTest {
     }
 
     @Test
-    void hosts_are_odd_in_number_and_somebody_is_a_client() {
+    void requires_an_odd_number_of_hosts_and_at_least_one_client() {
         assertThatThrownBy(() -> new Shape(2, false, 1, false, Map.of(), Map.of()))
                 .hasMessageContaining("odd number of hosts");
         assertThatThrownBy(() -> new Shape(3, false, 0, false, Map.of(), Map.of()))

@@ -16,21 +16,21 @@ class NemesesTest {
     }
 
     @Test
-    void a_name_that_no_fault_has_is_refused_with_those_that_there_are() {
+    void an_unknown_fault_name_is_refused_with_the_valid_names() {
         assertThatThrownBy(() -> Nemeses.named("a flood"))
                 .hasMessageContaining("'a flood'")
                 .hasMessageContaining("the primary's host is killed");
     }
 
     @Test
-    void a_fault_is_kept_for_the_labs_that_have_what_it_strikes() {
-        List<Nemesis> everywhere = Nemeses.suiting(Shape.THREE);
+    void a_fault_is_offered_only_for_labs_that_have_its_target() {
+        List<Nemesis> everywhere = Nemeses.applicableTo(Shape.THREE);
 
         assertThat(everywhere)
                 .doesNotContain(Nemeses.named("the witness is cut off"), Nemeses.named("no host can resolve names"));
-        assertThat(Nemeses.suiting(Shape.WITH_WITNESS)).contains(Nemeses.named("the witness is cut off"));
-        assertThat(Nemeses.suiting(Shape.FIVE)).contains(Nemeses.named("everybody hears the two neighbours only"));
-        assertThat(Nemeses.suiting(Shape.WITH_NAMES)).contains(Nemeses.named("no host can resolve names"));
-        assertThat(Nemeses.suiting(Shape.WITH_FALSE_CLOCKS)).contains(Nemeses.named("the primary's clock jumps back"));
+        assertThat(Nemeses.applicableTo(Shape.WITH_WITNESS)).contains(Nemeses.named("the witness is cut off"));
+        assertThat(Nemeses.applicableTo(Shape.FIVE)).contains(Nemeses.named("everybody hears the two neighbours only"));
+        assertThat(Nemeses.applicableTo(Shape.WITH_NAMES)).contains(Nemeses.named("no host can resolve names"));
+        assertThat(Nemeses.applicableTo(Shape.WITH_FAKE_CLOCKS)).contains(Nemeses.named("the primary's clock jumps back"));
     }
 }

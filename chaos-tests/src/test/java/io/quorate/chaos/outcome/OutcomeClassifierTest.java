@@ -86,7 +86,7 @@ class OutcomeClassifierTest {
     }
 
     @Test
-    void a_cause_that_is_no_answer_of_the_server_changes_nothing() {
+    void a_cause_that_is_not_a_server_error_is_ignored() {
         SQLException caused = new SQLException("outer", "40001", new java.io.IOException("of the socket"));
 
         assertThat(write(Phase.COMMIT_SENT, caused)).isEqualTo(Outcome.FAIL);
@@ -132,7 +132,7 @@ class OutcomeClassifierTest {
     }
 
     @Test
-    void what_only_reads_never_has_an_unknown_outcome() {
+    void a_read_only_operation_never_has_an_unknown_outcome() {
         assertThat(OutcomeClassifier.ofError(false, Phase.COMMIT_SENT, error("08006"), null)
                         .outcome())
                 .isEqualTo(Outcome.FAIL);

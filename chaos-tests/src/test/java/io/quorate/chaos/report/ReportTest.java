@@ -1,6 +1,6 @@
 package io.quorate.chaos.report;
 
-import static io.quorate.chaos.history.HandMade.primary;
+import static io.quorate.chaos.history.HistoryBuilder.primary;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.chaos.check.Checker;
 import io.quorate.chaos.check.SetChecker;
 import io.quorate.chaos.check.Verdict;
-import io.quorate.chaos.history.HandMade;
+import io.quorate.chaos.history.HistoryBuilder;
 import io.quorate.chaos.history.History;
 import io.quorate.chaos.history.Operation.SetAdd;
 import io.quorate.chaos.history.Operation.SetRead;
@@ -39,7 +39,7 @@ class ReportTest {
     }
 
     @Test
-    void a_run_without_an_offence() throws Exception {
+    void reports_a_run_without_violations() throws Exception {
         assertThat(SmallRun.valid().verdict()).isEqualTo(Verdict.VALID);
         Golden.check("valid.html", HtmlPage.of(SmallRun.valid()));
         Golden.check("valid.json", ResultsJson.of(SmallRun.valid()));
@@ -71,7 +71,7 @@ class ReportTest {
     }
 
     @Test
-    void texts_of_others_do_not_become_markup() throws Exception {
+    void external_text_is_escaped() throws Exception {
         String html = HtmlPage.of(SmallRun.valid());
 
         assertThat(html).contains("primary cut off &lt;N1&gt;").doesNotContain("<N1>");
@@ -86,17 +86,17 @@ class ReportTest {
     }
 
     @Test
-    void a_long_run_shows_some_of_its_operations_and_all_that_offend() throws Exception {
-        HandMade story = new HandMade();
+    void a_long_run_shows_a_sample_of_its_operations_and_all_violations() throws Exception {
+        HistoryBuilder scenario = new HistoryBuilder();
         for (long element = 0; element < 25_000; element++) {
-            story.ok(new SetAdd(element), primary("n1", 1));
+            scenario.ok(new SetAdd(element), primary("n1", 1));
         }
-        story.ok(SetRead.whole(true, Optional.of(List.of())), primary("n1", 1));
-        History history = story.history();
+        scenario.ok(SetRead.whole(true, Optional.of(List.of())), primary("n1", 1));
+        History history = scenario.history();
         Checker checker = new SetChecker();
         String html = HtmlPage.of(new Run("long", 1, history, List.of(checker.check(history)), List.of()));
 
-        assertThat(dots(html)).isBetween(8_000L, OperationDots.MOST + 11L);
+        assertThat(dots(html)).isBetween(8_000L, OperationDots.MAX_DOTS + 11L);
         assertThat(html)
                 .contains("one of 3 operations")
                 .contains("and 24990 more")
@@ -105,14 +105,14 @@ class ReportTest {
     }
 
     @Test
-    void a_run_of_which_nobody_could_judge_something_is_not_valid() throws Exception {
-        History nothing = new HandMade().history();
+    void a_run_without_a_conclusive_check_is_not_valid() throws Exception {
+        History nothing = new HistoryBuilder().history();
         Run unchecked = new Run("empty", 1, nothing, List.of(), List.of());
-        Run doubtful = new Run("empty", 1, nothing, List.of(new SetChecker().check(nothing)), List.of());
+        Run inconclusive = new Run("empty", 1, nothing, List.of(new SetChecker().check(nothing)), List.of());
 
         assertThat(unchecked.verdict()).isEqualTo(Verdict.UNKNOWN);
-        assertThat(doubtful.verdict()).isEqualTo(Verdict.UNKNOWN);
-        parsed(HtmlPage.of(doubtful));
+        assertThat(inconclusive.verdict()).isEqualTo(Verdict.UNKNOWN);
+        parsed(HtmlPage.of(inconclusive));
     }
 
     @Test

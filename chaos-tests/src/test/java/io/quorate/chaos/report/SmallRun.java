@@ -1,6 +1,6 @@
 package io.quorate.chaos.report;
 
-import static io.quorate.chaos.history.HandMade.primary;
+import static io.quorate.chaos.history.HistoryBuilder.primary;
 
 import io.quorate.chaos.check.Checker;
 import io.quorate.chaos.check.EpochHolderChecker;
@@ -10,10 +10,10 @@ import io.quorate.chaos.check.LivenessChecker;
 import io.quorate.chaos.check.RecoveryTimeChecker;
 import io.quorate.chaos.check.SetChecker;
 import io.quorate.chaos.check.SetFullChecker;
-import io.quorate.chaos.check.Stretch;
+import io.quorate.chaos.check.TimeInterval;
 import io.quorate.chaos.history.Event;
 import io.quorate.chaos.history.Fault;
-import io.quorate.chaos.history.HandMade;
+import io.quorate.chaos.history.HistoryBuilder;
 import io.quorate.chaos.history.History;
 import io.quorate.chaos.history.Operation.SetAdd;
 import io.quorate.chaos.history.Operation.SetRead;
@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 
 /** A sample run in which the primary is partitioned. In the invalid variant, one of its acknowledged writes is lost. */
 final class SmallRun {
-    private static final Fault CUT = new Fault(1, "cut", Fault.Stage.INJECT, true, List.of("n1"), Optional.empty());
+    private static final Fault PARTITION = new Fault(1, "cut", Fault.Stage.INJECT, true, List.of("n1"), Optional.empty());
 
     private SmallRun() {}
 
@@ -49,7 +49,7 @@ final class SmallRun {
                 new EpochHolderChecker(),
                 new EvidenceChecker(),
                 new RecoveryTimeChecker(Duration.ofSeconds(60)),
-                new LivenessChecker(Stretch.calm(history, Duration.ofSeconds(5)), Duration.ofSeconds(3)));
+                new LivenessChecker(TimeInterval.faultFree(history, Duration.ofSeconds(5)), Duration.ofSeconds(3)));
         return new Run(
                 "primary cut off <N1>",
                 4711,
@@ -59,32 +59,32 @@ final class SmallRun {
     }
 
     private static History history(boolean losesOne) {
-        HandMade story = new HandMade();
-        writes(story, 0, 10_000, "n1", 1);
-        Event cut = story.at(10_050).invoke(new SetAdd(100));
-        story.at(10_100).nemesis(CUT);
-        story.at(15_000).info(cut);
-        story.at(16_000).fail(new SetAdd(101));
-        writes(story, 24_000, 34_000, "n2", 2);
-        story.at(34_500).nemesis(CUT.healed().seen("212 packets dropped"));
-        writes(story, 35_000, 60_000, "n2", 2);
+        HistoryBuilder scenario = new HistoryBuilder();
+        writes(scenario, 0, 10_000, "n1", 1);
+        Event cut = scenario.at(10_050).invoke(new SetAdd(100));
+        scenario.at(10_100).nemesis(PARTITION);
+        scenario.at(15_000).info(cut);
+        scenario.at(16_000).fail(new SetAdd(101));
+        writes(scenario, 24_000, 34_000, "n2", 2);
+        scenario.at(34_500).nemesis(PARTITION.healed().withEvidence("212 packets dropped"));
+        writes(scenario, 35_000, 60_000, "n2", 2);
         List<Long> all = LongStream.concat(
                         LongStream.concat(range(0, 10_000), range(24_000, 34_000)), range(35_000, 60_000))
                 .filter(element -> !losesOne || element != 9_000)
                 .boxed()
                 .toList();
-        story.at(61_000).ok(SetRead.whole(true, Optional.of(all)), primary("n2", 2));
-        return story.history();
+        scenario.at(61_000).ok(SetRead.whole(true, Optional.of(all)), primary("n2", 2));
+        return scenario.history();
     }
 
     private static LongStream range(long from, long until) {
         return LongStream.iterate(from, at -> at < until, at -> at + 1_000);
     }
 
-    private static void writes(HandMade story, long from, long until, String node, long epoch) {
+    private static void writes(HistoryBuilder scenario, long from, long until, String node, long epoch) {
         range(from, until).forEach(at -> {
-            Event begun = story.at(at + 1).invoke(new SetAdd(at));
-            story.at(at + 3 + at % 7_000 / 30).ok(begun, primary(node, epoch));
+            Event begun = scenario.at(at + 1).invoke(new SetAdd(at));
+            scenario.at(at + 3 + at % 7_000 / 30).ok(begun, primary(node, epoch));
         });
     }
 
@@ -114,7 +114,7 @@ final class SmallRun {
         return new RoleSpan(stretch(from, until), role, OptionalLong.of(epoch));
     }
 
-    private static Stretch stretch(long from, long until) {
-        return new Stretch(from * 1_000_000, until * 1_000_000);
+    private static TimeInterval stretch(long from, long until) {
+        return new TimeInterval(from * 1_000_000, until * 1_000_000);
     }
 }

@@ -12,10 +12,10 @@ final class ChaosSeed {
 
     static long get() {
         Long given = Long.getLong("chaos.seed");
-        return given == null ? ofCommit() : given;
+        return given == null ? fromCommit() : given;
     }
 
-    private static long ofCommit() {
+    private static long fromCommit() {
         try {
             Process git = new ProcessBuilder("git", "rev-parse", "HEAD").start();
             String commit = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();

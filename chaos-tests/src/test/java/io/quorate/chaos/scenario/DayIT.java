@@ -27,7 +27,7 @@ class DayIT {
     private static final int ACTS_FOR_ONE_LOSS = 4;
 
     /** Selects actions by name. Default: all. */
-    private static final Pattern WANTED = Pattern.compile(System.getProperty("chaos.act", ""));
+    private static final Pattern ACTION_FILTER = Pattern.compile(System.getProperty("chaos.act", ""));
 
     private final long seed = ChaosSeed.get();
     private final Tier tier = new Tier();
@@ -39,16 +39,16 @@ class DayIT {
     }
 
     List<Plan> plans() {
-        List<Plan> plans = new ArrayList<>(Plan.days(seed, ACTS, false, WANTED));
-        plans.addAll(Plan.days(seed, Math.max(1, ACTS / ACTS_FOR_ONE_LOSS), true, WANTED));
-        plans.removeIf(plan -> !FullIT.WANTED.matcher(plan.name()).find());
+        List<Plan> plans = new ArrayList<>(Plan.days(seed, ACTS, false, ACTION_FILTER));
+        plans.addAll(Plan.days(seed, Math.max(1, ACTS / ACTS_FOR_ONE_LOSS), true, ACTION_FILTER));
+        plans.removeIf(plan -> !FullIT.SCENARIO_FILTER.matcher(plan.name()).find());
         return plans;
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("plans")
-    void an_ordinary_day_is_none_of_the_clients_business(Plan plan) {
-        Tier.Done done = tier.once(plan);
+    void routine_dba_actions_do_not_harm_clients(Plan plan) {
+        Tier.PlanOutcome done = tier.runOrResume(plan);
 
         assertThat(done.verdict()).as(done.text()).isEqualTo(Verdict.VALID);
     }

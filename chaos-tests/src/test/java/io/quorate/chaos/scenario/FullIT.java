@@ -29,7 +29,7 @@ class FullIT {
     private static final Duration LESS_THAN_A_LEASE = Duration.ofSeconds(3);
 
     /** Selects scenarios by name. Default: all. */
-    static final Pattern WANTED = Pattern.compile(System.getProperty("chaos.scenarios", ""));
+    static final Pattern SCENARIO_FILTER = Pattern.compile(System.getProperty("chaos.scenarios", ""));
 
     private final long seed = ChaosSeed.get();
     private final Tier tier = new Tier();
@@ -42,7 +42,7 @@ class FullIT {
 
     List<Plan> plans() {
         List<Plan> plans = new ArrayList<>();
-        Nemeses.suiting(Shape.THREE).forEach(nemesis -> plans.add(Plan.of(seed, LONG, nemesis.name())));
+        Nemeses.applicableTo(Shape.THREE).forEach(nemesis -> plans.add(Plan.of(seed, LONG, nemesis.name())));
         for (String fault : List.of(
                 "the primary's host is frozen",
                 "the primary's agent stopped",
@@ -61,7 +61,7 @@ class FullIT {
                         "the primary's host is killed")
                 .underSustainedWrites());
         addOthers(plans);
-        plans.removeIf(plan -> !WANTED.matcher(plan.name()).find());
+        plans.removeIf(plan -> !SCENARIO_FILTER.matcher(plan.name()).find());
         return plans;
     }
 
@@ -79,7 +79,7 @@ class FullIT {
                 "the primary's clock jumps ahead",
                 "the primary's clock jumps back",
                 "the primary's clock runs twice as fast")) {
-            plans.add(Plan.of(seed, LONG, fault).on("false clocks", Shape.WITH_FALSE_CLOCKS));
+            plans.add(Plan.of(seed, LONG, fault).on("false clocks", Shape.WITH_FAKE_CLOCKS));
         }
         for (String fault : List.of(
                 "no host can resolve names", "no host can resolve names, and soon the primary's host is killed")) {
@@ -89,8 +89,8 @@ class FullIT {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("plans")
-    void no_promise_is_broken(Plan plan) {
-        Tier.Done done = tier.once(plan);
+    void no_guarantee_is_violated(Plan plan) {
+        Tier.PlanOutcome done = tier.runOrResume(plan);
 
         assertThat(done.verdict()).as(done.text()).isEqualTo(Verdict.VALID);
     }

@@ -49,7 +49,7 @@ class PlanTest {
     }
 
     @Test
-    void a_host_is_lost_after_those_acts_only_that_let_another_take_over() {
+    void a_host_is_killed_only_after_actions_that_allow_a_failover() {
         Pattern paused = Pattern.compile("cluster is paused|checkpoint");
 
         assertThat(Plan.days(7, 2, true, paused))

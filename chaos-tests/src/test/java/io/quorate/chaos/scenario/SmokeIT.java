@@ -43,7 +43,7 @@ class SmokeIT {
      * primary's host.
      */
     @AfterAll
-    void standbys_were_judged_too() {
+    void standby_reads_were_checked() {
         tier.close();
         assertThat(readsOfStandbys)
                 .containsOnlyKeys("append", "bank", "counter")
@@ -63,7 +63,7 @@ class SmokeIT {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("plans")
-    void no_promise_is_broken(Plan plan) {
+    void no_guarantee_is_violated(Plan plan) {
         Run run = tier.run(plan);
 
         run.results()

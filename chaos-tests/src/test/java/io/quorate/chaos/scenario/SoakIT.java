@@ -18,7 +18,7 @@ class SoakIT {
     private static final int FAULTS = 4;
 
     @Test
-    void no_promise_is_broken_for_a_long_time() {
+    void no_guarantee_is_violated_in_a_long_run() {
         long end = System.nanoTime() + TIME.toNanos();
         long first = ChaosSeed.get();
         try (Tier tier = new Tier()) {

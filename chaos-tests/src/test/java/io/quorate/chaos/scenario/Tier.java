@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Tier implements AutoCloseable {
     private static final Path LABS = Path.of("target/lab");
-    private static final Path REPORTS = Path.of(Shape.isEagerAsked() ? "target/chaos-eager" : "target/chaos");
+    private static final Path REPORTS = Path.of(Shape.isEagerRequested() ? "target/chaos-eager" : "target/chaos");
 
     private final List<Path> results = new ArrayList<>();
     private @Nullable Lab lab;
@@ -34,27 +34,27 @@ final class Tier implements AutoCloseable {
      *
      * @param text the description for logs and failure messages
      */
-    record Done(Verdict verdict, String text) {}
+    record PlanOutcome(Verdict verdict, String text) {}
 
     /** Runs the plan and writes its report, or returns the stored outcome when resuming. */
-    Done once(Plan plan) {
+    PlanOutcome runOrResume(Plan plan) {
         Path file = REPORTS.resolve(plan.directory()).resolve(ReportFiles.RESULTS);
         if (Boolean.getBoolean("chaos.resume") && Files.exists(file)) {
             results.add(file);
-            Done before = new Done(ResultsTable.verdict(file), "run before: " + file);
+            PlanOutcome before = new PlanOutcome(ResultsTable.verdict(file), "run before: " + file);
             System.out.println(before.verdict() + " " + before.text());
             return before;
         }
         Run run = run(plan);
-        return new Done(run.verdict(), text(run));
+        return new PlanOutcome(run.verdict(), text(run));
     }
 
     /** Runs the plan and writes its report, regardless of the verdict. */
     Run run(Plan plan) {
-        Lab lab = lab(Shape.isEagerAsked() ? plan.shape().eager() : plan.shape());
-        ScenarioRun.Remains remains = new ScenarioRun(lab, plan, REPORTS).run();
+        Lab lab = lab(Shape.isEagerRequested() ? plan.shape().eager() : plan.shape());
+        ScenarioRun.RunData remains = new ScenarioRun(lab, plan, REPORTS).run();
         Set<String> hosts = lab.hosts().stream().map(Host::name).collect(Collectors.toSet());
-        List<CheckResult> verdicts = Judgement.of(remains, hosts);
+        List<CheckResult> verdicts = RunChecks.of(remains, hosts);
         Run run = new Run(plan.name(), plan.seed(), remains.history(), verdicts, remains.lanes());
         ReportFiles.write(REPORTS.resolve(plan.directory()), run);
         results.add(REPORTS.resolve(plan.directory()).resolve(ReportFiles.RESULTS));

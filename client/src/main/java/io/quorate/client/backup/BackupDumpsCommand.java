@@ -58,17 +58,17 @@ public final class BackupDumpsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        Map<String, String> wishes = new TreeMap<>();
-        BackupSetupCommand.wish(wishes, BackupSettings.DUMPS + "directory", directory);
-        BackupSetupCommand.wish(wishes, BackupSettings.DUMPS + "times", times);
-        BackupSetupCommand.wish(wishes, BackupSettings.DUMPS + "keep_daily", days);
-        BackupSetupCommand.wish(wishes, BackupSettings.DUMPS + "keep_weekly", weeks);
-        BackupSetupCommand.wish(wishes, BackupSettings.DUMPS + "keep_monthly", months);
+        Map<String, String> changes = new TreeMap<>();
+        BackupSetupCommand.putIfGiven(changes, BackupSettings.DUMPS + "directory", directory);
+        BackupSetupCommand.putIfGiven(changes, BackupSettings.DUMPS + "times", times);
+        BackupSetupCommand.putIfGiven(changes, BackupSettings.DUMPS + "keep_daily", days);
+        BackupSetupCommand.putIfGiven(changes, BackupSettings.DUMPS + "keep_weekly", weeks);
+        BackupSetupCommand.putIfGiven(changes, BackupSettings.DUMPS + "keep_monthly", months);
         try (ClusterClient client = invocation.connect()) {
             return new SettingsChange(invocation, spec.commandLine(), options)
                     .run(client, kept -> {
                         BackupSettings settings = BackupSettings.of(kept.last());
-                        return isOff ? settings.withoutDumps() : settings.withDumps(wishes);
+                        return isOff ? settings.withoutDumps() : settings.withDumps(changes);
                     })
                     .number();
         }

@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
         description = "List the backups in the repository, oldest first, and show which one was verified last.",
         footer = "  clusterctl backup list")
 final class BackupListCommand implements Callable<Integer> {
-    private static final Duration QUESTION = Duration.ofSeconds(20);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
 
     private final Invocation invocation;
 
@@ -35,7 +35,7 @@ final class BackupListCommand implements Callable<Integer> {
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.status(invocation.atLeast(QUESTION)), status -> list(client, status))
+                    .report(client.status(invocation.atLeast(QUERY_TIMEOUT)), status -> list(client, status))
                     .number();
         }
     }
@@ -43,7 +43,7 @@ final class BackupListCommand implements Callable<Integer> {
     /** Shows the primary's view, because a standby may see another repository. Each node knows only its own verifications. */
     private ExitCode list(ClusterClient client, ClusterStatus status) {
         SortedMap<String, Outcome<GetBackupsReply>> answers =
-                client.backups().list(status, new TreeSet<>(DataNodes.names(status)), invocation.atLeast(QUESTION));
+                client.backups().list(status, new TreeSet<>(DataNodes.names(status)), invocation.atLeast(QUERY_TIMEOUT));
         List<GetBackupsReply> known = answers.values().stream()
                 .filter(Outcome.Done.class::isInstance)
                 .map(done -> ((Outcome.Done<GetBackupsReply>) done).value())
@@ -59,16 +59,16 @@ final class BackupListCommand implements Callable<Integer> {
         GetBackupsReply shown = answers.get(status.getPrimary()) instanceof Outcome.Done<GetBackupsReply> primary
                 ? primary.value()
                 : known.get(0);
-        GetBackupsReply proof = known.stream()
+        GetBackupsReply verification = known.stream()
                 .filter(answer -> shown.getBackupsList().stream()
                         .anyMatch(backup -> backup.getLabel().equals(answer.getProvedLabel()) && !backup.getDamaged()))
                 .max(Comparator.comparingLong(GetBackupsReply::getProvedAtMs))
                 .orElse(GetBackupsReply.getDefaultInstance());
         GetBackupsReply all = shown.toBuilder()
-                .setProvedLabel(proof.getProvedLabel())
-                .setProvedAtMs(proof.getProvedAtMs())
+                .setProvedLabel(verification.getProvedLabel())
+                .setProvedAtMs(verification.getProvedAtMs())
                 .build();
-        var clock = TimeOfDay.clock(invocation.isForPrograms());
+        var clock = TimeOfDay.clock(invocation.isMachineReadable());
         invocation.result(() -> BackupText.json(all, clock), () -> BackupText.table(all, clock));
         return ExitCode.OK;
     }

@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
         description = "Back up the primary now. The backup continues if this command is interrupted.",
         footer = {"  clusterctl backup now", "  clusterctl backup now --type full"})
 final class BackupNowCommand implements Callable<Integer> {
-    private static final Duration QUESTION = Duration.ofSeconds(10);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
 
     private final Invocation invocation;
 
@@ -39,12 +39,12 @@ final class BackupNowCommand implements Callable<Integer> {
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.status(invocation.atLeast(QUESTION)), status -> make(client, status))
+                    .report(client.status(invocation.atLeast(QUERY_TIMEOUT)), status -> createBackup(client, status))
                     .number();
         }
     }
 
-    private ExitCode make(ClusterClient client, ClusterStatus status) {
+    private ExitCode createBackup(ClusterClient client, ClusterStatus status) {
         if (status.getPrimary().isEmpty()) {
             invocation.progress("clusterctl: refused: there is no primary");
             return ExitCode.REFUSED;
@@ -53,6 +53,6 @@ final class BackupNowCommand implements Callable<Integer> {
                 .setType(type)
                 .setRequestedBy(Requester.name())
                 .build();
-        return new BackupRun(invocation, "backup now").on(client, status, status.getPrimary(), request);
+        return new BackupRun(invocation, "backup now").runAndReport(client, status, status.getPrimary(), request);
     }
 }

@@ -14,11 +14,11 @@ import java.time.Duration;
 
 /** Asks a node to create or verify a backup, and prints its progress. */
 final class BackupRun {
-    private static final Duration LONGEST = Duration.ofDays(2);
+    private static final Duration TIMEOUT = Duration.ofDays(2);
 
     private final Invocation invocation;
     private final String command;
-    private final Timeouts since = Timeouts.of(LONGEST);
+    private final Timeouts since = Timeouts.of(TIMEOUT);
     private String lastPhase = "done";
 
     /**
@@ -32,7 +32,7 @@ final class BackupRun {
     }
 
     /** Runs the request on the node, and prints its outcome as the result of the command. */
-    ExitCode on(ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
+    ExitCode runAndReport(ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
         return invocation.report(run(client, status, node, request), end -> {
             long elapsed = since.elapsed().toMillis();
             invocation.result(() -> BackupText.done(command, lastPhase, elapsed), () -> node + " " + lastPhase + "\n");
@@ -41,17 +41,17 @@ final class BackupRun {
     }
 
     /** Runs the request on the node as a preliminary step, without printing a result. */
-    ExitCode before(ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
+    ExitCode runPreliminary(ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
         return invocation.report(run(client, status, node, request), end -> ExitCode.OK);
     }
 
     private Outcome<UpgradeProgress> run(
             ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
-        ProgressWait wait = invocation.progressWait(LONGEST);
-        return wait.call(timeout -> client.backups().run(status, node, request, wait.counting(this::tell), timeout));
+        ProgressWait wait = invocation.progressWait(TIMEOUT);
+        return wait.call(timeout -> client.backups().run(status, node, request, wait.counting(this::printProgress), timeout));
     }
 
-    private void tell(UpgradeProgress progress) {
+    private void printProgress(UpgradeProgress progress) {
         if (!progress.getFinished()) {
             lastPhase = progress.getPhase();
             invocation.progress(ProgressLine.of(since.elapsed().toMillis(), "backup", progress.getPhase()));

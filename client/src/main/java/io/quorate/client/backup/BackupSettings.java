@@ -12,7 +12,7 @@ public record BackupSettings(SettingsDraft settings) {
     public static final String STANZA = "backup.stanza";
     public static final String FULL = "backup.full";
     public static final String INCREMENTAL = "backup.incremental";
-    public static final String PROOF = "backup.proof";
+    public static final String VERIFICATION = "backup.proof";
     public static final String KEEP = "backup.keep";
     public static final String CONFIG = "backup.config";
     public static final String FROM_STANDBY = "backup.from_standby";
@@ -25,8 +25,8 @@ public record BackupSettings(SettingsDraft settings) {
     /** This parameter limits how much recent WAL is lost if all nodes are lost. */
     private static final String ARCHIVE_TIMEOUT = "archive_timeout";
 
-    private static final Map<String, String> USUAL =
-            Map.of(FULL, "0 1 * * 0", INCREMENTAL, "0 1 * * 1-6", PROOF, "0 4 * * 0");
+    private static final Map<String, String> DEFAULTS =
+            Map.of(FULL, "0 1 * * 0", INCREMENTAL, "0 1 * * 1-6", VERIFICATION, "0 4 * * 0");
 
     /**
      * The shell expression for the data directory. PostgreSQL runs archive_command in that directory, but an agent does
@@ -41,15 +41,15 @@ public record BackupSettings(SettingsDraft settings) {
     /**
      * Returns the settings with backups enabled.
      *
-     * @param wishes the requested values by setting name; a setting that is neither present nor requested gets its
+     * @param requested the requested values by setting name; a setting that is neither present nor requested gets its
      *     default
      * @param cluster the cluster name, which is the default stanza name
      */
-    public SettingsDraft with(Map<String, String> wishes, String cluster) {
+    public SettingsDraft with(Map<String, String> requested, String cluster) {
         NavigableMap<String, String> changed = new TreeMap<>(settings.parameters());
-        changed.putAll(wishes);
+        changed.putAll(requested);
         changed.putIfAbsent(STANZA, cluster);
-        USUAL.forEach(changed::putIfAbsent);
+        DEFAULTS.forEach(changed::putIfAbsent);
         changed.put(ARCHIVE_MODE, "on");
         changed.put(ARCHIVE_COMMAND, archiveCommand(changed));
         changed.putIfAbsent(ARCHIVE_TIMEOUT, "60s");
@@ -85,9 +85,9 @@ public record BackupSettings(SettingsDraft settings) {
      *
      * @throws IllegalArgumentException if no dump directory is requested or already configured
      */
-    public SettingsDraft withDumps(Map<String, String> wishes) {
+    public SettingsDraft withDumps(Map<String, String> requested) {
         NavigableMap<String, String> changed = new TreeMap<>(settings.parameters());
-        changed.putAll(wishes);
+        changed.putAll(requested);
         if (!changed.containsKey(DUMPS + "directory")) {
             throw new IllegalArgumentException("--directory is missing: expected the directory for the dumps");
         }

@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
             "  clusterctl backup setup --keep 4 --verify '0 4 * * 6'"
         })
 public final class BackupSetupCommand implements Callable<Integer> {
-    private static final Duration QUESTION = Duration.ofSeconds(3);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration LISTING = Duration.ofSeconds(10);
     private static final Duration CREATION = Duration.ofMinutes(2);
 
@@ -89,7 +89,7 @@ public final class BackupSetupCommand implements Callable<Integer> {
             names = "--verify",
             paramLabel = "CRONTAB",
             description = "Schedule for verifying the newest backup with a test restore. Default: '0 4 * * 0'.")
-    private @Nullable String proof;
+    private @Nullable String verificationSchedule;
 
     /** The former name of {@code --verify}. */
     @Option(names = "--proof", paramLabel = "CRONTAB", hidden = true)
@@ -127,12 +127,12 @@ public final class BackupSetupCommand implements Callable<Integer> {
         if (isOff && createsStanza) {
             throw new ParameterException(spec.commandLine(), "--create-stanza cannot be combined with --off");
         }
-        if (proof != null && formerVerifyOption != null) {
+        if (verificationSchedule != null && formerVerifyOption != null) {
             throw new ParameterException(
                     spec.commandLine(), "--proof is the former name of --verify: specify only --verify");
         }
         try (ClusterClient client = invocation.connect()) {
-            Outcome<ClusterStatus> status = invocation.statusFirst(client, QUESTION);
+            Outcome<ClusterStatus> status = invocation.statusFirst(client, QUERY_TIMEOUT);
             return invocation.report(status, known -> setUp(client, known)).number();
         }
     }
@@ -195,24 +195,24 @@ public final class BackupSetupCommand implements Callable<Integer> {
     }
 
     private ExitCode change(ClusterClient client, String cluster) {
-        Map<String, String> wishes = new TreeMap<>();
-        wish(wishes, BackupSettings.REPOSITORY, repository);
-        wish(wishes, BackupSettings.STANZA, stanza);
-        wish(wishes, BackupSettings.CONFIG, config);
-        wish(wishes, BackupSettings.FROM_STANDBY, fromStandby);
-        wish(wishes, BackupSettings.FULL, full);
-        wish(wishes, BackupSettings.INCREMENTAL, incremental);
-        wish(wishes, BackupSettings.PROOF, proof != null ? proof : formerVerifyOption);
-        wish(wishes, BackupSettings.KEEP, keep);
+        Map<String, String> changes = new TreeMap<>();
+        putIfGiven(changes, BackupSettings.REPOSITORY, repository);
+        putIfGiven(changes, BackupSettings.STANZA, stanza);
+        putIfGiven(changes, BackupSettings.CONFIG, config);
+        putIfGiven(changes, BackupSettings.FROM_STANDBY, fromStandby);
+        putIfGiven(changes, BackupSettings.FULL, full);
+        putIfGiven(changes, BackupSettings.INCREMENTAL, incremental);
+        putIfGiven(changes, BackupSettings.VERIFICATION, verificationSchedule != null ? verificationSchedule : formerVerifyOption);
+        putIfGiven(changes, BackupSettings.KEEP, keep);
         return new SettingsChange(invocation, spec.commandLine(), options).run(client, kept -> {
             BackupSettings settings = BackupSettings.of(kept.last());
-            return isOff ? settings.off() : settings.with(wishes, cluster);
+            return isOff ? settings.off() : settings.with(changes, cluster);
         });
     }
 
-    static void wish(Map<String, String> wishes, String name, @Nullable String value) {
+    static void putIfGiven(Map<String, String> changes, String name, @Nullable String value) {
         if (value != null) {
-            wishes.put(name, value);
+            changes.put(name, value);
         }
     }
 }

@@ -3,7 +3,7 @@ package io.quorate.client.backup;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.output.TextTable;
 import io.quorate.client.output.TextTable.Cell;
-import io.quorate.client.output.Words;
+import io.quorate.client.output.DisplayNames;
 import io.quorate.common.ByteText;
 import io.quorate.proto.v1.Backup;
 import io.quorate.proto.v1.GetBackupsReply;
@@ -32,10 +32,10 @@ public final class BackupText {
                         new Cell(ByteText.of(backup.getDatabaseBytes())),
                         new Cell(ByteText.of(backup.getStoredBytes())),
                         new Cell(remark(backup)))));
-        String proof = backups.getProvedLabel().isEmpty()
+        String verification = backups.getProvedLabel().isEmpty()
                 ? "No backup in this list has been verified: run 'clusterctl backup verify' to test a restore of the newest one\n"
                 : "Last verified: " + backups.getProvedLabel() + ", " + clock.apply(backups.getProvedAtMs()) + "\n";
-        return table.render() + proof;
+        return table.render() + verification;
     }
 
     private static String remark(Backup backup) {
@@ -53,9 +53,9 @@ public final class BackupText {
                     all.object(each -> write(each, backup, clock));
                 }
             });
-            boolean isProved = !backups.getProvedLabel().isEmpty();
-            fields.field("proved", Words.orNull(backups.getProvedLabel()));
-            fields.field("proved_at", isProved ? clock.apply(backups.getProvedAtMs()) : null);
+            boolean isVerified = !backups.getProvedLabel().isEmpty();
+            fields.field("proved", DisplayNames.orNull(backups.getProvedLabel()));
+            fields.field("proved_at", isVerified ? clock.apply(backups.getProvedAtMs()) : null);
         }));
     }
 

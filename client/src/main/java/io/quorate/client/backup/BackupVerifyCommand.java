@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
         },
         footer = "  clusterctl backup verify")
 final class BackupVerifyCommand implements Callable<Integer> {
-    private static final Duration QUESTION = Duration.ofSeconds(10);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
 
     private final Invocation invocation;
 
@@ -34,12 +34,12 @@ final class BackupVerifyCommand implements Callable<Integer> {
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.status(invocation.atLeast(QUESTION)), status -> prove(client, status))
+                    .report(client.status(invocation.atLeast(QUERY_TIMEOUT)), status -> verify(client, status))
                     .number();
         }
     }
 
-    private ExitCode prove(ClusterClient client, ClusterStatus status) {
+    private ExitCode verify(ClusterClient client, ClusterStatus status) {
         boolean isFirst = BackupState.of(status).flatMap(BackupState::backupAge).isEmpty();
         if (isFirst && !status.getPrimary().isEmpty()) {
             // The primary may have only just started the first backup, or may not have checked the repository yet.
@@ -48,7 +48,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
                     .setRequestedBy(Requester.name())
                     .build();
             ExitCode made =
-                    new BackupRun(invocation, "backup verify").before(client, status, status.getPrimary(), first);
+                    new BackupRun(invocation, "backup verify").runPreliminary(client, status, status.getPrimary(), first);
             if (made != ExitCode.OK) {
                 return made;
             }
@@ -64,6 +64,6 @@ final class BackupVerifyCommand implements Callable<Integer> {
                 .setProve(true)
                 .setRequestedBy(Requester.name())
                 .build();
-        return new BackupRun(invocation, "backup verify").on(client, status, node, request);
+        return new BackupRun(invocation, "backup verify").runAndReport(client, status, node, request);
     }
 }

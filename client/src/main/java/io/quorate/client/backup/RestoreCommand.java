@@ -5,7 +5,7 @@ import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Confirmation;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
-import io.quorate.client.invocation.StepOptions;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.output.ProgressLine;
 import io.quorate.common.status.WritablePrimary;
@@ -44,13 +44,13 @@ import picocli.CommandLine.Spec;
             "  clusterctl restore --undo"
         })
 public final class RestoreCommand implements Callable<Integer> {
-    private static final Duration QUESTION = Duration.ofSeconds(10);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration FAILOVER = Duration.ofMinutes(1);
     private static final Duration CHECK = Duration.ofMinutes(5);
-    private static final Duration LONGEST = Duration.ofDays(4);
+    private static final Duration RESTORE_TIMEOUT = Duration.ofDays(4);
 
     private final Invocation invocation;
-    private final Set<String> told = new HashSet<>();
+    private final Set<String> printedPhases = new HashSet<>();
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -66,7 +66,7 @@ public final class RestoreCommand implements Callable<Integer> {
                 "name:NAME: a restore point created with pg_create_restore_point.",
                 "Default: latest."
             })
-    private String wish = WantedState.LATEST;
+    private String targetText = RequestedState.LATEST;
 
     @Option(names = "--inclusive", description = "Also replay the transaction of xid:ID, or the record at lsn:LSN.")
     private boolean isInclusive;
@@ -91,7 +91,7 @@ public final class RestoreCommand implements Callable<Integer> {
     private boolean isUndo;
 
     @Mixin
-    private final StepOptions steps = new StepOptions();
+    private final ConfirmationOptions steps = new ConfirmationOptions();
 
     public RestoreCommand(Invocation invocation) {
         this.invocation = invocation;
@@ -105,19 +105,19 @@ public final class RestoreCommand implements Callable<Integer> {
         RestoreTarget wanted = target();
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
-            Trial trial = withPrimary(client, wanted);
+            DryRun dryRun = withPrimary(client, wanted);
             return invocation
-                    .report(trial.status(), status -> restore(client, status, trial.check(), wanted, mustAsk))
+                    .report(dryRun.status(), status -> restore(client, status, dryRun.check(), wanted, mustAsk))
                     .number();
         }
     }
 
     private RestoreTarget target() {
-        WantedState state;
+        RequestedState state;
         try {
-            state = WantedState.parse(wish, ZoneId.systemDefault());
-        } catch (IllegalArgumentException wrong) {
-            throw new ParameterException(spec.commandLine(), "invalid value for --to: " + wrong.getMessage(), wrong);
+            state = RequestedState.parse(targetText, ZoneId.systemDefault());
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), "invalid value for --to: " + e.getMessage(), e);
         }
         try {
             return RestoreTarget.of(state, isInclusive, Optional.ofNullable(timeline), Optional.ofNullable(backup));
@@ -131,7 +131,7 @@ public final class RestoreCommand implements Callable<Integer> {
      *
      * @param check the result of the dry run on the primary named in that status
      */
-    private record Trial(Outcome<ClusterStatus> status, Outcome<UpgradeProgress> check) {
+    private record DryRun(Outcome<ClusterStatus> status, Outcome<UpgradeProgress> check) {
         boolean lacksPrimary() {
             return status instanceof Outcome.Done && check instanceof Outcome.Unreached;
         }
@@ -141,22 +141,22 @@ public final class RestoreCommand implements Callable<Integer> {
      * Repeats the dry run until a primary responds. The lease of an unreachable primary must expire first, so that only
      * the next primary can write.
      */
-    private Trial withPrimary(ClusterClient client, RestoreTarget wanted) {
-        Timeouts patience = Timeouts.of(invocation.timeout(FAILOVER));
-        Trial trial = trial(client, wanted);
-        if (trial.lacksPrimary()) {
+    private DryRun withPrimary(ClusterClient client, RestoreTarget wanted) {
+        Timeouts waiting = Timeouts.of(invocation.timeout(FAILOVER));
+        DryRun dryRun = dryRun(client, wanted);
+        if (dryRun.lacksPrimary()) {
             invocation.progress("waiting for a primary that responds");
         }
-        while (trial.lacksPrimary() && patience.rest()) {
-            trial = trial(client, wanted);
+        while (dryRun.lacksPrimary() && waiting.pauseBeforeRetry()) {
+            dryRun = dryRun(client, wanted);
         }
-        return trial;
+        return dryRun;
     }
 
-    private Trial trial(ClusterClient client, RestoreTarget wanted) {
-        Outcome<ClusterStatus> status = client.status(invocation.atLeast(QUESTION));
+    private DryRun dryRun(ClusterClient client, RestoreTarget wanted) {
+        Outcome<ClusterStatus> status = client.status(invocation.atLeast(QUERY_TIMEOUT));
         if (!(status instanceof Outcome.Done<ClusterStatus> done) || !hasPrimary(done.value())) {
-            return new Trial(
+            return new DryRun(
                     status,
                     new Outcome.Unreached<>(
                             "there is no primary. If no node can become the primary, create the cluster again from the backup with 'quorate-agent restore'"));
@@ -164,18 +164,18 @@ public final class RestoreCommand implements Callable<Integer> {
         Timeouts since = Timeouts.of(CHECK);
         // The agent lists the whole repository, which can take longer than any fixed limit.
         Outcome<UpgradeProgress> check = invocation
-                .progressWaitAtLeast(wanted.needsSearch() ? LONGEST : CHECK)
+                .progressWaitAtLeast(wanted.needsSearch() ? RESTORE_TIMEOUT : CHECK)
                 .call(
                         client,
                         done.value().getPrimary(),
                         timeout -> client.upgrade(
-                                done.value(), wanted.request(true), progress -> tell(progress, since), timeout));
+                                done.value(), wanted.request(true), progress -> printProgress(progress, since), timeout));
         if (check instanceof Outcome.Invalid<UpgradeProgress> invalid && wanted.needsCurrentAgent()) {
-            return new Trial(
+            return new DryRun(
                     status,
                     new Outcome.Refused<>("the agent of " + done.value().getPrimary() + " does not support this target or its options (it responded: " + invalid.reason() + "). Install the current version of Quorate on that node"));
         }
-        return new Trial(status, check);
+        return new DryRun(status, check);
     }
 
     private static boolean hasPrimary(ClusterStatus status) {
@@ -210,15 +210,15 @@ public final class RestoreCommand implements Callable<Integer> {
     }
 
     private ExitCode restore(ClusterClient client, ClusterStatus status, RestoreTarget wanted, List<String> announced) {
-        Timeouts since = Timeouts.of(invocation.timeout(LONGEST));
+        Timeouts since = Timeouts.of(invocation.timeout(RESTORE_TIMEOUT));
         return invocation.report(
                 invocation
-                        .progressWait(LONGEST)
+                        .progressWait(RESTORE_TIMEOUT)
                         .call(
                                 client,
                                 status.getPrimary(),
                                 timeout -> client.upgrade(
-                                        status, wanted.request(false), progress -> tell(progress, since), timeout)),
+                                        status, wanted.request(false), progress -> printProgress(progress, since), timeout)),
                 last -> {
                     long elapsed = since.elapsed().toMillis();
                     RestoreText text = new RestoreText(
@@ -241,9 +241,9 @@ public final class RestoreCommand implements Callable<Integer> {
         return Instant.EPOCH.plus(microseconds, ChronoUnit.MICROS).toString();
     }
 
-    private void tell(UpgradeProgress progress, Timeouts since) {
+    private void printProgress(UpgradeProgress progress, Timeouts since) {
         // Print each phase only once. The check runs twice: before the confirmation prompt, and as part of the restore.
-        if (!progress.getFinished() && told.add(progress.getPhase())) {
+        if (!progress.getFinished() && printedPhases.add(progress.getPhase())) {
             invocation.progress(ProgressLine.of(since.elapsed().toMillis(), "restore", progress.getPhase()));
         }
     }

@@ -1,6 +1,6 @@
 package io.quorate.client.backup;
 
-import io.quorate.client.backup.WantedState.Kind;
+import io.quorate.client.backup.RequestedState.Kind;
 import io.quorate.client.invocation.Requester;
 import io.quorate.proto.v1.RestoreOptions;
 import io.quorate.proto.v1.UpgradeServerRequest;
@@ -8,7 +8,7 @@ import java.util.EnumSet;
 import java.util.Optional;
 
 /** A recovery target together with the options that select the timeline and the backup. */
-record RestoreTarget(WantedState state, RestoreOptions options) {
+record RestoreTarget(RequestedState state, RestoreOptions options) {
     /**
      * The prefix of the target in a request that has options. An older agent would ignore the options, but it rejects a
      * target with this prefix.
@@ -22,7 +22,7 @@ record RestoreTarget(WantedState state, RestoreOptions options) {
      *     operator
      */
     static RestoreTarget of(
-            WantedState state, boolean isInclusive, Optional<String> timeline, Optional<String> backup) {
+            RequestedState state, boolean isInclusive, Optional<String> timeline, Optional<String> backup) {
         if (isInclusive && state.kind() != Kind.LSN && state.kind() != Kind.TRANSACTION) {
             throw new IllegalArgumentException("--inclusive applies only to the targets lsn:LSN and xid:ID");
         }
@@ -39,7 +39,7 @@ record RestoreTarget(WantedState state, RestoreOptions options) {
             options.setTimeline(Integer.parseUnsignedInt(number));
         });
         backup.ifPresent(label -> {
-            if (!WantedState.LABEL.matcher(label).matches()) {
+            if (!RequestedState.LABEL.matcher(label).matches()) {
                 throw new IllegalArgumentException(
                         "invalid value \"" + label + "\" for --backup: expected a label from 'clusterctl backup list'");
             }

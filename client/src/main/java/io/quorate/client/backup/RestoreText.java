@@ -1,7 +1,7 @@
 package io.quorate.client.backup;
 
 import io.quorate.client.output.JsonText;
-import io.quorate.client.output.Words;
+import io.quorate.client.output.DisplayNames;
 import io.quorate.common.Durations;
 import io.quorate.proto.v1.RestoreReport;
 import java.io.IOException;
@@ -58,14 +58,14 @@ public record RestoreText(RestoreReport report, List<String> warnings, LongFunct
             fields.field("command", "restore");
             fields.field("result", result);
             fields.field("elapsed_ms", elapsedMs);
-            fields.field("backup", Words.orNull(report.getBackup()));
+            fields.field("backup", DisplayNames.orNull(report.getBackup()));
             fields.number(
                     "timeline",
                     Optional.of(Integer.toUnsignedLong(report.getTimeline())).filter(number -> number != 0));
-            fields.field("lsn", Words.orNull(report.getLsn()));
+            fields.field("lsn", DisplayNames.orNull(report.getLsn()));
             fields.text("last_commit_at", lastCommit());
             if (report.getLsn().isEmpty()) {
-                fields.nothing("loss");
+                fields.nullField("loss");
             } else {
                 fields.object("loss", this::writeLoss);
             }

@@ -6,7 +6,7 @@ import io.quorate.client.invocation.Confirmation;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.StepOptions;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.TimeOfDay;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.output.ProgressLine;
@@ -26,7 +26,7 @@ import picocli.CommandLine.ParameterException;
 final class RestoreUndo {
     private static final Duration STATUS = Duration.ofSeconds(10);
     private static final Duration CHECK = Duration.ofMinutes(5);
-    private static final Duration LONGEST = Duration.ofDays(1);
+    private static final Duration UNDO_TIMEOUT = Duration.ofDays(1);
 
     /**
      * The options that can be combined with {@code --undo}. Every other option of the command selects what to restore.
@@ -35,9 +35,9 @@ final class RestoreUndo {
 
     private final Invocation invocation;
     private final CommandSpec spec;
-    private final StepOptions steps;
+    private final ConfirmationOptions steps;
 
-    RestoreUndo(Invocation invocation, CommandSpec spec, StepOptions steps) {
+    RestoreUndo(Invocation invocation, CommandSpec spec, ConfirmationOptions steps) {
         this.invocation = invocation;
         this.spec = spec;
         this.steps = steps;
@@ -97,9 +97,9 @@ final class RestoreUndo {
         // Name the expected data, because another restore may finish while the confirmation prompt is open.
         UpgradeServerRequest request =
                 request().setExpectedSystem(data.getSystemIdentifier()).build();
-        Timeouts since = Timeouts.of(invocation.timeout(LONGEST));
+        Timeouts since = Timeouts.of(invocation.timeout(UNDO_TIMEOUT));
         Outcome<UpgradeProgress> outcome = invocation
-                .progressWait(LONGEST)
+                .progressWait(UNDO_TIMEOUT)
                 .call(
                         client,
                         status.getPrimary(),

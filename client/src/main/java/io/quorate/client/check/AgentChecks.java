@@ -1,6 +1,6 @@
 package io.quorate.client.check;
 
-import io.quorate.client.check.Finding.Figure;
+import io.quorate.client.check.Finding.Measurement;
 import io.quorate.client.check.Finding.Judgement;
 import io.quorate.common.LegacyText;
 import io.quorate.common.status.BackupState;
@@ -74,31 +74,31 @@ final class AgentChecks {
         long furthest =
                 all.stream().mapToLong(RaftFigures::getAppliedIndex).max().orElse(raft.getAppliedIndex());
         long behind = furthest - raft.getAppliedIndex();
-        String does = raft.getLeader().equals(reply.getNode()) ? "Raft leader" : "Raft follower of " + raft.getLeader();
-        String text = does + " in term " + raft.getTerm();
+        String raftRole = raft.getLeader().equals(reply.getNode()) ? "Raft leader" : "Raft follower of " + raft.getLeader();
+        String text = raftRole + " in term " + raft.getTerm();
         String entries = behind == 1 ? " entry" : " entries";
-        return Judgement.by(
+        return Judgement.fromThresholds(
                 thresholds, behind, behind == 0 ? text : text + ", " + behind + entries + " behind the others");
     }
 
     static Judgement slots(CheckNodeReply reply, Thresholds thresholds) {
-        return withServer(reply, told -> {
-            List<SlotFigures> slots = told.getServer().getSlotsList();
+        return withServer(reply, report -> {
+            List<SlotFigures> slots = report.getServer().getSlotsList();
             String lost = names(slots.stream().filter(SlotFigures::getLost).toList());
             String idle = names(slots.stream().filter(slot -> !slot.getActive()).toList());
             String suffix = idle.isEmpty() ? "" : "; inactive slots: " + idle;
-            long most = slots.stream()
+            long maxRetained = slots.stream()
                     .mapToLong(SlotFigures::getRetainedBytes)
                     .max()
                     .orElse(0);
-            String keeper = slots.stream()
+            String retention = slots.stream()
                     .max(Comparator.comparingLong(SlotFigures::getRetainedBytes))
-                    .map(slot -> Unit.BYTES.text(most) + " of WAL retained for slot " + slot.getName())
+                    .map(slot -> Unit.BYTES.text(maxRetained) + " of WAL retained for slot " + slot.getName())
                     .orElse("no replication slots");
-            Judgement judgement = Judgement.by(thresholds, most, keeper + suffix);
+            Judgement judgement = Judgement.fromThresholds(thresholds, maxRetained, retention + suffix);
             return lost.isEmpty()
                     ? judgement
-                    : new Judgement(Verdict.CRITICAL, "required WAL has been removed for these slots: " + lost, judgement.figures());
+                    : new Judgement(Verdict.CRITICAL, "required WAL has been removed for these slots: " + lost, judgement.measurements());
         });
     }
 
@@ -107,12 +107,12 @@ final class AgentChecks {
     }
 
     static Judgement archive(ClusterStatus status, CheckNodeReply reply, Thresholds thresholds) {
-        return withServer(reply, told -> {
-            if (!told.getServer().hasArchiver()) {
-                return unknown(told, "server");
+        return withServer(reply, report -> {
+            if (!report.getServer().hasArchiver()) {
+                return unknown(report, "server");
             }
-            ArchiverFigures archiver = told.getServer().getArchiver();
-            boolean isPrimary = told.getNode().equals(status.getPrimary());
+            ArchiverFigures archiver = report.getServer().getArchiver();
+            boolean isPrimary = report.getNode().equals(status.getPrimary());
             List<String> alarms = BackupState.of(status)
                     .filter(state -> isPrimary)
                     .map(BackupState::alarms)
@@ -127,16 +127,16 @@ final class AgentChecks {
             }
             String waiting = BackupState.archiveLag(status).filter(bytes -> isPrimary).map(bytes -> "the archive is " + Unit.BYTES.text(bytes) + " behind; ").orElse("") + archiver.getReady() + " WAL segments are waiting for the archiver";
             if (!archiver.getFailing() && alarms.contains("archive_stuck")) {
-                return Judgement.by(thresholds, archiver.getReady(), waiting + ", which is stuck")
+                return Judgement.fromThresholds(thresholds, archiver.getReady(), waiting + ", which is stuck")
                         .atLeast(Verdict.WARNING);
             }
             return archiver.getFailing()
-                    ? Judgement.by(
+                    ? Judgement.fromThresholds(
                                     thresholds,
                                     archiver.getReady(),
                                     waiting + ", which fails on " + archiver.getLastFailed())
                             .atLeast(Verdict.WARNING)
-                    : Judgement.by(thresholds, archiver.getReady(), waiting);
+                    : Judgement.fromThresholds(thresholds, archiver.getReady(), waiting);
         });
     }
 
@@ -151,27 +151,27 @@ final class AgentChecks {
         if (reply.getDisksCount() == 0) {
             return unknown(reply, LegacyText.CHECK_DISKS);
         }
-        List<Figure> figures = new ArrayList<>();
+        List<Measurement> figures = new ArrayList<>();
         List<Verdict> verdicts = new ArrayList<>();
         for (DiskFigures disk : reply.getDisksList()) {
-            figures.add(new Figure(disk.getUse(), percentFree(disk), thresholds));
-            verdicts.add(isNearItsLeast(disk) ? Verdict.CRITICAL : thresholds.judge(percentFree(disk)));
+            figures.add(new Measurement(disk.getUse(), percentFree(disk), thresholds));
+            verdicts.add(isNearMinimum(disk) ? Verdict.CRITICAL : thresholds.judge(percentFree(disk)));
         }
         DiskFigures fullest = reply.getDisksList().get(verdicts.indexOf(Verdict.worst(verdicts)));
         return new Judgement(Verdict.worst(verdicts), text(fullest), figures);
     }
 
     private static String text(DiskFigures disk) {
-        String least = isNearItsLeast(disk) ? "; raft.min_free_space is " + Unit.BYTES.text(disk.getLeastBytes()) : "";
+        String minimum = isNearMinimum(disk) ? "; raft.min_free_space is " + Unit.BYTES.text(disk.getLeastBytes()) : "";
         return disk.getUse() + ": " + percentFree(disk) + " % free, " + Unit.BYTES.text(disk.getFreeBytes()) + " ("
-                + disk.getPath() + ")" + least;
+                + disk.getPath() + ")" + minimum;
     }
 
     /**
      * Returns true if the free space is less than twice {@code raft.min_free_space}. Below that setting, a primary
      * gives up its role if a standby has more space.
      */
-    private static boolean isNearItsLeast(DiskFigures disk) {
+    private static boolean isNearMinimum(DiskFigures disk) {
         return disk.getFreeBytes() < 2 * disk.getLeastBytes();
     }
 

@@ -71,7 +71,7 @@ public enum Check {
     }
 
     /** Returns true if the check has one result for the whole cluster. */
-    public boolean isOfCluster() {
+    public boolean isClusterWide() {
         return source == Source.CLUSTER;
     }
 
@@ -81,7 +81,7 @@ public enum Check {
     }
 
     /** Returns the default thresholds, or empty if the check has no numeric value. */
-    Optional<Thresholds> standard() {
+    Optional<Thresholds> defaultThresholds() {
         return unit.map(counted -> new Thresholds(counted, warning, critical));
     }
 

@@ -97,7 +97,7 @@ public final class CheckCommand implements Callable<Integer> {
                 findings.addAll(find(client, status, wanted));
                 return ExitCode.OK;
             });
-            return end == ExitCode.OK ? tell(findings) : end.number();
+            return end == ExitCode.OK ? printResult(findings) : end.number();
         }
     }
 
@@ -106,20 +106,20 @@ public final class CheckCommand implements Callable<Integer> {
         Map<String, NodeAnswer> answers = wanted.stream().anyMatch(Check::needsAgents)
                 ? client.check(status, invocation.timeout(TIMEOUT))
                 : Map.of();
-        return new Checkup(status, answers, new Limits(warnings, criticals)).run(wanted, Optional.ofNullable(node));
+        return new CheckRunner(status, answers, new Limits(warnings, criticals)).run(wanted, Optional.ofNullable(node));
     }
 
     /** Returns the requested checks without duplicates, in their declaration order. */
     private List<Check> wanted() {
         if (names.isEmpty()) {
             return Arrays.stream(Check.values())
-                    .filter(check -> node == null || !check.isOfCluster())
+                    .filter(check -> node == null || !check.isClusterWide())
                     .toList();
         }
         try {
             return names.stream().map(Check::parse).sorted().distinct().toList();
-        } catch (IllegalArgumentException wrong) {
-            throw new ParameterException(spec.commandLine(), "CHECK: " + wrong.getMessage());
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), "CHECK: " + e.getMessage());
         }
     }
 
@@ -134,7 +134,7 @@ public final class CheckCommand implements Callable<Integer> {
         }
     }
 
-    private int tell(List<Finding> findings) {
+    private int printResult(List<Finding> findings) {
         Verdict worst = Verdict.worst(
                 findings.stream().map(finding -> finding.judgement().verdict()).toList());
         if (isForPlugin) {
@@ -151,11 +151,11 @@ public final class CheckCommand implements Callable<Integer> {
      *
      * @return the exit code, or empty if {@code --nagios} was not given
      */
-    public static Optional<Integer> refusal(Shell shell, ParameterException wrong, String... typed) {
-        if (!List.of(typed).contains(FOR_PLUGIN)) {
+    public static Optional<Integer> reportUsageError(Shell shell, ParameterException e, String... args) {
+        if (!List.of(args).contains(FOR_PLUGIN)) {
             return Optional.empty();
         }
-        shell.out().print(PluginLine.of(Verdict.UNKNOWN, String.valueOf(wrong.getMessage())));
+        shell.out().print(PluginLine.of(Verdict.UNKNOWN, String.valueOf(e.getMessage())));
         return Optional.of(Verdict.UNKNOWN.exitCode());
     }
 
@@ -172,8 +172,8 @@ public final class CheckCommand implements Callable<Integer> {
         public Limit convert(String text) {
             try {
                 return Limit.parse(text);
-            } catch (IllegalArgumentException wrong) {
-                throw new TypeConversionException(String.valueOf(wrong.getMessage()));
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException(String.valueOf(e.getMessage()));
             }
         }
     }

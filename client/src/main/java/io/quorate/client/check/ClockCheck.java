@@ -36,7 +36,7 @@ final class ClockCheck {
         String text = distance == 0
                 ? "the clock agrees with those of the other nodes"
                 : "the clock differs by at least " + Unit.MILLISECONDS.text(distance) + " from those of the other nodes";
-        return Judgement.by(thresholds, distance, text);
+        return Judgement.fromThresholds(thresholds, distance, text);
     }
 
     /** Returns the smallest offset between two clocks that is consistent with the measurement errors of both. */

@@ -93,26 +93,26 @@ final class ClusterChecks {
         if (!isConfirmed(status)) {
             return UNCONFIRMED;
         }
-        Optional<BackupState> told = BackupState.of(status);
-        if (told.isEmpty()) {
+        Optional<BackupState> reported = BackupState.of(status);
+        if (reported.isEmpty()) {
             return Judgement.ok("backups are not configured");
         }
-        BackupState state = told.get();
+        BackupState state = reported.get();
         List<String> alarms = state.alarms().stream()
                 .filter(alarm -> !alarm.equals("archive_stuck"))
                 .toList();
         if (!alarms.isEmpty()) {
-            String text = String.join(", ", alarms).replace('_', ' ') + "; " + state.words();
+            String text = String.join(", ", alarms).replace('_', ' ') + "; " + state.summary();
             return alarms.stream().anyMatch(NOT_RESTORABLE::contains)
                     ? Judgement.critical(text)
                     : Judgement.warning(text);
         }
-        if (state.areWanted() && !BackupState.isReportedByPrimary(status)) {
-            return Judgement.unknown("no primary is reporting the backup status; " + state.words());
+        if (state.areEnabled() && !BackupState.isReportedByPrimary(status)) {
+            return Judgement.unknown("no primary is reporting the backup status; " + state.summary());
         }
-        boolean isUnproved = state.areWanted()
-                && (state.backupAge().isEmpty() || state.proofAge().isEmpty());
-        return isUnproved ? Judgement.warning(state.words()) : Judgement.ok(state.words());
+        boolean isUnverified = state.areEnabled()
+                && (state.backupAge().isEmpty() || state.verificationAge().isEmpty());
+        return isUnverified ? Judgement.warning(state.summary()) : Judgement.ok(state.summary());
     }
 
     private static boolean isConfirmed(ClusterStatus status) {

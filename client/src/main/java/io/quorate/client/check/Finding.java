@@ -10,9 +10,9 @@ import java.util.Optional;
  */
 public record Finding(Check check, Optional<String> node, Judgement judgement) {
     /** A verdict, with the message that explains it and the measured values that it is based on. */
-    public record Judgement(Verdict verdict, String text, List<Figure> figures) {
+    public record Judgement(Verdict verdict, String text, List<Measurement> measurements) {
         public Judgement {
-            figures = List.copyOf(figures);
+            measurements = List.copyOf(measurements);
         }
 
         static Judgement ok(String text) {
@@ -32,12 +32,12 @@ public record Finding(Check check, Optional<String> node, Judgement judgement) {
         }
 
         /** Creates a result whose verdict follows from comparing one value with its thresholds. */
-        static Judgement by(Thresholds thresholds, long value, String text) {
-            return new Judgement(thresholds.judge(value), text, List.of(new Figure("", value, thresholds)));
+        static Judgement fromThresholds(Thresholds thresholds, long value, String text) {
+            return new Judgement(thresholds.judge(value), text, List.of(new Measurement("", value, thresholds)));
         }
 
         Judgement atLeast(Verdict least) {
-            return new Judgement(Verdict.worst(List.of(verdict, least)), text, figures);
+            return new Judgement(Verdict.worst(List.of(verdict, least)), text, measurements);
         }
     }
 
@@ -46,5 +46,5 @@ public record Finding(Check check, Optional<String> node, Judgement judgement) {
      *
      * @param name distinguishes several values of one check; empty if the check has only one
      */
-    public record Figure(String name, long value, Thresholds thresholds) {}
+    public record Measurement(String name, long value, Thresholds thresholds) {}
 }

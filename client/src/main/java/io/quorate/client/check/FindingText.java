@@ -1,6 +1,6 @@
 package io.quorate.client.check;
 
-import io.quorate.client.check.Finding.Figure;
+import io.quorate.client.check.Finding.Measurement;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.output.Style;
 import io.quorate.client.output.TextTable;
@@ -55,7 +55,7 @@ public final class FindingText {
         json.field("verdict", finding.judgement().verdict().name().toLowerCase(Locale.ROOT));
         json.field("why", finding.judgement().text());
         json.array("figures", figures -> {
-            for (Figure figure : finding.judgement().figures()) {
+            for (Measurement figure : finding.judgement().measurements()) {
                 figures.object(fields -> {
                     fields.text("name", Optional.of(figure.name()).filter(name -> !name.isEmpty()));
                     fields.field("value", figure.value());

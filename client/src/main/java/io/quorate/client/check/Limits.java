@@ -14,7 +14,7 @@ public final class Limits {
     /** Creates the default thresholds, overridden by the given limits. */
     public Limits(Collection<Limit> warnings, Collection<Limit> criticals) {
         for (Check check : Check.values()) {
-            check.standard().ifPresent(standard -> thresholds.put(check, standard));
+            check.defaultThresholds().ifPresent(defaults -> thresholds.put(check, defaults));
         }
         warnings.forEach(limit -> thresholds.computeIfPresent(
                 limit.check(), (check, old) -> new Thresholds(old.unit(), limit.value(), old.critical())));
@@ -42,15 +42,15 @@ public final class Limits {
         public static Limit parse(String text) {
             String[] parts = text.split("=", 2);
             Check check = Arrays.stream(Check.values())
-                    .filter(each -> each.standard().isPresent() && each.word().equals(parts[0]))
+                    .filter(each -> each.defaultThresholds().isPresent() && each.word().equals(parts[0]))
                     .findFirst()
                     .orElseThrow(() -> new IllegalArgumentException("'" + text + "', expected " + withThresholds()));
-            return new Limit(check, check.standard().orElseThrow().unit().parse(parts.length == 1 ? "" : parts[1]));
+            return new Limit(check, check.defaultThresholds().orElseThrow().unit().parse(parts.length == 1 ? "" : parts[1]));
         }
 
         private static String withThresholds() {
             return Arrays.stream(Check.values())
-                    .filter(check -> check.standard().isPresent())
+                    .filter(check -> check.defaultThresholds().isPresent())
                     .map(Check::word)
                     .collect(Collectors.joining(", ", "one of ", ", followed by = and an amount"));
         }

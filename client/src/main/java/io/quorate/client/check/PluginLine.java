@@ -1,6 +1,6 @@
 package io.quorate.client.check;
 
-import io.quorate.client.check.Finding.Figure;
+import io.quorate.client.check.Finding.Measurement;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,15 +23,15 @@ public final class PluginLine {
     public static String of(List<Finding> findings) {
         Verdict verdict = Verdict.worst(
                 findings.stream().map(finding -> finding.judgement().verdict()).toList());
-        List<Finding> told = findings.stream()
+        List<Finding> listed = findings.stream()
                 .filter(finding -> finding.judgement().verdict() != Verdict.OK || findings.size() == 1)
                 .sorted(Comparator.comparing(
                                 (Finding finding) -> finding.judgement().verdict())
                         .reversed())
                 .toList();
-        String text = told.isEmpty() ? findings.size() + " checks" : sentences(told);
+        String text = listed.isEmpty() ? findings.size() + " checks" : summary(listed);
         String figures = findings.stream()
-                .flatMap(finding -> finding.judgement().figures().stream().map(figure -> data(finding, figure)))
+                .flatMap(finding -> finding.judgement().measurements().stream().map(figure -> data(finding, figure)))
                 .collect(Collectors.joining(" "));
         return line(verdict, text, figures);
     }
@@ -53,7 +53,7 @@ public final class PluginLine {
      * Joins the results into one text. Checks of a node that have the same message are grouped, such as all checks of a
      * node whose agent is down.
      */
-    private static String sentences(List<Finding> findings) {
+    private static String summary(List<Finding> findings) {
         Map<Reason, String> checksByReason = new LinkedHashMap<>();
         for (Finding finding : findings) {
             Reason reason = new Reason(finding.node(), finding.judgement().text());
@@ -68,13 +68,13 @@ public final class PluginLine {
                 .collect(Collectors.joining("; "));
     }
 
-    private static String data(Finding finding, Figure figure) {
+    private static String data(Finding finding, Measurement figure) {
         String label = finding.node().map(name -> name + "_").orElse("")
                 + finding.check().word()
                 + (figure.name().isEmpty() ? "" : "_" + figure.name());
         Thresholds thresholds = figure.thresholds();
         // The range "20:" means 20 or more, and "20" means 0 to 20. A value outside the range raises an alert.
-        String range = thresholds.isLeast() ? ":" : "";
+        String range = thresholds.isLowerBound() ? ":" : "";
         return label + "=" + figure.value() + thresholds.unit().symbol() + ";" + thresholds.warning() + range + ";"
                 + thresholds.critical() + range;
     }

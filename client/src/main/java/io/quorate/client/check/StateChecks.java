@@ -62,7 +62,7 @@ final class StateChecks {
             return Judgement.ok("the node is the primary");
         }
         return view.lagBytes()
-                .map(lag -> Judgement.by(thresholds, lag, Unit.BYTES.text(lag) + " behind the primary"))
+                .map(lag -> Judgement.fromThresholds(thresholds, lag, Unit.BYTES.text(lag) + " behind the primary"))
                 .orElseGet(() -> Judgement.unknown("the replication lag is unknown"));
     }
 }

@@ -10,11 +10,11 @@ public record Thresholds(Unit unit, long warning, long critical) {
     }
 
     private boolean isBeyond(long value, long threshold) {
-        return isLeast() ? value < threshold : value > threshold;
+        return isLowerBound() ? value < threshold : value > threshold;
     }
 
     /** Returns true if the thresholds are lower bounds instead of upper bounds. */
-    public boolean isLeast() {
+    public boolean isLowerBound() {
         return unit == Unit.PERCENT_FREE;
     }
 }

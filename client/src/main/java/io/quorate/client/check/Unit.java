@@ -21,11 +21,11 @@ public enum Unit {
     private static final long NONE = 0;
 
     private final String symbol;
-    private final String allowed;
+    private final String expected;
 
-    Unit(String symbol, String allowed) {
+    Unit(String symbol, String expected) {
         this.symbol = symbol;
-        this.allowed = allowed;
+        this.expected = expected;
     }
 
     /** Returns the unit suffix that monitoring plugins use in performance data. */
@@ -40,7 +40,7 @@ public enum Unit {
      */
     long parse(String text) {
         Optional<Long> amount = this == MILLISECONDS ? Durations.parseMillis(text) : parseNumber(text);
-        return amount.orElseThrow(() -> new IllegalArgumentException("'" + text + "', expected " + allowed));
+        return amount.orElseThrow(() -> new IllegalArgumentException("'" + text + "', expected " + expected));
     }
 
     private Optional<Long> parseNumber(String text) {

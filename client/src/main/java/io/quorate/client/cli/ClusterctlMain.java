@@ -1,8 +1,8 @@
 package io.quorate.client.cli;
 
-import io.quorate.client.invocation.AccessChoice;
+import io.quorate.client.invocation.AccessFileLocator;
 import io.quorate.client.invocation.ExitCode;
-import io.quorate.client.invocation.Mistake;
+import io.quorate.client.invocation.UsageException;
 import io.quorate.client.invocation.Shell;
 import io.quorate.client.invocation.Terminal;
 import io.quorate.client.startup.HeadStart;
@@ -22,7 +22,7 @@ public final class ClusterctlMain {
     /** Runs the command and exits with an {@link ExitCode}. */
     public static void main(String[] args) {
         Shell shell = Shell.ofProcess();
-        prepare(AccessChoice.mayBeNeeded(shell.environment(), args));
+        prepare(AccessFileLocator.mayBeNeeded(shell.environment(), args));
         int status = run(shell, args);
         shell.out().flush();
         shell.err().flush();
@@ -50,8 +50,8 @@ public final class ClusterctlMain {
      * @return the number of an {@link ExitCode}
      */
     public static int run(Map<String, String> environment, PrintWriter out, PrintWriter err, String... args) {
-        BufferedReader nobody = new BufferedReader(Reader.nullReader());
-        return run(new Shell(nobody, out, err, new Terminal(false, false, false), environment), args);
+        BufferedReader emptyInput = new BufferedReader(Reader.nullReader());
+        return run(new Shell(emptyInput, out, err, new Terminal(false, false, false), environment), args);
     }
 
     /** Returns the model of all commands and their options, without running a command. */
@@ -60,16 +60,16 @@ public final class ClusterctlMain {
     }
 
     static int run(Shell shell, String... args) {
-        Optional<Callable<Integer>> plain = PlainQuestion.read(shell, args);
+        Optional<Callable<Integer>> plain = FastPathParser.read(shell, args);
         if (plain.isPresent()) {
             try {
                 return plain.get().call();
-            } catch (Mistake mistake) {
+            } catch (UsageException usageError) {
                 // No agent has been contacted yet, so run the command again through picocli, which formats the usage
                 // error.
                 return RootCommand.run(shell, args);
             } catch (Exception bug) {
-                return admit(shell, bug);
+                return reportInternalError(shell, bug);
             }
         }
         return RootCommand.run(shell, args);
@@ -79,7 +79,7 @@ public final class ClusterctlMain {
      * Reports an internal error. The exit code says that the outcome is unknown, because a bug reveals nothing about
      * what happened in the cluster.
      */
-    static int admit(Shell shell, Exception bug) {
+    static int reportInternalError(Shell shell, Exception bug) {
         shell.err().println("clusterctl: internal error, please report it: " + bug);
         return ExitCode.OUTCOME_UNKNOWN.number();
     }

@@ -5,7 +5,7 @@ import io.quorate.client.backup.BackupDumpsCommand;
 import io.quorate.client.backup.BackupSetupCommand;
 import io.quorate.client.backup.RestoreCommand;
 import io.quorate.client.check.CheckCommand;
-import io.quorate.client.detach.ReleaseCommand;
+import io.quorate.client.detach.DetachCommand;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.member.MemberCommand;
 import io.quorate.client.pool.FollowCommand;
@@ -73,8 +73,8 @@ final class CommandSet {
      * Returns the first argument that is a command name. Any argument before it is a global option, the value of one,
      * or an error.
      */
-    static Optional<String> firstIn(String... typed) {
-        for (String word : typed) {
+    static Optional<String> firstIn(String... args) {
+        for (String word : args) {
             if (isCommand(word)) {
                 return Optional.of(word);
             }
@@ -87,7 +87,7 @@ final class CommandSet {
      *
      * @return an object annotated with {@link Command}, or a {@link CommandLine} that has subcommands
      */
-    static Object make(String name, Invocation invocation) {
+    static Object create(String name, Invocation invocation) {
         return switch (name) {
             case "status" -> new StatusCommand(invocation);
             case "switchover" -> new SwitchoverCommand(invocation);
@@ -108,7 +108,7 @@ final class CommandSet {
             case "wait" -> new WaitCommand(invocation);
             case "check" -> new CheckCommand(invocation);
             case "recover-quorum" -> new RecoverQuorumCommand(invocation);
-            case "detach", DETACH_ALIAS -> new ReleaseCommand(invocation);
+            case "detach", DETACH_ALIAS -> new DetachCommand(invocation);
             case "member" -> MemberCommand.of(invocation);
             case "settings" -> SettingsCommand.of(invocation);
             case "uri" -> new UriCommand(invocation);

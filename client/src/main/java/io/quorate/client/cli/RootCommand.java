@@ -4,7 +4,7 @@ import io.quorate.client.check.CheckCommand;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.GlobalOptions;
 import io.quorate.client.invocation.Invocation;
-import io.quorate.client.invocation.Mistake;
+import io.quorate.client.invocation.UsageException;
 import io.quorate.client.invocation.Shell;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -66,7 +66,7 @@ final class RootCommand implements Callable<Integer> {
             return !parsed.isUsageHelpRequested()
                     && parsed.hasSubcommand()
                     && !parsed.subcommand().commandSpec().name().equals("completion");
-        } catch (ParameterException mistake) {
+        } catch (ParameterException usageError) {
             return false;
         }
     }
@@ -75,10 +75,10 @@ final class RootCommand implements Callable<Integer> {
         RootCommand root = new RootCommand();
         Invocation invocation = new Invocation(shell, root.options);
         CommandLine commandLine = new CommandLine(root);
-        commands.forEach(name -> commandLine.addSubcommand(name, CommandSet.make(name, invocation)));
+        commands.forEach(name -> commandLine.addSubcommand(name, CommandSet.create(name, invocation)));
         if (commands.equals(CommandSet.NAMES)) {
             String alias = CommandSet.DETACH_ALIAS;
-            HelpLayout.addHiddenAlias(commandLine, alias, CommandSet.make(alias, invocation));
+            HelpLayout.addHiddenAlias(commandLine, alias, CommandSet.create(alias, invocation));
             HelpLayout.groupCommands(commandLine, CommandSet.GROUPS);
         }
         HelpLayout.showExamples(commandLine);
@@ -89,10 +89,10 @@ final class RootCommand implements Callable<Integer> {
                 .setErr(shell.err())
                 .setUsageHelpWidth(HELP_WIDTH)
                 .setColorScheme(CommandLine.Help.defaultColorScheme(shell.wantsColour() ? Ansi.ON : Ansi.OFF))
-                .setParameterExceptionHandler((wrong, typed) -> explain(shell, wrong, typed))
-                .setExecutionExceptionHandler((failure, command, typed) -> failure instanceof Mistake
-                        ? explain(shell, new ParameterException(command, failure.getMessage()), args(typed))
-                        : ClusterctlMain.admit(shell, failure));
+                .setParameterExceptionHandler((error, typed) -> reportUsageError(shell, error, typed))
+                .setExecutionExceptionHandler((failure, command, typed) -> failure instanceof UsageException
+                        ? reportUsageError(shell, new ParameterException(command, failure.getMessage()), args(typed))
+                        : ClusterctlMain.reportInternalError(shell, failure));
     }
 
     private static String[] args(ParseResult typed) {
@@ -105,10 +105,10 @@ final class RootCommand implements Callable<Integer> {
         usage.exitCodeList(ExitCode.all());
     }
 
-    private static int explain(Shell shell, ParameterException wrong, String... typed) {
-        shell.err().println("clusterctl: " + wrong.getMessage());
-        shell.err().println("Try '" + wrong.getCommandLine().getCommandSpec().qualifiedName() + " --help'.");
-        return CheckCommand.refusal(shell, wrong, typed).orElse(ExitCode.USAGE.number());
+    private static int reportUsageError(Shell shell, ParameterException error, String... typed) {
+        shell.err().println("clusterctl: " + error.getMessage());
+        shell.err().println("Try '" + error.getCommandLine().getCommandSpec().qualifiedName() + " --help'.");
+        return CheckCommand.reportUsageError(shell, error, typed).orElse(ExitCode.USAGE.number());
     }
 
     @Override

@@ -9,7 +9,7 @@ import picocli.CommandLine.ParameterException;
 
 /** Asks the user to confirm an operation that affects the cluster's clients. */
 public final class Confirmation {
-    private static final Set<String> WORDS = Set.of("y", "yes");
+    private static final Set<String> YES_ANSWERS = Set.of("y", "yes");
 
     private Confirmation() {}
 
@@ -18,11 +18,11 @@ public final class Confirmation {
      *
      * @throws ParameterException if a prompt is needed but there is no terminal
      */
-    public static boolean isNeeded(Invocation invocation, CommandLine command, StepOptions options) {
+    public static boolean isNeeded(Invocation invocation, CommandLine command, ConfirmationOptions options) {
         if (options.isConfirmed() || options.isDryRun()) {
             return false;
         }
-        if (!invocation.shell().canAsk()) {
+        if (!invocation.shell().canPrompt()) {
             throw new ParameterException(command, "cannot ask for confirmation without a terminal: add --yes");
         }
         return true;
@@ -34,8 +34,8 @@ public final class Confirmation {
         invocation.shell().err().flush();
         try {
             String answer = invocation.shell().in().readLine();
-            invocation.beginAnew();
-            if (answer != null && WORDS.contains(answer.strip().toLowerCase(Locale.ROOT))) {
+            invocation.restartClock();
+            if (answer != null && YES_ANSWERS.contains(answer.strip().toLowerCase(Locale.ROOT))) {
                 return true;
             }
         } catch (IOException failure) {

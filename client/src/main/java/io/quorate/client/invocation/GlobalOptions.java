@@ -65,7 +65,7 @@ public final class GlobalOptions {
      *
      * @return false if the option is not supported here, or the value is not clearly valid
      */
-    public boolean take(String name, String value) {
+    public boolean trySet(String name, String value) {
         switch (name) {
             case "--output" -> {
                 Optional<OutputFormat> format = OutputFormat.parse(value);
@@ -73,7 +73,7 @@ public final class GlobalOptions {
                 return format.isPresent();
             }
             case "--timeout" -> {
-                timeout = TypedTime.parse(value).orElse(null);
+                timeout = DurationParser.parse(value).orElse(null);
                 return timeout != null;
             }
             case "--access" -> {

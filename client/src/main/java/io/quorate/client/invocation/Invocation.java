@@ -41,24 +41,24 @@ public final class Invocation {
     /**
      * Returns a client for the configured endpoints. No connection is opened yet.
      *
-     * @throws Mistake if no endpoint is configured, or one is invalid
+     * @throws UsageException if no endpoint is configured, or one is invalid
      */
     public ClusterClient connect() {
         List<Endpoint> given = requiredEndpoints();
-        Duration patience = timeoutOfEach(Patience.STANDARD);
+        Duration searchTimeout = timeoutOfEach(Patience.STANDARD);
         return new ClusterClient(
                 given,
                 new Patience(
-                        patience,
+                        searchTimeout,
                         reason -> progress(
-                                "clusterctl: " + reason + "; retrying for up to " + patience.toSeconds() + " s")),
+                                "clusterctl: " + reason + "; retrying for up to " + searchTimeout.toSeconds() + " s")),
                 access());
     }
 
     /**
      * Returns a watch on the configured endpoints, for a command that continuously follows the primary.
      *
-     * @throws Mistake if no endpoint is configured, or one is invalid
+     * @throws UsageException if no endpoint is configured, or one is invalid
      */
     public PrimaryWatch watchPrimary() {
         return new PrimaryWatch(requiredEndpoints(), access(), this::progress);
@@ -67,13 +67,13 @@ public final class Invocation {
     private List<Endpoint> requiredEndpoints() {
         return endpoints()
                 .orElseThrow(
-                        () -> new Mistake("no endpoints specified: use --endpoints or set " + GlobalOptions.ENDPOINTS_VARIABLE + " to a comma-separated list of " + Endpoint.ALLOWED + AccessChoice.adviceOnNode(AccessChoice.OF_NODE)));
+                        () -> new UsageException("no endpoints specified: use --endpoints or set " + GlobalOptions.ENDPOINTS_VARIABLE + " to a comma-separated list of " + Endpoint.ALLOWED + AccessFileLocator.adviceOnNode(AccessFileLocator.CONFIG_DIRECTORY)));
     }
 
     /** Returns the client credentials. They are read only once, because a command may connect several times. */
     private Optional<Access> access() {
         if (!isAccessKnown) {
-            access = AccessChoice.read(options.access, shell.environment());
+            access = AccessFileLocator.read(options.access, shell.environment());
             isAccessKnown = true;
         }
         return access;
@@ -83,7 +83,7 @@ public final class Invocation {
      * Returns the endpoints from the option, the environment or the client certificate file, or empty if there are
      * none.
      *
-     * @throws Mistake if an endpoint is invalid
+     * @throws UsageException if an endpoint is invalid
      */
     public Optional<List<Endpoint>> endpoints() {
         // Silence gRPC's logging, which would mix with the command's messages. Relevant errors are returned as
@@ -97,8 +97,8 @@ public final class Invocation {
         }
         try {
             return Optional.of(Endpoint.parseList(text));
-        } catch (IllegalArgumentException wrong) {
-            throw new Mistake(origin + ": " + wrong.getMessage());
+        } catch (IllegalArgumentException e) {
+            throw new UsageException(origin + ": " + e.getMessage());
         }
     }
 
@@ -106,8 +106,8 @@ public final class Invocation {
      * Returns the timeout for the next step: the remainder of {@code --timeout} if that was given, and otherwise the
      * default.
      */
-    public Duration timeout(Duration standard) {
-        Duration left = timeoutOfEach(standard).minus(options.timeout == null ? Duration.ZERO : clock.elapsed());
+    public Duration timeout(Duration defaultTimeout) {
+        Duration left = timeoutOfEach(defaultTimeout).minus(options.timeout == null ? Duration.ZERO : clock.elapsed());
         return left.isNegative() ? Duration.ZERO : left;
     }
 
@@ -115,8 +115,8 @@ public final class Invocation {
      * Returns the timeout for a step that the command repeats. Each repetition gets the whole {@code --timeout}, or
      * else the default.
      */
-    public Duration timeoutOfEach(Duration standard) {
-        return options.timeout == null ? standard : options.timeout;
+    public Duration timeoutOfEach(Duration defaultTimeout) {
+        return options.timeout == null ? defaultTimeout : options.timeout;
     }
 
     /**
@@ -147,27 +147,27 @@ public final class Invocation {
      * Returns the timeout for a preliminary request, which is never less than the default. A short {@code --timeout} is
      * meant to limit only the wait for the result.
      */
-    public Duration atLeast(Duration standard) {
-        Duration left = timeout(standard);
-        return left.compareTo(standard) > 0 ? left : standard;
+    public Duration atLeast(Duration defaultTimeout) {
+        Duration left = timeout(defaultTimeout);
+        return left.compareTo(defaultTimeout) > 0 ? left : defaultTimeout;
     }
 
     /**
      * Queries the status as the first step of a command. Once an agent has responded, unresponsive agents may use only
      * half of {@code --timeout}.
      */
-    public Outcome<ClusterStatus> statusFirst(ClusterClient client, Duration standard) {
-        Duration whole = timeout(standard);
+    public Outcome<ClusterStatus> statusFirst(ClusterClient client, Duration defaultTimeout) {
+        Duration whole = timeout(defaultTimeout);
         return client.status(options.timeout == null ? whole : whole.dividedBy(2), whole);
     }
 
     /** Restarts the clock for {@code --timeout}, so that the time spent at a confirmation prompt does not count. */
-    void beginAnew() {
+    void restartClock() {
         clock = Timeouts.of(Duration.ZERO);
     }
 
     /** Returns true if the output format is JSON or YAML instead of a table. */
-    public boolean isForPrograms() {
+    public boolean isMachineReadable() {
         return options.output != OutputFormat.TABLE;
     }
 

@@ -69,14 +69,14 @@ public final class ProgressWait {
         }
     }
 
-    /** Returns the timeout for one request in a polling loop; see {@link Timeouts#forOne}. */
-    public Duration forOne(Duration standard) {
-        return sinceProgress.forOne(standard);
+    /** Returns the timeout for one request in a polling loop; see {@link Timeouts#requestTimeout}. */
+    public Duration requestTimeout(Duration defaultTimeout) {
+        return sinceProgress.requestTimeout(defaultTimeout);
     }
 
     /** Pauses between two requests; returns false when the time is up. */
-    public boolean rest() {
-        return sinceProgress.rest();
+    public boolean pauseBeforeRetry() {
+        return sinceProgress.pauseBeforeRetry();
     }
 
     /** Runs a call and passes it its timeout. The call's messages must go through {@link #counting}. */

@@ -28,7 +28,7 @@ public final class Requester {
     private static String resolved() {
         try {
             return InetAddress.getLocalHost().getHostName();
-        } catch (UnknownHostException nameless) {
+        } catch (UnknownHostException e) {
             return "unknown";
         }
     }

@@ -12,7 +12,7 @@ import java.util.Optional;
 /** The standard streams, terminal state and environment variables of one run of clusterctl. */
 public record Shell(
         BufferedReader in, PrintWriter out, PrintWriter err, Terminal terminal, Map<String, String> environment) {
-    private static final int USUAL_COLUMNS = 80;
+    private static final int DEFAULT_COLUMNS = 80;
 
     public static Shell ofProcess() {
         return new Shell(
@@ -43,14 +43,14 @@ public record Shell(
      * shells do not export COLUMNS.
      */
     Optional<Integer> columns() {
-        String told = environment.getOrDefault("COLUMNS", "");
+        String value = environment.getOrDefault("COLUMNS", "");
         return terminal.stdout()
-                ? Optional.of(told.matches("[1-9][0-9]{1,3}") ? Integer.parseInt(told) : USUAL_COLUMNS)
+                ? Optional.of(value.matches("[1-9][0-9]{1,3}") ? Integer.parseInt(value) : DEFAULT_COLUMNS)
                 : Optional.empty();
     }
 
     /** Returns true if the user can be prompted, which requires stdin and stderr to be terminals. */
-    boolean canAsk() {
+    boolean canPrompt() {
         return terminal.stdin() && terminal.stderr();
     }
 }

@@ -33,14 +33,14 @@ public final class Timeouts {
      * Returns the timeout for one request of the loop. A busy machine may need longer than the default, so each request
      * may take as long as all previous ones together, but never longer than the remaining time.
      */
-    public Duration forOne(Duration standard) {
+    public Duration requestTimeout(Duration defaultTimeout) {
         Duration elapsed = elapsed();
-        Duration one = elapsed.compareTo(standard) > 0 ? elapsed : standard;
+        Duration one = elapsed.compareTo(defaultTimeout) > 0 ? elapsed : defaultTimeout;
         return one.compareTo(left()) < 0 ? one : left();
     }
 
     /** Sleeps for the polling interval. Returns false if too little time remains, or the thread is interrupted. */
-    public boolean rest() {
+    public boolean pauseBeforeRetry() {
         if (left().toMillis() < INTERVAL_MS) {
             return false;
         }

@@ -91,7 +91,7 @@ final class MemberAddCommand implements Callable<Integer> {
             requireAddresses();
         }
         try (ClusterClient client = invocation.connect()) {
-            return (host.isEmpty() ? addConfigured(client) : addInvited(client)).number();
+            return (host.isEmpty() ? addConfigured(client) : addWithJoinToken(client)).number();
         }
     }
 
@@ -121,9 +121,9 @@ final class MemberAddCommand implements Callable<Integer> {
         });
     }
 
-    private ExitCode addInvited(ClusterClient client) {
+    private ExitCode addWithJoinToken(ClusterClient client) {
         return invocation.report(invocation.statusFirst(client, TIMEOUT), status -> {
-            UsualPorts ports = UsualPorts.of(status);
+            MemberPorts ports = MemberPorts.of(status);
             AddMemberRequest request = request(
                     raft.isEmpty() ? ports.raft(host) : raft,
                     api.isEmpty() ? ports.api(host) : api,

@@ -41,8 +41,8 @@ import picocli.CommandLine.TypeConversionException;
         footer = {"  clusterctl member set n2 --priority 80", "  clusterctl member set n3 --maintenance on"})
 final class MemberSetCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
-    private static final Duration QUESTION = Duration.ofSeconds(3);
-    private static final Duration ORDER = Duration.ofSeconds(10);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(10);
 
     private final Invocation invocation;
 
@@ -53,10 +53,10 @@ final class MemberSetCommand implements Callable<Integer> {
     private String node = "";
 
     @ArgGroup
-    private final Choice choice = new Choice();
+    private final PriorityOptions choice = new PriorityOptions();
 
     @ArgGroup
-    private final Acknowledging acknowledging = new Acknowledging();
+    private final SyncOptions acknowledging = new SyncOptions();
 
     @Option(
             names = "--maintenance",
@@ -75,7 +75,7 @@ final class MemberSetCommand implements Callable<Integer> {
     private boolean isDryRun;
 
     /** The options that control whether the node is promoted. */
-    static final class Choice {
+    static final class PriorityOptions {
         @Option(
                 names = "--priority",
                 paramLabel = "0-100",
@@ -87,7 +87,7 @@ final class MemberSetCommand implements Callable<Integer> {
     }
 
     /** The options that control whether the node can be a synchronous standby. */
-    static final class Acknowledging {
+    static final class SyncOptions {
         @Option(names = "--sync", description = "Allow the node to be a synchronous standby.")
         private boolean mayAcknowledge;
 
@@ -132,12 +132,12 @@ final class MemberSetCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "no change specified for '" + node + "': expected --priority, --no-failover, --sync, --no-sync or --maintenance");
         }
-        Timeouts patience = Timeouts.of(invocation.timeout(TIMEOUT));
+        Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
         try (ClusterClient client = invocation.connect()) {
             return invocation
                     .report(
-                            client.changeMember(request, invocation.atLeast(ORDER)),
-                            member -> changed(client, member, patience))
+                            client.changeMember(request, invocation.atLeast(COMMAND_TIMEOUT)),
+                            member -> changed(client, member, waiting))
                     .number();
         }
     }
@@ -162,27 +162,27 @@ final class MemberSetCommand implements Callable<Integer> {
         return request.build();
     }
 
-    private ExitCode changed(ClusterClient client, Member member, Timeouts patience) {
+    private ExitCode changed(ClusterClient client, Member member, Timeouts waiting) {
         boolean isAwaited = maintenance == Switch.ON && !isDryRun;
-        Optional<String> missing = isAwaited ? await(client, patience) : Optional.empty();
+        Optional<String> missing = isAwaited ? await(client, waiting) : Optional.empty();
         invocation.result(
                 () -> MemberText.setJson(member, isDryRun, missing), () -> MemberText.set(member, isDryRun, missing));
         return missing.isEmpty() ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN;
     }
 
     /** Waits until the node is in maintenance. Returns what still prevents that at the timeout, or empty on success. */
-    private Optional<String> await(ClusterClient client, Timeouts patience) {
-        Optional<String> told = Optional.empty();
+    private Optional<String> await(ClusterClient client, Timeouts waiting) {
+        Optional<String> printed = Optional.empty();
         Optional<String> missing;
         do {
-            missing = client.status(patience.forOne(QUESTION)) instanceof Outcome.Done<ClusterStatus> now
+            missing = client.status(waiting.requestTimeout(QUERY_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> now
                     ? missing(now.value())
                     : Optional.of("no agent is responding");
-            if (missing.isPresent() && !missing.equals(told)) {
-                told = missing;
-                invocation.progress(ProgressLine.of(patience.elapsed().toMillis(), "maintenance", missing.get()));
+            if (missing.isPresent() && !missing.equals(printed)) {
+                printed = missing;
+                invocation.progress(ProgressLine.of(waiting.elapsed().toMillis(), "maintenance", missing.get()));
             }
-        } while (missing.isPresent() && patience.rest());
+        } while (missing.isPresent() && waiting.pauseBeforeRetry());
         return missing;
     }
 

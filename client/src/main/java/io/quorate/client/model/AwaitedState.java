@@ -9,7 +9,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A cluster state that {@code clusterctl wait} waits for. {@link Shortfall} lists the conditions of the state that a
+ * A cluster state that {@code clusterctl wait} waits for. {@link UnmetConditions} lists the conditions of the state that a
  * status does not meet.
  *
  * @param text the state as given on the command line
@@ -20,18 +20,18 @@ public record AwaitedState(String text, Kind kind, Optional<String> subject) {
     public static final String ALLOWED =
             "healthy, primary, primary=NODE, epoch=N, streaming, streaming=NODE, running, paused or quorum";
 
-    private static final String OF_NODE = "(?:=([a-z][a-z0-9-]{0,29}))?";
+    private static final String OPTIONAL_NODE = "(?:=([a-z][a-z0-9-]{0,29}))?";
 
     /** The kinds of state, without their node or epoch argument. */
     public enum Kind {
         /** The primary accepts writes, and every node is in the state that its role has in a healthy cluster. */
         HEALTHY("healthy"),
         /** A primary accepts writes. If a node is given, it must be that node. */
-        PRIMARY("primary" + OF_NODE),
+        PRIMARY("primary" + OPTIONAL_NODE),
         /** A primary accepts writes in the given epoch or a later one. */
         EPOCH("epoch=([1-9][0-9]{0,17})"),
         /** Every data node except the primary is streaming. If a node is given, only that node must be. */
-        STREAMING("streaming" + OF_NODE),
+        STREAMING("streaming" + OPTIONAL_NODE),
         /** Automatic actions are enabled. */
         RUNNING("running"),
         PAUSED("paused"),
@@ -67,7 +67,7 @@ public record AwaitedState(String text, Kind kind, Optional<String> subject) {
      * Returns the reason why this cluster can never reach the state. Returns empty if it can, or if no majority has
      * confirmed the member list.
      */
-    public Optional<String> mistake(ClusterStatus status) {
+    public Optional<String> validationError(ClusterStatus status) {
         boolean namesNode = subject.isPresent() && kind != Kind.EPOCH;
         if (!namesNode || status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
             return Optional.empty();

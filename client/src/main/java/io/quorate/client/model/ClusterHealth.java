@@ -26,7 +26,7 @@ public enum ClusterHealth {
         List<MemberView> members =
                 status.getMembersList().stream().map(MemberView::of).toList();
         boolean isHealthy = hasPrimary(status, members)
-                && members.stream().allMatch(MemberView::isWell)
+                && members.stream().allMatch(MemberView::isHealthy)
                 && status.getMembersList().stream()
                         .allMatch(member -> MemberHealth.of(member).fault().isEmpty());
         return isHealthy ? HEALTHY : DEGRADED;

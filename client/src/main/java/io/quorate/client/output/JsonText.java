@@ -90,7 +90,7 @@ public final class JsonText {
         generator.writeBooleanField(name, value);
     }
 
-    public void nothing(String name) throws IOException {
+    public void nullField(String name) throws IOException {
         generator.writeNullField(name);
     }
 
@@ -99,7 +99,7 @@ public final class JsonText {
         if (value.isPresent()) {
             field(name, value.get().longValue());
         } else {
-            nothing(name);
+            nullField(name);
         }
     }
 
@@ -108,7 +108,7 @@ public final class JsonText {
         if (value.isPresent()) {
             field(name, value.get().booleanValue());
         } else {
-            nothing(name);
+            nullField(name);
         }
     }
 

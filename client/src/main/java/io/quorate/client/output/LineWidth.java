@@ -17,33 +17,33 @@ public record LineWidth(int columns) {
     private static final Pattern EMPHASIS = Pattern.compile("\u001b\\[[0-9]+m");
     private static final Pattern MARGIN = Pattern.compile("^ *(-> )?");
     private static final Pattern BETWEEN_WORDS = Pattern.compile("(?<=[^ ])(?= )");
-    private static final int LEAST = 40;
+    private static final int MIN_COLUMNS = 40;
 
     /** Returns the text with long lines wrapped. Each line ends with a line feed. */
     public String fit(String lines) {
-        return columns < LEAST
+        return columns < MIN_COLUMNS
                 ? lines
-                : lines.lines().map(this::broken).map(line -> line + "\n").collect(Collectors.joining());
+                : lines.lines().map(this::wrap).map(line -> line + "\n").collect(Collectors.joining());
     }
 
-    private String broken(String line) {
+    private String wrap(String line) {
         if (length(line) <= columns) {
             return line;
         }
         Matcher margin = MARGIN.matcher(EMPHASIS.matcher(line).replaceAll(""));
         String next = " ".repeat(margin.find() ? margin.end() : 0);
         List<String> broken = new ArrayList<>();
-        StringBuilder present = new StringBuilder();
+        StringBuilder current = new StringBuilder();
         // The spaces between two words belong to the second word, and are dropped if it starts a new line.
         for (String word : BETWEEN_WORDS.splitAsStream(line).toList()) {
-            if (length(present) + length(word) > columns && length(present) > next.length()) {
-                broken.add(present.toString());
-                present = new StringBuilder(next).append(word.stripLeading());
+            if (length(current) + length(word) > columns && length(current) > next.length()) {
+                broken.add(current.toString());
+                current = new StringBuilder(next).append(word.stripLeading());
             } else {
-                present.append(word);
+                current.append(word);
             }
         }
-        broken.add(present.toString());
+        broken.add(current.toString());
         return String.join("\n", broken);
     }
 

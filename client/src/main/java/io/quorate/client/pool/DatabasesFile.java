@@ -16,7 +16,7 @@ import java.util.Objects;
  * starts with the file's path.
  */
 public final class DatabasesFile {
-    private static final long MOST_BYTES = 16 << 20;
+    private static final long MAX_BYTES = 16 << 20;
 
     private final Path path;
 
@@ -37,7 +37,7 @@ public final class DatabasesFile {
         try {
             String unused = DatabasesText.pointedAt(read(), new Endpoint("any", 1));
         } catch (IOException e) {
-            throw named(e);
+            throw withPath(e);
         }
     }
 
@@ -51,7 +51,7 @@ public final class DatabasesFile {
             }
             return !pointed.equals(text);
         } catch (IOException e) {
-            throw named(e);
+            throw withPath(e);
         }
     }
 
@@ -59,7 +59,7 @@ public final class DatabasesFile {
         if (Files.notExists(path)) {
             return "";
         }
-        if (!Files.isRegularFile(path) || Files.size(path) > MOST_BYTES) {
+        if (!Files.isRegularFile(path) || Files.size(path) > MAX_BYTES) {
             throw new IOException("not a databases file: expected a regular file of at most 16 MB");
         }
         return Files.readString(path, ISO_8859_1);
@@ -92,7 +92,7 @@ public final class DatabasesFile {
         return Objects.requireNonNullElse(file.getParent(), file);
     }
 
-    private IOException named(IOException e) {
+    private IOException withPath(IOException e) {
         String why = e instanceof AccessDeniedException
                 ? "permission denied for user " + System.getProperty("user.name")
                 : e.getMessage();

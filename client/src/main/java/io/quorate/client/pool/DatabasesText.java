@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * messages never quote a value, because the file can contain passwords.
  */
 final class DatabasesText {
-    private static final String FIRST = """
+    private static final String INITIAL_CONTENT = """
             ; clusterctl follow keeps host and port of every database in this file at the primary. All else is yours to change.
             [databases]
             * =
@@ -42,11 +42,11 @@ final class DatabasesText {
         List<String> lines = new ArrayList<>();
         boolean isInDatabases = true;
         boolean hasDatabase = false;
-        for (String line : (plain.isBlank() ? FIRST : plain).split("\n", -1)) {
+        for (String line : (plain.isBlank() ? INITIAL_CONTENT : plain).split("\n", -1)) {
             String content = line.strip();
             Matcher section = SECTION.matcher(content);
             if (content.contains("\r") || content.contains("\0")) {
-                throw wrong(lines.size(), "contains a carriage return or a NUL character", "ASCII or UTF-8 text with line feeds");
+                throw syntaxError(lines.size(), "contains a carriage return or a NUL character", "ASCII or UTF-8 text with line feeds");
             } else if (section.matches()) {
                 isInDatabases = section.group(1).equals("databases");
                 lines.add(line);
@@ -66,7 +66,7 @@ final class DatabasesText {
     private static String database(String content, Endpoint primary, int index) throws IOException {
         Matcher database = DATABASE.matcher(content);
         if (!database.matches()) {
-            throw wrong(index, "does not define a database", "NAME = KEY=VALUE ..., a [section], or a comment that starts with ;");
+            throw syntaxError(index, "does not define a database", "NAME = KEY=VALUE ..., a [section], or a comment that starts with ;");
         }
         StringBuilder line =
                 new StringBuilder(database.group(1) + " = host=" + primary.host() + " port=" + primary.port());
@@ -83,7 +83,7 @@ final class DatabasesText {
             end = pair.end();
         }
         if (end < database.group(2).length()) {
-            throw wrong(
+            throw syntaxError(
                     index,
                     "(database " + database.group(1) + ") has a syntax error at character " + (database.start(2) + end + 1),
                     "KEY=VALUE or KEY='VALUE' pairs separated by spaces, without a trailing comment");
@@ -91,7 +91,7 @@ final class DatabasesText {
         return line.toString();
     }
 
-    private static IOException wrong(int index, String what, String allowed) {
-        return new IOException("line " + (index + 1) + " " + what + ": expected " + allowed);
+    private static IOException syntaxError(int index, String what, String expected) {
+        return new IOException("line " + (index + 1) + " " + what + ": expected " + expected);
     }
 }

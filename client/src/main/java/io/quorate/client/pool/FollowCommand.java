@@ -31,9 +31,9 @@ import picocli.CommandLine.Spec;
         footer = "  clusterctl follow --pgbouncer")
 public final class FollowCommand implements Callable<Integer> {
     /** The longest drain time that agents accept. */
-    private static final Duration LONGEST_DRAIN = Duration.ofSeconds(10);
+    private static final Duration MAX_DRAIN = Duration.ofSeconds(10);
 
-    private static final Duration LONGEST_END = Duration.ofSeconds(5);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
 
     private final Invocation invocation;
 
@@ -76,8 +76,8 @@ public final class FollowCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        Follower follower =
-                new Follower(Requester.name(), checkedSocket(), checkedFile(), checkedLimits(), invocation::progress);
+        PoolFollower follower =
+                new PoolFollower(Requester.name(), checkedSocket(), checkedFile(), checkedLimits(), invocation::progress);
         try (PrimaryWatch agents = invocation.watchPrimary()) {
             Optional<String> refusal = runUntilSignal(follower, agents);
             refusal.ifPresent(why -> invocation.progress("clusterctl: refused: " + why));
@@ -92,36 +92,36 @@ public final class FollowCommand implements Callable<Integer> {
      * Runs the pool controller until the process receives a signal. The shutdown hook delays the exit until the pool
      * has been resumed.
      */
-    private static Optional<String> runUntilSignal(Follower follower, PrimaryWatch agents) throws InterruptedException {
-        AtomicBoolean isToEnd = new AtomicBoolean();
+    private static Optional<String> runUntilSignal(PoolFollower follower, PrimaryWatch agents) throws InterruptedException {
+        AtomicBoolean isStopping = new AtomicBoolean();
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         Runnable awaitEnd = () -> {
-            isToEnd.set(true);
-            ended.completeOnTimeout(false, LONGEST_END.toMillis(), TimeUnit.MILLISECONDS)
+            isStopping.set(true);
+            ended.completeOnTimeout(false, SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
         };
         Runtime.getRuntime().addShutdownHook(new Thread(awaitEnd, "shutdown"));
         try {
-            return follower.run(agents, isToEnd::get);
+            return follower.run(agents, isStopping::get);
         } finally {
             ended.complete(true);
         }
     }
 
-    private Follower.Limits checkedLimits() {
-        if (drain.compareTo(LONGEST_DRAIN) > 0) {
-            throw wrong("invalid value \"" + drain.toMillis() + "ms\" for --drain: expected at most " + LONGEST_DRAIN.toSeconds() + "s");
+    private PoolFollower.Limits checkedLimits() {
+        if (drain.compareTo(MAX_DRAIN) > 0) {
+            throw usageError("invalid value \"" + drain.toMillis() + "ms\" for --drain: expected at most " + MAX_DRAIN.toSeconds() + "s");
         }
         if (maxPause.compareTo(drain) <= 0) {
-            throw wrong("invalid value \"" + maxPause.toMillis() + "ms\" for --max-pause: expected more than --drain, which is " + drain.toMillis() + "ms");
+            throw usageError("invalid value \"" + maxPause.toMillis() + "ms\" for --max-pause: expected more than --drain, which is " + drain.toMillis() + "ms");
         }
-        return new Follower.Limits(drain, maxPause);
+        return new PoolFollower.Limits(drain, maxPause);
     }
 
     /** Validates the socket path. A missing socket is accepted, because PgBouncer may start later. */
     private Path checkedSocket() {
         if (Files.isDirectory(socket) || Files.isRegularFile(socket)) {
-            throw wrong(
+            throw usageError(
                     "invalid value \"" + socket + "\" for --socket: expected the socket .s.PGSQL.PORT in PgBouncer's unix_socket_dir");
         }
         return socket;
@@ -133,11 +133,11 @@ public final class FollowCommand implements Callable<Integer> {
             databases.check();
             return databases;
         } catch (IOException e) {
-            throw wrong("--file " + e.getMessage());
+            throw usageError("--file " + e.getMessage());
         }
     }
 
-    private ParameterException wrong(String message) {
+    private ParameterException usageError(String message) {
         return new ParameterException(spec.commandLine(), message);
     }
 }

@@ -16,7 +16,7 @@ final class LatestPrimary {
      * The time after which an epoch that no agent mentions is considered obsolete. Agents repeat their updates every
      * second, and no lease outlasts the next grant by this long.
      */
-    private static final Duration FORGOTTEN = Duration.ofSeconds(15);
+    private static final Duration EPOCH_EXPIRY = Duration.ofSeconds(15);
 
     private final LongSupplier nanoTime;
     private PrimaryNews latest = PrimaryNews.getDefaultInstance();
@@ -26,13 +26,13 @@ final class LatestPrimary {
         this.nanoTime = nanoTime;
     }
 
-    void hear(PrimaryNews news) {
+    void update(PrimaryNews news) {
         if (!news.hasPrimary()) {
             return;
         }
         long now = nanoTime.getAsLong();
-        boolean isFoundedAnew = news.getPrimary().getFirstHand() && now - namedAt > FORGOTTEN.toNanos();
-        if (!latest.hasPrimary() || isLater(news) || isFoundedAnew) {
+        boolean isClusterRecreated = news.getPrimary().getFirstHand() && now - namedAt > EPOCH_EXPIRY.toNanos();
+        if (!latest.hasPrimary() || isLater(news) || isClusterRecreated) {
             latest = news;
         }
         if (news.getPrimary().getEpoch() == latest.getPrimary().getEpoch()) {
@@ -54,8 +54,8 @@ final class LatestPrimary {
         if (epoch != latest.getPrimary().getEpoch()) {
             return epoch > latest.getPrimary().getEpoch();
         }
-        boolean isOvertaken = news.getAgentIncarnation().equals(latest.getAgentIncarnation())
+        boolean isStale = news.getAgentIncarnation().equals(latest.getAgentIncarnation())
                 && news.getSequence() <= latest.getSequence();
-        return news.getPrimary().getFirstHand() && !isOvertaken;
+        return news.getPrimary().getFirstHand() && !isStale;
     }
 }

@@ -22,48 +22,48 @@ import java.util.stream.Collectors;
  */
 final class PgBouncer implements Pool {
     private static final String RESUME = "RESUME";
-    private static final Duration LOOK = Duration.ofMillis(2);
-    private static final Duration FOR_LOGINS = Duration.ofMillis(500);
+    private static final Duration POLL = Duration.ofMillis(2);
+    private static final Duration LOGIN_WAIT = Duration.ofMillis(500);
     /**
      * How long to wait for connections to the previous primary to close. A running server has terminated its sessions
      * long before, but a read transaction on a standby may still finish.
      */
-    private static final Duration FOR_FORMER = Duration.ofMillis(500);
+    private static final Duration OLD_CONNECTION_WAIT = Duration.ofMillis(500);
 
-    private static final Duration GUARDS_DELAY = Duration.ofSeconds(2);
-    private static final Duration FOR_KILL = Duration.ofSeconds(10);
+    private static final Duration GUARD_DELAY = Duration.ofSeconds(2);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
     /** The delay between failed reloads, each of which writes several lines to PgBouncer's log. */
     private static final Duration BETWEEN_FAILED_RELOADS = Duration.ofSeconds(5);
 
     private final Path socket;
     private final DatabasesFile file;
-    private final Consumer<String> say;
-    private final Set<String> toldOf = new HashSet<>();
+    private final Consumer<String> log;
+    private final Set<String> warnedDatabases = new HashSet<>();
     private Optional<Endpoint> loaded = Optional.empty();
     private Optional<FailedReload> failedReload = Optional.empty();
-    private Optional<Console> pausing = Optional.empty();
+    private Optional<PgBouncerConsole> pausing = Optional.empty();
     /** The resume guard, which is present while this process may have paused PgBouncer. */
     private Optional<ResumeGuard> guard = Optional.empty();
 
     private record FailedReload(String message, long atNanos) {}
 
-    PgBouncer(Path socket, DatabasesFile file, Consumer<String> say) {
+    PgBouncer(Path socket, DatabasesFile file, Consumer<String> log) {
         this.socket = socket;
         this.file = file;
-        this.say = say;
+        this.log = log;
     }
 
     @Override
     public void takeOver() throws IOException {
         if (resume(socket, RESUME)) {
-            say.accept("resumed PgBouncer, which was still paused");
+            log.accept("resumed PgBouncer, which was still paused");
         }
-        try (Console console = Console.open(socket)) {
+        try (PgBouncerConsole console = PgBouncerConsole.open(socket)) {
             console.run("SHOW CONFIG").stream()
                     .filter(row -> "server_login_retry".equals(row.get("key")))
                     .map(row -> row.getOrDefault("value", ""))
                     .filter(seconds -> !seconds.matches("0(\\..*)?|1(\\.0*)?"))
-                    .forEach(seconds -> say.accept("PgBouncer's server_login_retry is " + seconds + ": it rejects clients for that many seconds after a failover; 0.2 is recommended"));
+                    .forEach(seconds -> log.accept("PgBouncer's server_login_retry is " + seconds + ": it rejects clients for that many seconds after a failover; 0.2 is recommended"));
         }
     }
 
@@ -82,18 +82,18 @@ final class PgBouncer implements Pool {
             failedReload = reload();
         }
         List<Map<String, String>> databases;
-        try (Console console = Console.open(socket)) {
+        try (PgBouncerConsole console = PgBouncerConsole.open(socket)) {
             databases = console.run("SHOW DATABASES");
         }
         if (failedReload.isPresent()) {
             String error = failedReload.get().message();
-            if (databases.stream().noneMatch(database -> leadsTo(database, primary))) {
+            if (databases.stream().noneMatch(database -> pointsTo(database, primary))) {
                 throw new IOException(
                         "PgBouncer could not reload its configuration, and no database points to the primary at " + primary.host() + ":" + primary.port() + " (" + error + "). Correct the error shown in PgBouncer's log; the reload will be retried");
             }
-            say.accept("PgBouncer points to the primary, but reported an error while reloading: " + error);
+            log.accept("PgBouncer points to the primary, but reported an error while reloading: " + error);
         }
-        tellOfOthers(databases, primary);
+        warnAboutOtherTargets(databases, primary);
         failedReload = Optional.empty();
         loaded = Optional.of(primary);
         return true;
@@ -104,7 +104,7 @@ final class PgBouncer implements Pool {
      * databases and only the TLS files are unusable.
      */
     private Optional<FailedReload> reload() throws IOException {
-        try (Console console = Console.open(socket)) {
+        try (PgBouncerConsole console = PgBouncerConsole.open(socket)) {
             try {
                 console.run("RELOAD");
                 return Optional.empty();
@@ -118,18 +118,18 @@ final class PgBouncer implements Pool {
      * Warns once about each database that does not point to the primary. Before version 1.25, RELOAD does not report
      * whether it has loaded the file.
      */
-    private void tellOfOthers(List<Map<String, String>> databases, Endpoint primary) {
+    private void warnAboutOtherTargets(List<Map<String, String>> databases, Endpoint primary) {
         for (Map<String, String> database : databases) {
             String name = database.getOrDefault("name", "");
-            if (leadsTo(database, primary)) {
-                toldOf.remove(name);
-            } else if (!name.equals("pgbouncer") && toldOf.add(name)) {
-                say.accept("PgBouncer database " + name + " points to " + database.get("host") + ":" + database.get("port") + " and does not follow the primary: define it only in " + file.path() + ", and %include that file in pgbouncer.ini");
+            if (pointsTo(database, primary)) {
+                warnedDatabases.remove(name);
+            } else if (!name.equals("pgbouncer") && warnedDatabases.add(name)) {
+                log.accept("PgBouncer database " + name + " points to " + database.get("host") + ":" + database.get("port") + " and does not follow the primary: define it only in " + file.path() + ", and %include that file in pgbouncer.ini");
             }
         }
     }
 
-    private static boolean leadsTo(Map<String, String> database, Endpoint primary) {
+    private static boolean pointsTo(Map<String, String> database, Endpoint primary) {
         return primary.host().equals(database.get("host"))
                 && String.valueOf(primary.port()).equals(database.get("port"));
     }
@@ -139,11 +139,11 @@ final class PgBouncer implements Pool {
      * transactions would occupy the pool for many minutes.
      */
     @Override
-    public void endFormerConnections(Endpoint primary) throws IOException, InterruptedException {
-        try (Console console = Console.open(socket)) {
-            long end = System.nanoTime() + FOR_FORMER.toNanos();
+    public void closeOldConnections(Endpoint primary) throws IOException, InterruptedException {
+        try (PgBouncerConsole console = PgBouncerConsole.open(socket)) {
+            long end = System.nanoTime() + OLD_CONNECTION_WAIT.toNanos();
             while (!withFormerConnections(console, primary).isEmpty() && end - System.nanoTime() > 0) {
-                Thread.sleep(LOOK.multipliedBy(10).toMillis());
+                Thread.sleep(POLL.multipliedBy(10).toMillis());
             }
             for (String database : withFormerConnections(console, primary)) {
                 kill(console, database);
@@ -151,9 +151,9 @@ final class PgBouncer implements Pool {
         }
     }
 
-    private static Set<String> withFormerConnections(Console console, Endpoint primary) throws IOException {
+    private static Set<String> withFormerConnections(PgBouncerConsole console, Endpoint primary) throws IOException {
         Set<String> following = console.run("SHOW DATABASES").stream()
-                .filter(database -> leadsTo(database, primary) && "0".equals(database.get("paused")))
+                .filter(database -> pointsTo(database, primary) && "0".equals(database.get("paused")))
                 .map(database -> database.getOrDefault("name", ""))
                 .collect(Collectors.toSet());
         return console.run("SHOW SERVERS").stream()
@@ -167,41 +167,41 @@ final class PgBouncer implements Pool {
      * Kills all connections of the database, because PgBouncer 1.18 cannot kill a single connection. KILL leaves the
      * database paused, so it is resumed afterwards.
      */
-    private void kill(Console console, String database) throws IOException {
+    private void kill(PgBouncerConsole console, String database) throws IOException {
         String name = " \"" + database.replace("\"", "\"\"") + "\"";
-        ResumeGuard ofKill = ResumeGuard.start(socket, RESUME + name, FOR_KILL);
+        ResumeGuard killGuard = ResumeGuard.start(socket, RESUME + name, KILL_TIMEOUT);
         try {
             console.run("KILL" + name);
             console.run(RESUME + name);
         } catch (IOException e) {
-            ofKill.letAct();
+            killGuard.trigger();
             throw e;
         }
-        ofKill.dismiss();
-        say.accept("killed all connections of database " + database + " because some were stuck on the previous primary");
+        killGuard.dismiss();
+        log.accept("killed all connections of database " + database + " because some were stuck on the previous primary");
     }
 
     @Override
     public void pause(Duration limit) throws IOException, InterruptedException {
-        Console console = Console.open(socket);
+        PgBouncerConsole console = PgBouncerConsole.open(socket);
         pausing = Optional.of(console);
-        guard = Optional.of(ResumeGuard.start(socket, RESUME, limit.plus(GUARDS_DELAY)));
+        guard = Optional.of(ResumeGuard.start(socket, RESUME, limit.plus(GUARD_DELAY)));
         // Wait for logins in progress, because PgBouncer treats a login that the pause interrupts as a failed one.
-        long end = System.nanoTime() + FOR_LOGINS.toNanos();
+        long end = System.nanoTime() + LOGIN_WAIT.toNanos();
         while (isLoggingIn(console) && end - System.nanoTime() > 0) {
-            Thread.sleep(LOOK.toMillis());
+            Thread.sleep(POLL.toMillis());
         }
         console.send("PAUSE");
     }
 
-    private static boolean isLoggingIn(Console console) throws IOException {
+    private static boolean isLoggingIn(PgBouncerConsole console) throws IOException {
         return console.run("SHOW POOLS").stream().anyMatch(pool -> !"0".equals(pool.get("sv_login")));
     }
 
     @Override
-    public boolean isDrained(Duration patience) throws IOException {
+    public boolean isDrained(Duration timeout) throws IOException {
         try {
-            return pausing.orElseThrow().hasAnswered(patience);
+            return pausing.orElseThrow().hasAnswered(timeout);
         } catch (ConsoleRefusal e) {
             // Another process has paused PgBouncer, and is responsible for resuming it.
             dismissGuard();
@@ -211,7 +211,7 @@ final class PgBouncer implements Pool {
 
     @Override
     public void resume() throws IOException {
-        Optional<Console> open = pausing;
+        Optional<PgBouncerConsole> open = pausing;
         pausing = Optional.empty();
         if (open.isPresent()) {
             open.get().close();
@@ -229,7 +229,7 @@ final class PgBouncer implements Pool {
 
     /** Runs the given RESUME command. Returns false if PgBouncer was not paused. */
     static boolean resume(Path socket, String command) throws IOException {
-        try (Console console = Console.open(socket)) {
+        try (PgBouncerConsole console = PgBouncerConsole.open(socket)) {
             console.run(command);
             return true;
         } catch (ConsoleRefusal e) {

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * The operations that a {@link Follower} needs from a connection pool. Every call returns within seconds. A failure has
+ * The operations that a {@link PoolFollower} needs from a connection pool. Every call returns within seconds. A failure has
  * a message for the user, and the call may be retried.
  */
 interface Pool {
@@ -24,7 +24,7 @@ interface Pool {
     boolean pointAt(Endpoint primary) throws IOException;
 
     /** Closes the connections that are still stuck on a previous primary. Must not be called during a pause. */
-    void endFormerConnections(Endpoint primary) throws IOException, InterruptedException;
+    void closeOldConnections(Endpoint primary) throws IOException, InterruptedException;
 
     /**
      * Pauses the pool, so that no new transaction starts. The caller must call {@link #resume} afterwards, even if this
@@ -37,7 +37,7 @@ interface Pool {
     /**
      * Waits up to the given time for the transactions from before the pause to finish, and returns true if they have.
      */
-    boolean isDrained(Duration patience) throws IOException;
+    boolean isDrained(Duration timeout) throws IOException;
 
     /** Resumes the pool if this process has paused it. */
     void resume() throws IOException;

@@ -44,18 +44,18 @@ final class ResumeGuard {
      * @param command the admin console command that ends the pause
      */
     static ResumeGuard start(Path socket, String command, Duration deadline) throws IOException {
-        List<String> words = new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "clusterctl-resume-guard"));
-        words.add(String.valueOf(deadline.toSeconds()));
-        words.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
-        words.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xmx32m"));
-        words.addAll(List.of("-cp", classPath(System.getProperty("java.class.path", "")), ResumeMain.class.getName()));
-        words.addAll(List.of(socket.toString(), command));
-        Process shell = new ProcessBuilder(words)
+        List<String> arguments = new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "clusterctl-resume-guard"));
+        arguments.add(String.valueOf(deadline.toSeconds()));
+        arguments.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
+        arguments.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xmx32m"));
+        arguments.addAll(List.of("-cp", classPath(System.getProperty("java.class.path", "")), ResumeMain.class.getName()));
+        arguments.addAll(List.of(socket.toString(), command));
+        Process shell = new ProcessBuilder(arguments)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         // Wait for the shell's first output. Until then, it does not ignore termination signals yet.
-        try (InputStream said = shell.getInputStream()) {
-            if (said.read() < 0) {
+        try (InputStream output = shell.getInputStream()) {
+            if (output.read() < 0) {
                 shell.getOutputStream().close();
                 throw new IOException("the shell process that would resume PgBouncer exited during startup");
             }
@@ -82,8 +82,8 @@ final class ResumeGuard {
 
     /** Makes the guard exit without resuming, because the pause has ended. */
     void dismiss() {
-        try (OutputStream orders = shell.getOutputStream()) {
-            orders.write("dismissed\n".getBytes(UTF_8));
+        try (OutputStream input = shell.getOutputStream()) {
+            input.write("dismissed\n".getBytes(UTF_8));
         } catch (IOException gone) {
             // The guard has already acted or is about to. Kill it, so that it cannot end the next pause.
             shell.destroyForcibly();
@@ -91,7 +91,7 @@ final class ResumeGuard {
     }
 
     /** Makes the guard resume PgBouncer now, because this process could not do so. */
-    void letAct() throws IOException {
+    void trigger() throws IOException {
         shell.getOutputStream().close();
     }
 }

@@ -4,7 +4,7 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.StepOptions;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.proto.v1.FailoverRequest;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -37,7 +37,7 @@ public final class FailoverCommand implements Callable<Integer> {
     private String target = "";
 
     @Mixin
-    private final StepOptions steps = new StepOptions();
+    private final ConfirmationOptions steps = new ConfirmationOptions();
 
     public FailoverCommand(Invocation invocation) {
         this.invocation = invocation;
@@ -54,7 +54,7 @@ public final class FailoverCommand implements Callable<Integer> {
             if (!steps.isDryRun()) {
                 invocation.progress("Writes that " + target + " has not received may be lost.");
             }
-            Steps run = new Steps(invocation, client, new SwitchoverText("failover", steps.isDryRun()));
+            PrimaryChangeRunner run = new PrimaryChangeRunner(invocation, client, new SwitchoverText("failover", steps.isDryRun()));
             return run.confirmed(spec.commandLine(), steps, this::question)
                     .orElseGet(() -> run.follow((phases, timeout) -> client.failover(request, phases, timeout)))
                     .number();

@@ -31,12 +31,12 @@ public final class PauseCommand implements Callable<Integer> {
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.pause(Requester.name(), invocation.timeout(TIMEOUT)), this::tell)
+                    .report(client.pause(Requester.name(), invocation.timeout(TIMEOUT)), this::printResult)
                     .number();
         }
     }
 
-    private ExitCode tell(PauseState pause) {
+    private ExitCode printResult(PauseState pause) {
         invocation.result(() -> PauseText.json(pause), () -> PauseText.line(pause));
         return pause.getKind() == PauseState.Kind.KIND_PAUSED ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN;
     }

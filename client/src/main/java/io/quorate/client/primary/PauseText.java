@@ -1,7 +1,7 @@
 package io.quorate.client.primary;
 
 import io.quorate.client.output.JsonText;
-import io.quorate.client.output.Words;
+import io.quorate.client.output.DisplayNames;
 import io.quorate.proto.v1.PauseState;
 
 /** Formats the results of {@code clusterctl pause} and {@code resume}. */
@@ -21,9 +21,9 @@ public final class PauseText {
     /** Returns the pause state as a JSON object. */
     public static String json(PauseState pause) {
         return JsonText.of(json -> json.object(fields -> {
-            fields.flag("paused", Words.isPaused(pause));
-            fields.field("state", Words.pauseState(pause));
-            fields.field("requested_by", Words.orNull(pause.getRequestedBy()));
+            fields.flag("paused", DisplayNames.isPaused(pause));
+            fields.field("state", DisplayNames.pauseState(pause));
+            fields.field("requested_by", DisplayNames.orNull(pause.getRequestedBy()));
         }));
     }
 }

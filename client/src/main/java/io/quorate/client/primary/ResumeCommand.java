@@ -36,24 +36,24 @@ public final class ResumeCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         Duration timeout = invocation.timeout(TIMEOUT);
-        Timeouts patience = Timeouts.of(timeout);
+        Timeouts waiting = Timeouts.of(timeout);
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.resume(Requester.name(), timeout), pause -> tell(settled(client, pause, patience)))
+                    .report(client.resume(Requester.name(), timeout), pause -> printResult(settled(client, pause, waiting)))
                     .number();
         }
     }
 
-    private ExitCode tell(PauseState pause) {
+    private ExitCode printResult(PauseState pause) {
         invocation.result(() -> PauseText.json(pause), () -> PauseText.line(pause));
         return pause.getKind() == PauseState.Kind.KIND_RUNNING ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN;
     }
 
     /** Polls until the cluster is no longer resuming or the time is up, and returns the last pause state. */
-    private PauseState settled(ClusterClient client, PauseState recorded, Timeouts patience) {
+    private PauseState settled(ClusterClient client, PauseState recorded, Timeouts waiting) {
         PauseState pause = recorded;
-        while (pause.getKind() == PauseState.Kind.KIND_RESUMING && patience.rest()) {
-            pause = statusOf(client.status(patience.left()))
+        while (pause.getKind() == PauseState.Kind.KIND_RESUMING && waiting.pauseBeforeRetry()) {
+            pause = statusOf(client.status(waiting.left()))
                     .map(ClusterStatus::getPause)
                     .orElse(pause);
         }

@@ -4,7 +4,7 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.StepOptions;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.proto.v1.SwitchoverRequest;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -36,7 +36,7 @@ public final class SwitchoverCommand implements Callable<Integer> {
     private String target = "";
 
     @Mixin
-    private final StepOptions steps = new StepOptions();
+    private final ConfirmationOptions steps = new ConfirmationOptions();
 
     public SwitchoverCommand(Invocation invocation) {
         this.invocation = invocation;
@@ -50,7 +50,7 @@ public final class SwitchoverCommand implements Callable<Integer> {
                 .setRequestedBy(Requester.name())
                 .build();
         try (ClusterClient client = invocation.connect()) {
-            Steps run = new Steps(invocation, client, new SwitchoverText("switchover", steps.isDryRun()));
+            PrimaryChangeRunner run = new PrimaryChangeRunner(invocation, client, new SwitchoverText("switchover", steps.isDryRun()));
             return run.confirmed(spec.commandLine(), steps, this::question)
                     .orElseGet(() -> run.follow((phases, timeout) -> client.switchover(request, phases, timeout)))
                     .number();

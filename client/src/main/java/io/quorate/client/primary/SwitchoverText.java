@@ -2,7 +2,7 @@ package io.quorate.client.primary;
 
 import io.quorate.client.output.JsonText;
 import io.quorate.client.output.ProgressLine;
-import io.quorate.client.output.Words;
+import io.quorate.client.output.DisplayNames;
 import io.quorate.common.Durations;
 import io.quorate.common.LegacyText;
 import io.quorate.proto.v1.SwitchoverProgress;
@@ -61,10 +61,10 @@ public final class SwitchoverText {
             fields.field("command", command);
             fields.field("dry_run", isDryRun);
             fields.field("succeeded", last.getSucceeded());
-            fields.field("primary", Words.orNull(last.getPrimary()));
+            fields.field("primary", DisplayNames.orNull(last.getPrimary()));
             fields.field("epoch", last.getEpoch());
             fields.field("elapsed_ms", last.getElapsedMs());
-            fields.field("detail", Words.orNull(last.getDetail()));
+            fields.field("detail", DisplayNames.orNull(last.getDetail()));
             fields.texts("missing", last.getMissingList());
         }));
     }

@@ -93,30 +93,30 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
 
     private ExitCode carryOut(ClusterClient client, RecoveryPlan plan) {
         plan.best().getPlanList().forEach(invocation::progress);
-        OrderTally tally =
-                new OrderTally(client.takeRecoveryOrder(plan, Requester.name(), invocation.atLeast(ORDER_TIMEOUT)));
-        tally.sentences().forEach(invocation::progress);
-        if (!tally.isWhole()) {
-            if (!tally.taken().isEmpty()) {
-                new RecoveryText(plan).halfDone(tally.taken(), tally.others()).forEach(invocation::progress);
+        RecoveryOrderResults results =
+                new RecoveryOrderResults(client.takeRecoveryOrder(plan, Requester.name(), invocation.atLeast(ORDER_TIMEOUT)));
+        results.messages().forEach(invocation::progress);
+        if (!results.isComplete()) {
+            if (!results.accepted().isEmpty()) {
+                new RecoveryText(plan).incompleteInstructions(results.accepted(), results.others()).forEach(invocation::progress);
             }
-            return tally.exitCode();
+            return results.exitCode();
         }
         return await(client, plan, Timeouts.of(invocation.timeout(TIMEOUT)));
     }
 
-    private ExitCode await(ClusterClient client, RecoveryPlan plan, Timeouts patience) {
+    private ExitCode await(ClusterClient client, RecoveryPlan plan, Timeouts waiting) {
         invocation.progress("waiting for a primary");
         Optional<ClusterStatus> recovered = Optional.empty();
         try (ClusterClient survivors = client.ofSurvivors(plan)) {
-            while (recovered.isEmpty() && patience.rest()) {
-                recovered = recovered(survivors.status(patience.forOne(STATUS_TIMEOUT)));
+            while (recovered.isEmpty() && waiting.pauseBeforeRetry()) {
+                recovered = recovered(survivors.status(waiting.requestTimeout(STATUS_TIMEOUT)));
             }
         }
-        return tell(new RecoveryText(plan), recovered, patience.elapsed().toMillis());
+        return printResult(new RecoveryText(plan), recovered, waiting.elapsed().toMillis());
     }
 
-    private ExitCode tell(RecoveryText text, Optional<ClusterStatus> recovered, long elapsedMs) {
+    private ExitCode printResult(RecoveryText text, Optional<ClusterStatus> recovered, long elapsedMs) {
         invocation.result(
                 () -> text.json(true, recovered, Optional.of(elapsedMs)), () -> text.result(recovered, elapsedMs));
         if (recovered.isPresent()) {

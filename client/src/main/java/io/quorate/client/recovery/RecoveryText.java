@@ -24,13 +24,13 @@ public final class RecoveryText {
      * Returns instructions for completing a recovery in which not every survivor has accepted the order. The lines have
      * no line feeds.
      */
-    public List<String> halfDone(List<String> taken, List<String> others) {
+    public List<String> incompleteInstructions(List<String> accepted, List<String> others) {
         String missing = String.join(", ", others);
         return List.of(
-                "All survivors need the same recovery order, and " + String.join(", ", taken) + " will have left the old Raft group. For " + missing + ":",
+                "All survivors need the same recovery order, and " + String.join(", ", accepted) + " will have left the old Raft group. For " + missing + ":",
                 "  - if its agent is running, run this command again;",
                 "  - if its agent has exited with code 5, it was left behind: copy the file recovery-order from the state",
-                "    directory of " + taken.get(0) + " to its host, run quorate-agent recover-quorum --order FILE" + " --confirm " + plan.cluster() + " there,",
+                "    directory of " + accepted.get(0) + " to its host, run quorate-agent recover-quorum --order FILE" + " --confirm " + plan.cluster() + " there,",
                 "    and start the agent.");
     }
 
@@ -52,9 +52,9 @@ public final class RecoveryText {
     /**
      * Returns the plan and its result as a JSON object.
      *
-     * @param isTaken true if every survivor has accepted the recovery order
+     * @param isAccepted true if every survivor has accepted the recovery order
      */
-    public String json(boolean isTaken, Optional<ClusterStatus> recovered, Optional<Long> elapsedMs) {
+    public String json(boolean isAccepted, Optional<ClusterStatus> recovered, Optional<Long> elapsedMs) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("command", "recover-quorum");
             fields.field("cluster", plan.cluster());
@@ -64,7 +64,7 @@ public final class RecoveryText {
             fields.field("log_term", plan.best().getLogTerm());
             fields.field("log_index", plan.best().getLogIndex());
             fields.texts("plan", plan.best().getPlanList());
-            fields.field("taken", isTaken);
+            fields.field("taken", isAccepted);
             fields.text("primary", recovered.map(ClusterStatus::getPrimary));
             fields.number("epoch", recovered.map(ClusterStatus::getEpoch));
             fields.number("elapsed_ms", elapsedMs);

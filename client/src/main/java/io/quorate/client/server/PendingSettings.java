@@ -31,7 +31,7 @@ public record PendingSettings(Map<String, List<PendingRestart>> byNode) {
     }
 
     /** Returns true if the node has a pending change that does not depend on the primary's value. */
-    boolean hasOthers(String node) {
+    boolean hasIndependentChanges(String node) {
         return of(node).stream().anyMatch(setting -> !setting.getPrimaryFirst());
     }
 
@@ -47,7 +47,7 @@ public record PendingSettings(Map<String, List<PendingRestart>> byNode) {
      * Returns true if a restart of the node would apply a change, provided that the primary is restarted first where
      * necessary.
      */
-    public boolean isWaiting(String node, String primary) {
-        return hasOthers(node) || isLoweredWith(node, lowered(primary));
+    public boolean needsRestart(String node, String primary) {
+        return hasIndependentChanges(node) || isLoweredWith(node, lowered(primary));
     }
 }

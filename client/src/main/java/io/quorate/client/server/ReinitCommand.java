@@ -7,7 +7,7 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.StepOptions;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.model.DataNodes;
 import io.quorate.client.output.ProgressLine;
@@ -35,14 +35,14 @@ import picocli.CommandLine.Spec;
         },
         footer = "  clusterctl reinit n3")
 public final class ReinitCommand implements Callable<Integer> {
-    private static final Duration QUESTION = Duration.ofSeconds(10);
-    private static final Duration ORDER = Duration.ofSeconds(90);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(90);
     private static final Duration TIMEOUT = Duration.ofDays(1);
     /**
      * How long the status must show the rebuild as abandoned before that is reported. A status can be older than the
      * request.
      */
-    private static final Duration UNTIL_GIVEN_UP = Duration.ofSeconds(5);
+    private static final Duration ABANDONED_AFTER = Duration.ofSeconds(5);
 
     private final Invocation invocation;
 
@@ -56,7 +56,7 @@ public final class ReinitCommand implements Callable<Integer> {
     private boolean mayBeLastCopy;
 
     @Mixin
-    private final StepOptions steps = new StepOptions();
+    private final ConfirmationOptions steps = new ConfirmationOptions();
 
     public ReinitCommand(Invocation invocation) {
         this.invocation = invocation;
@@ -68,7 +68,7 @@ public final class ReinitCommand implements Callable<Integer> {
         try (ClusterClient client = invocation.connect()) {
             return invocation
                     .report(
-                            client.status(invocation.atLeast(QUESTION)).then(this::checked),
+                            client.status(invocation.atLeast(QUERY_TIMEOUT)).then(this::checked),
                             status -> reinit(client, status, mustAsk))
                     .number();
         }
@@ -83,7 +83,7 @@ public final class ReinitCommand implements Callable<Integer> {
     }
 
     private ExitCode reinit(ClusterClient client, ClusterStatus status, boolean mustAsk) {
-        return invocation.report(client.reinit(status, node, request(true), invocation.atLeast(QUESTION)), possible -> {
+        return invocation.report(client.reinit(status, node, request(true), invocation.atLeast(QUERY_TIMEOUT)), possible -> {
             if (steps.isDryRun()) {
                 invocation.result(
                         () -> ReinitText.json(node, true, Optional.empty(), 0), () -> ReinitText.possible(node));
@@ -93,9 +93,9 @@ public final class ReinitCommand implements Callable<Integer> {
             if (mustAsk && !Confirmation.isGiven(invocation, question)) {
                 return ExitCode.REFUSED;
             }
-            Timeouts patience = Timeouts.of(invocation.timeout(TIMEOUT));
-            Outcome<ReinitServerReply> begun = client.reinit(status, node, request(false), invocation.atLeast(ORDER));
-            return invocation.report(begun, reply -> await(client, reply.getIncarnation(), patience));
+            Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
+            Outcome<ReinitServerReply> begun = client.reinit(status, node, request(false), invocation.atLeast(COMMAND_TIMEOUT));
+            return invocation.report(begun, reply -> await(client, reply.getIncarnation(), waiting));
         });
     }
 
@@ -110,40 +110,40 @@ public final class ReinitCommand implements Callable<Integer> {
     /**
      * Waits until the standby has been rebuilt, and prints the result.
      *
-     * @param before the incarnation of the data directory that is being replaced
+     * @param oldIncarnation the incarnation of the data directory that is being replaced
      */
-    private ExitCode await(ClusterClient client, String before, Timeouts patience) {
-        Optional<String> told = Optional.empty();
+    private ExitCode await(ClusterClient client, String oldIncarnation, Timeouts waiting) {
+        Optional<String> printed = Optional.empty();
         Optional<String> missing;
         Duration cloning = Duration.ZERO;
         do {
             Optional<ClusterStatus> now =
-                    client.status(patience.forOne(QUESTION)) instanceof Outcome.Done<ClusterStatus> done
+                    client.status(waiting.requestTimeout(QUERY_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> done
                             ? Optional.of(done.value())
                             : Optional.empty();
-            missing = now.isPresent() ? Replacement.missing(now.get(), node, before) : Optional.of("no agent is responding");
-            if (now.filter(status -> Replacement.isGivenUp(status, node, before))
+            missing = now.isPresent() ? ReinitProgress.missing(now.get(), node, oldIncarnation) : Optional.of("no agent is responding");
+            if (now.filter(status -> ReinitProgress.isAbandoned(status, node, oldIncarnation))
                     .isEmpty()) {
-                cloning = patience.elapsed();
-            } else if (patience.elapsed().minus(cloning).compareTo(UNTIL_GIVEN_UP) > 0) {
-                return tellGivenUp(missing, patience.elapsed().toMillis());
+                cloning = waiting.elapsed();
+            } else if (waiting.elapsed().minus(cloning).compareTo(ABANDONED_AFTER) > 0) {
+                return printAbandoned(missing, waiting.elapsed().toMillis());
             }
-            if (missing.isPresent() && !missing.equals(told)) {
-                told = missing;
-                invocation.progress(ProgressLine.of(patience.elapsed().toMillis(), "reinit", missing.get()));
+            if (missing.isPresent() && !missing.equals(printed)) {
+                printed = missing;
+                invocation.progress(ProgressLine.of(waiting.elapsed().toMillis(), "reinit", missing.get()));
             }
-        } while (missing.isPresent() && patience.rest());
-        return tell(missing, patience.elapsed().toMillis());
+        } while (missing.isPresent() && waiting.pauseBeforeRetry());
+        return printResult(missing, waiting.elapsed().toMillis());
     }
 
-    private ExitCode tellGivenUp(Optional<String> state, long elapsedMs) {
+    private ExitCode printAbandoned(Optional<String> state, long elapsedMs) {
         invocation.result(
                 () -> ReinitText.json(node, false, state, elapsedMs),
                 () -> ReinitText.givenUp(node, state.orElse(""), elapsedMs));
         return ExitCode.REFUSED;
     }
 
-    private ExitCode tell(Optional<String> missing, long elapsedMs) {
+    private ExitCode printResult(Optional<String> missing, long elapsedMs) {
         invocation.result(
                 () -> ReinitText.json(node, false, missing, elapsedMs),
                 () -> ReinitText.result(node, missing, elapsedMs));

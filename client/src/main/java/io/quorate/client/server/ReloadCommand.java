@@ -59,20 +59,20 @@ public final class ReloadCommand implements Callable<Integer> {
         }
     }
 
-    private record Chosen(ClusterStatus status, List<String> nodes) {}
+    private record Selection(ClusterStatus status, List<String> nodes) {}
 
-    private Outcome<Chosen> chosen(ClusterStatus status) {
+    private Outcome<Selection> chosen(ClusterStatus status) {
         List<String> all = DataNodes.names(status);
         if (node.isEmpty()) {
-            return new Outcome.Done<>(new Chosen(status, all));
+            return new Outcome.Done<>(new Selection(status, all));
         }
         return all.contains(node)
-                ? new Outcome.Done<>(new Chosen(status, List.of(node)))
+                ? new Outcome.Done<>(new Selection(status, List.of(node)))
                 : new Outcome.Invalid<>(
                         "invalid value \"" + node + "\" for NODE: expected one of the data nodes " + String.join(", ", all));
     }
 
-    private ExitCode reload(ClusterClient client, Chosen chosen) {
+    private ExitCode reload(ClusterClient client, Selection chosen) {
         if (isDryRun) {
             List<ReloadText.Answer> none = chosen.nodes().stream()
                     .map(name -> new ReloadText.Answer(name, "dry run", List.of()))
@@ -103,25 +103,25 @@ public final class ReloadCommand implements Callable<Integer> {
 
         @Override
         public ExitCode refused(String reason) {
-            return not(reason, ExitCode.REFUSED);
+            return recordFailure(reason, ExitCode.REFUSED);
         }
 
         @Override
         public ExitCode invalid(String reason) {
-            return not(reason, ExitCode.USAGE);
+            return recordFailure(reason, ExitCode.USAGE);
         }
 
         @Override
         public ExitCode unreached(String reason) {
-            return not("the agent does not respond: " + reason, ExitCode.NO_QUORUM);
+            return recordFailure("the agent does not respond: " + reason, ExitCode.NO_QUORUM);
         }
 
         @Override
         public ExitCode unknown(String reason) {
-            return not("the outcome is unknown: " + reason, ExitCode.OUTCOME_UNKNOWN);
+            return recordFailure("the outcome is unknown: " + reason, ExitCode.OUTCOME_UNKNOWN);
         }
 
-        private ExitCode not(String reason, ExitCode code) {
+        private ExitCode recordFailure(String reason, ExitCode code) {
             answers.add(new ReloadText.Answer(node, reason, List.of()));
             return code;
         }

@@ -2,7 +2,7 @@ package io.quorate.client.server;
 
 import io.quorate.client.output.JsonText;
 import io.quorate.client.output.TextTable;
-import io.quorate.client.output.Words;
+import io.quorate.client.output.DisplayNames;
 import io.quorate.client.settings.PendingText;
 import io.quorate.proto.v1.PendingRestart;
 import java.util.List;
@@ -52,7 +52,7 @@ public final class ReloadText {
                 nodes.object(fields -> {
                     fields.field("node", answer.node());
                     fields.field("reloaded", answer.obstacle().isEmpty());
-                    fields.field("obstacle", Words.orNull(answer.obstacle()));
+                    fields.field("obstacle", DisplayNames.orNull(answer.obstacle()));
                     PendingText.write(fields, answer.waiting());
                 });
             }

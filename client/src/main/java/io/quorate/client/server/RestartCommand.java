@@ -7,7 +7,7 @@ import io.quorate.client.invocation.Confirmation;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
-import io.quorate.client.invocation.StepOptions;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.model.DataNodes;
 import io.quorate.proto.v1.ClusterStatus;
 import java.time.Duration;
@@ -68,7 +68,7 @@ public final class RestartCommand implements Callable<Integer> {
     private boolean mayWritesWait;
 
     @Mixin
-    private final StepOptions steps = new StepOptions();
+    private final ConfirmationOptions steps = new ConfirmationOptions();
 
     public RestartCommand(Invocation invocation) {
         this.invocation = invocation;
@@ -103,11 +103,11 @@ public final class RestartCommand implements Callable<Integer> {
         }
         PendingSettings pending = RollingRestart.pending(client, status);
         return invocation.report(chosen(status, pending), isChosen -> {
-            RollPlan plan = RollPlan.of(status, isChosen, isInPlace, pending);
+            RollingRestartPlan plan = RollingRestartPlan.of(status, isChosen, isInPlace, pending);
             RollingRestart roll = new RollingRestart(invocation, client, status, plan, mayWritesWait);
             ExitCode possible = roll.check();
             if (possible != ExitCode.OK || steps.isDryRun()) {
-                return possible == ExitCode.OK ? tell(plan) : possible;
+                return possible == ExitCode.OK ? printPlan(plan) : possible;
             }
             boolean isRefused = mustAsk
                     && !plan.nodes().isEmpty()
@@ -116,7 +116,7 @@ public final class RestartCommand implements Callable<Integer> {
         });
     }
 
-    private ExitCode tell(RollPlan plan) {
+    private ExitCode printPlan(RollingRestartPlan plan) {
         RestartText text = new RestartText(plan);
         String line = plan.nodes().isEmpty() ? text.result(0, 0) : text.possible();
         invocation.result(() -> text.json(true, 0, Optional.empty(), 0), () -> line);
@@ -126,7 +126,7 @@ public final class RestartCommand implements Callable<Integer> {
     private Outcome<Predicate<String>> chosen(ClusterStatus status, PendingSettings pending) {
         List<String> all = DataNodes.names(status);
         if (isPending) {
-            return waiting(RollPlan.lookedAfter(status), status.getPrimary(), pending);
+            return withPendingRestart(RollingRestartPlan.managedNodes(status), status.getPrimary(), pending);
         }
         if (!node.isEmpty() && !all.contains(node)) {
             return new Outcome.Invalid<>(
@@ -135,21 +135,21 @@ public final class RestartCommand implements Callable<Integer> {
         if (!node.isEmpty()) {
             return new Outcome.Done<>(node::equals);
         }
-        List<String> lookedAfter = RollPlan.lookedAfter(status);
+        List<String> managed = RollingRestartPlan.managedNodes(status);
         boolean wantsPrimary = role.equals(Roles.PRIMARY);
         return new Outcome.Done<>(name ->
-                lookedAfter.contains(name) && (role.isEmpty() || wantsPrimary == name.equals(status.getPrimary())));
+                managed.contains(name) && (role.isEmpty() || wantsPrimary == name.equals(status.getPrimary())));
     }
 
     /**
      * Selects the nodes with a pending restart. Fails if a node cannot be queried, because it might need a restart too.
      */
-    private static Outcome<Predicate<String>> waiting(List<String> all, String primary, PendingSettings pending) {
+    private static Outcome<Predicate<String>> withPendingRestart(List<String> all, String primary, PendingSettings pending) {
         return all.stream()
                 .filter(name -> !pending.byNode().containsKey(name))
                 .findFirst()
                 .<Outcome<Predicate<String>>>map(name -> new Outcome.Unreached<>("could not determine whether " + name + " has a pending restart: its agent or its PostgreSQL server does not respond"))
-                .orElseGet(() -> new Outcome.Done<>(name -> all.contains(name) && pending.isWaiting(name, primary)));
+                .orElseGet(() -> new Outcome.Done<>(name -> all.contains(name) && pending.needsRestart(name, primary)));
     }
 
     /** The completion candidates for {@code --role}. */

@@ -8,9 +8,9 @@ import java.util.Optional;
 
 /** Formats the progress and the result of {@code clusterctl restart}. */
 public final class RestartText {
-    private final RollPlan plan;
+    private final RollingRestartPlan plan;
 
-    public RestartText(RollPlan plan) {
+    public RestartText(RollingRestartPlan plan) {
         this.plan = plan;
     }
 

@@ -8,7 +8,7 @@ import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Requester;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.model.AwaitedState;
-import io.quorate.client.model.Shortfall;
+import io.quorate.client.model.UnmetConditions;
 import io.quorate.client.output.ProgressLine;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.ClusterStatus;
@@ -31,13 +31,13 @@ import java.util.function.Consumer;
  */
 final class RollingRestart {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration QUESTION = Duration.ofSeconds(10);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
     private static final String DONE = "";
 
     private final Invocation invocation;
     private final ClusterClient client;
     private final ClusterStatus status;
-    private final RollPlan plan;
+    private final RollingRestartPlan plan;
     private final boolean mayWritesWait;
     private final Timeouts clock = Timeouts.of(TIMEOUT);
 
@@ -47,7 +47,7 @@ final class RollingRestart {
      * @param mayWritesWait true to restart a standby even if commits must wait for it
      */
     RollingRestart(
-            Invocation invocation, ClusterClient client, ClusterStatus status, RollPlan plan, boolean mayWritesWait) {
+            Invocation invocation, ClusterClient client, ClusterStatus status, RollingRestartPlan plan, boolean mayWritesWait) {
         this.invocation = invocation;
         this.client = client;
         this.status = status;
@@ -72,18 +72,18 @@ final class RollingRestart {
         Outcome<String> last = new Outcome.Done<>(DONE);
         while (restarted < nodes.size() && last.obstacle().isEmpty()) {
             String node = nodes.get(restarted);
-            Outcome<String> told = plan.isAfterPrimary(restarted) ? awaitLowered(node) : new Outcome.Done<>(DONE);
-            last = told.then(lowered -> awaitPossible(node))
+            Outcome<String> result = plan.isAfterPrimary(restarted) ? awaitLowered(node) : new Outcome.Done<>(DONE);
+            last = result.then(lowered -> awaitPossible(node))
                     .then(ready -> restart(node))
-                    .then(back -> requireItsSettings(node));
+                    .then(back -> requireNewSettings(node));
             restarted += last.obstacle().isEmpty() ? 1 : 0;
         }
         ExitCode end = invocation.report(last, done -> ExitCode.OK);
-        tellResult(restarted, last.obstacle());
+        printResult(restarted, last.obstacle());
         return end;
     }
 
-    private void tellResult(int restarted, Optional<String> obstacle) {
+    private void printResult(int restarted, Optional<String> obstacle) {
         RestartText text = new RestartText(plan);
         long elapsedMs = clock.elapsed().toMillis();
         invocation.result(
@@ -99,13 +99,13 @@ final class RollingRestart {
      * synchronous standby yet.
      */
     private Outcome<String> awaitPossible(String node) {
-        Timeouts patience = Timeouts.of(invocation.timeoutOfEach(TIMEOUT));
-        String told = "";
+        Timeouts waiting = Timeouts.of(invocation.timeoutOfEach(TIMEOUT));
+        String result = "";
         Outcome<String> possible = possible(node);
-        while (possible instanceof Outcome.Refused<String> refused && patience.rest()) {
-            if (!refused.reason().equals(told)) {
-                told = refused.reason();
-                tell("waiting", told);
+        while (possible instanceof Outcome.Refused<String> refused && waiting.pauseBeforeRetry()) {
+            if (!refused.reason().equals(result)) {
+                result = refused.reason();
+                printProgress("waiting", result);
             }
             possible = possible(node);
         }
@@ -117,7 +117,7 @@ final class RollingRestart {
      * lower values only after that.
      */
     private Outcome<String> awaitLowered(String node) {
-        Timeouts patience = Timeouts.of(invocation.timeoutOfEach(TIMEOUT));
+        Timeouts waiting = Timeouts.of(invocation.timeoutOfEach(TIMEOUT));
         String primary = plan.primary().orElse("");
         PendingSettings now;
         do {
@@ -125,7 +125,7 @@ final class RollingRestart {
             if (now.isLoweredWith(primary, plan.lowered())) {
                 return new Outcome.Refused<>(primary + " was restarted, but PostgreSQL did not start with the lower values of " + String.join(", ", new TreeSet<>(plan.lowered())) + ": see its server log for the reason");
             }
-        } while ((now.isLoweredWith(node, plan.lowered()) || !now.byNode().containsKey(node)) && patience.rest());
+        } while ((now.isLoweredWith(node, plan.lowered()) || !now.byNode().containsKey(node)) && waiting.pauseBeforeRetry());
         return now.isLoweredWith(node, plan.lowered())
                 ? new Outcome.Refused<>(node + " has not yet replayed the lower parameter values with which " + primary + " was started")
                 : new Outcome.Done<>(DONE);
@@ -134,7 +134,7 @@ final class RollingRestart {
     /** Returns the parameters that are pending a restart on each node whose server responds. */
     static PendingSettings pending(ClusterClient client, ClusterStatus status) {
         Map<String, List<PendingRestart>> byNode = new HashMap<>();
-        client.check(status, QUESTION).forEach((name, answer) -> {
+        client.check(status, QUERY_TIMEOUT).forEach((name, answer) -> {
             if (answer.outcome() instanceof Outcome.Done<CheckNodeReply> done
                     && done.value().hasServer()) {
                 byNode.put(name, done.value().getServer().getPendingRestartsList());
@@ -145,21 +145,21 @@ final class RollingRestart {
 
     private Outcome<String> possible(String node) {
         return isSwitchedOver(node)
-                ? client.switchover(switchover(true), phase -> {}, question()).map(last -> DONE)
-                : client.restart(status, node, request(true), question()).map(reply -> DONE);
+                ? client.switchover(switchover(true), phase -> {}, queryTimeout()).map(last -> DONE)
+                : client.restart(status, node, request(true), queryTimeout()).map(reply -> DONE);
     }
 
     /**
      * Returns the timeout for a preliminary query. Like every step for one node, it gets the whole {@code --timeout},
      * but at least the default.
      */
-    private Duration question() {
-        Duration typed = invocation.timeoutOfEach(QUESTION);
-        return typed.compareTo(QUESTION) > 0 ? typed : QUESTION;
+    private Duration queryTimeout() {
+        Duration requested = invocation.timeoutOfEach(QUERY_TIMEOUT);
+        return requested.compareTo(QUERY_TIMEOUT) > 0 ? requested : QUERY_TIMEOUT;
     }
 
     private Outcome<String> restart(String node) {
-        tell("restarting", node);
+        printProgress("restarting", node);
         Duration timeout = invocation.timeoutOfEach(TIMEOUT);
         if (isSwitchedOver(node)) {
             return switchOver(node, timeout).then(last -> switchedOver(node, last));
@@ -168,7 +168,7 @@ final class RollingRestart {
                 .progressWaitOfEach(TIMEOUT)
                 .call(client, node, limit -> client.restart(status, node, request(false), limit))
                 .map(reply -> {
-                    tell(
+                    printProgress(
                             "restarted",
                             node + (plan.primary().equals(Optional.of(node)) ? " accepts writes again" : " is streaming again"));
                     return DONE;
@@ -181,9 +181,9 @@ final class RollingRestart {
      * becomes synchronous.
      */
     private Outcome<SwitchoverProgress> switchOver(String node, Duration timeout) {
-        Timeouts patience = Timeouts.of(timeout);
+        Timeouts waiting = Timeouts.of(timeout);
         Outcome<SwitchoverProgress> last = switchOverOnce();
-        while (last instanceof Outcome.Refused<SwitchoverProgress> && patience.rest()) {
+        while (last instanceof Outcome.Refused<SwitchoverProgress> && waiting.pauseBeforeRetry()) {
             last = awaitPossible(node).then(ready -> switchOverOnce());
         }
         return last;
@@ -191,7 +191,7 @@ final class RollingRestart {
 
     private Outcome<SwitchoverProgress> switchOverOnce() {
         ProgressWait wait = invocation.progressWaitOfEach(TIMEOUT);
-        Consumer<SwitchoverProgress> phases = wait.counting(this::tell);
+        Consumer<SwitchoverProgress> phases = wait.counting(this::printProgress);
         return wait.call(timeout -> client.switchover(switchover(false), phases, timeout));
     }
 
@@ -199,14 +199,14 @@ final class RollingRestart {
      * Fails if the node came back with older settings. A server that cannot start with the new settings falls back to
      * earlier ones, and the remaining nodes would do the same.
      */
-    private Outcome<String> requireItsSettings(String node) {
-        Timeouts patience = Timeouts.of(question());
-        Outcome<ServerFigures> told;
+    private Outcome<String> requireNewSettings(String node) {
+        Timeouts waiting = Timeouts.of(queryTimeout());
+        Outcome<ServerFigures> result;
         do {
-            told = figures(node, patience.left());
-        } while (told.obstacle().isPresent() && patience.rest());
-        if (!(told instanceof Outcome.Done<ServerFigures> done)) {
-            return new Outcome.Unknown<>(node + " was restarted, but did not report which settings it uses: " + told.obstacle().orElse(""));
+            result = serverStatistics(node, waiting.left());
+        } while (result.obstacle().isPresent() && waiting.pauseBeforeRetry());
+        if (!(result instanceof Outcome.Done<ServerFigures> done)) {
+            return new Outcome.Unknown<>(node + " was restarted, but did not report which settings it uses: " + result.obstacle().orElse(""));
         }
         String refusal = done.value().getSettingsRefusal();
         return refusal.isEmpty()
@@ -214,7 +214,7 @@ final class RollingRestart {
                 : new Outcome.Refused<>(node + " was restarted with the earlier settings version " + done.value().getSettingsVersion() + ": " + refusal);
     }
 
-    private Outcome<ServerFigures> figures(String node, Duration limit) {
+    private Outcome<ServerFigures> serverStatistics(String node, Duration limit) {
         return client.check(status, node, limit)
                 .then(reply -> reply.hasServer()
                         ? new Outcome.Done<>(reply.getServer())
@@ -226,24 +226,24 @@ final class RollingRestart {
         if (!last.getSucceeded()) {
             return new Outcome.Refused<>("the switchover failed: " + last.getDetail());
         }
-        ProgressWait patience = invocation.progressWaitOfEach(TIMEOUT);
+        ProgressWait waiting = invocation.progressWaitOfEach(TIMEOUT);
         List<String> missing;
         do {
-            missing = missing(node, patience);
-        } while (!missing.isEmpty() && patience.rest());
+            missing = missing(node, waiting);
+        } while (!missing.isEmpty() && waiting.pauseBeforeRetry());
         if (!missing.isEmpty()) {
             return new Outcome.Refused<>("the switchover succeeded, but " + String.join("; ", missing));
         }
-        tell("restarted", node + " is streaming again, and " + last.getPrimary() + " is the primary");
+        printProgress("restarted", node + " is streaming again, and " + last.getPrimary() + " is the primary");
         return new Outcome.Done<>(DONE);
     }
 
     private List<String> missing(String node, ProgressWait wait) {
-        if (!(client.status(wait.forOne(QUESTION)) instanceof Outcome.Done<ClusterStatus> now)) {
+        if (!(client.status(wait.requestTimeout(QUERY_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> now)) {
             return List.of("no agent is responding");
         }
         wait.observe(now.value(), node);
-        return Shortfall.of(now.value(), AwaitedState.parse("streaming=" + node));
+        return UnmetConditions.of(now.value(), AwaitedState.parse("streaming=" + node));
     }
 
     private static SwitchoverRequest switchover(boolean isDryRun) {
@@ -262,13 +262,13 @@ final class RollingRestart {
                 .build();
     }
 
-    private void tell(SwitchoverProgress phase) {
+    private void printProgress(SwitchoverProgress phase) {
         if (!phase.getFinished()) {
-            tell(phase.getPhase(), phase.getDetail());
+            printProgress(phase.getPhase(), phase.getDetail());
         }
     }
 
-    private void tell(String phase, String detail) {
+    private void printProgress(String phase, String detail) {
         invocation.progress(ProgressLine.of(clock.elapsed().toMillis(), phase, detail));
     }
 }

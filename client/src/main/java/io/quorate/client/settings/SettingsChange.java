@@ -29,9 +29,9 @@ import picocli.CommandLine.ParameterException;
  */
 public final class SettingsChange {
     private static final char UNREADABLE = '\uFFFD';
-    private static final Duration QUESTION = Duration.ofSeconds(3);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration CHANGE = Duration.ofSeconds(20);
-    private static final Duration TAKEN = Duration.ofSeconds(15);
+    private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(15);
 
     private final Invocation invocation;
     private final CommandLine command;
@@ -66,12 +66,12 @@ public final class SettingsChange {
      * @param edit derives the new settings from the retained versions; it throws IllegalArgumentException for invalid
      *     input
      */
-    public ExitCode run(ClusterClient client, Function<KeptSettings, SettingsDraft> edit) {
-        Outcome<SettingsHistory> known = client.settings(invocation.timeout(QUESTION));
-        return invocation.report(known, history -> change(client, KeptSettings.of(history), edit));
+    public ExitCode run(ClusterClient client, Function<RetainedSettings, SettingsDraft> edit) {
+        Outcome<SettingsHistory> known = client.settings(invocation.timeout(QUERY_TIMEOUT));
+        return invocation.report(known, history -> change(client, RetainedSettings.of(history), edit));
     }
 
-    private ExitCode change(ClusterClient client, KeptSettings kept, Function<KeptSettings, SettingsDraft> edit) {
+    private ExitCode change(ClusterClient client, RetainedSettings kept, Function<RetainedSettings, SettingsDraft> edit) {
         SettingsVersion last = kept.last();
         if (options.version != null && options.version != last.getNumber()) {
             invocation.progress("clusterctl: refused: the current settings version is " + last.getNumber() + ", not " + options.version);
@@ -80,8 +80,8 @@ public final class SettingsChange {
         SettingsDraft draft = edited(kept, edit);
         SettingsDifference difference = SettingsDifference.between(SettingsDraft.of(last), draft);
         requireReadable(difference);
-        if (difference.isNone()) {
-            tell(last, difference, new TreeMap<>());
+        if (difference.isEmpty()) {
+            printResult(last, difference, new TreeMap<>());
             return ExitCode.OK;
         }
         ChangeSettingsRequest request = ChangeSettingsRequest.newBuilder()
@@ -112,52 +112,52 @@ public final class SettingsChange {
                 });
     }
 
-    private SettingsDraft edited(KeptSettings kept, Function<KeptSettings, SettingsDraft> edit) {
+    private SettingsDraft edited(RetainedSettings kept, Function<RetainedSettings, SettingsDraft> edit) {
         try {
             return edit.apply(kept);
-        } catch (IllegalArgumentException wrong) {
-            throw new ParameterException(command, String.valueOf(wrong.getMessage()), wrong);
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(command, String.valueOf(e.getMessage()), e);
         }
     }
 
     private ExitCode done(ClusterClient client, ChangeSettingsReply reply, SettingsDifference difference) {
         reply.getNotesList().forEach(note -> invocation.progress("clusterctl: " + note));
         SettingsVersion version = reply.getVersion();
-        tell(version, difference, options.isDryRun ? new TreeMap<>() : taken(client, version.getNumber()));
+        printResult(version, difference, options.isDryRun ? new TreeMap<>() : awaitApplied(client, version.getNumber()));
         return ExitCode.OK;
     }
 
     /** Waits until every responding server has applied the version, and returns the last report of each node. */
-    private SortedMap<String, NodeAnswer> taken(ClusterClient client, long version) {
-        if (!(invocation.statusFirst(client, QUESTION) instanceof Outcome.Done<ClusterStatus> status)) {
+    private SortedMap<String, NodeAnswer> awaitApplied(ClusterClient client, long version) {
+        if (!(invocation.statusFirst(client, QUERY_TIMEOUT) instanceof Outcome.Done<ClusterStatus> status)) {
             return new TreeMap<>();
         }
-        Timeouts patience = Timeouts.of(invocation.timeout(TAKEN));
-        List<String> told = List.of();
+        Timeouts waiting = Timeouts.of(invocation.timeout(APPLY_TIMEOUT));
+        List<String> printed = List.of();
         SortedMap<String, NodeAnswer> nodes;
         List<String> behind;
         do {
-            nodes = client.check(status.value(), patience.forOne(QUESTION));
+            nodes = client.check(status.value(), waiting.requestTimeout(QUERY_TIMEOUT));
             behind = SettingsText.behind(version, nodes);
-            if (!behind.equals(told)) {
-                told = behind;
+            if (!behind.equals(printed)) {
+                printed = behind;
                 invocation.progress(
                         behind.isEmpty()
                                 ? "every responding server has applied the settings"
                                 : "waiting for " + String.join(", ", behind));
             }
-        } while (!behind.isEmpty() && patience.rest());
+        } while (!behind.isEmpty() && waiting.pauseBeforeRetry());
         if (!behind.isEmpty()) {
             invocation.progress("clusterctl: the settings have not been applied yet by " + String.join(", ", behind) + ": run 'clusterctl status' for the reason");
         }
         return nodes;
     }
 
-    private void tell(SettingsVersion version, SettingsDifference difference, SortedMap<String, NodeAnswer> nodes) {
-        SettingsText text = new SettingsText(invocation.style(), TimeOfDay.clock(invocation.isForPrograms()));
+    private void printResult(SettingsVersion version, SettingsDifference difference, SortedMap<String, NodeAnswer> nodes) {
+        SettingsText text = new SettingsText(invocation.style(), TimeOfDay.clock(invocation.isMachineReadable()));
         invocation.result(
                 () -> SettingsText.changedJson(version, options.isDryRun, difference, nodes),
-                () -> difference.isNone()
+                () -> difference.isEmpty()
                         ? "nothing to change: version " + version.getNumber() + " already has these settings\n"
                         : text.changed(version, options.isDryRun, difference, nodes));
     }

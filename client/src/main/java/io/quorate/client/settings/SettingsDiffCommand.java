@@ -44,13 +44,13 @@ final class SettingsDiffCommand implements Callable<Integer> {
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.settings(invocation.timeout(TIMEOUT)), this::tell)
+                    .report(client.settings(invocation.timeout(TIMEOUT)), this::printResult)
                     .number();
         }
     }
 
-    private ExitCode tell(SettingsHistory history) {
-        KeptSettings kept = KeptSettings.of(history);
+    private ExitCode printResult(SettingsHistory history) {
+        RetainedSettings kept = RetainedSettings.of(history);
         long last = kept.last().getNumber();
         SettingsVersion before = kept.get(spec.commandLine(), from == null ? Math.max(0, last - 1) : from);
         SettingsVersion after = kept.get(spec.commandLine(), to == null ? last : to);

@@ -43,7 +43,7 @@ public record SettingsDifference(List<String> removed, List<String> added, Set<S
         return new SettingsDifference(List.copyOf(removed), List.copyOf(added), topics);
     }
 
-    public boolean isNone() {
+    public boolean isEmpty() {
         return topics.isEmpty();
     }
 

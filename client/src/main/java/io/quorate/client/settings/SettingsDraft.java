@@ -32,7 +32,7 @@ public record SettingsDraft(
     private static final String SLOT = "slot ";
 
     /** The parameter whose trailing spaces are significant, and therefore are not stripped. */
-    private static final String PREFIX = "log_line_prefix";
+    private static final String LOG_LINE_PREFIX = "log_line_prefix";
 
     private static final Pattern ASSIGNMENT = Pattern.compile("([A-Za-z_][A-Za-z0-9_$.]*)\\s*=\\s*(.*)");
     private static final Pattern QUOTED = Pattern.compile("'((?:[^'\\\\]|''|\\\\.)*)'\\s*(?:#.*)?");
@@ -40,7 +40,7 @@ public record SettingsDraft(
     private static final Pattern HBA = Pattern.compile("(?:host|hostssl|hostnossl|hostgssenc|hostnogssenc|local)\\s.*");
 
     /** Matches a pg_hba.conf rule that rejects all clients, or all clients of one address family. */
-    private static final Pattern REFUSAL_OF_ALL = Pattern.compile(
+    private static final Pattern REJECT_ALL = Pattern.compile(
             "host\\s+(?:all|replication)\\s+all\\s+(?:all|0\\.0\\.0\\.0(?:/0|\\s+0\\.0\\.0\\.0)|::0?/0)\\s+reject");
 
     public SettingsDraft {
@@ -73,7 +73,7 @@ public record SettingsDraft(
         SortedMap<String, String> changed = new TreeMap<>(parameters);
         String name = assignment.substring(0, equals).strip().toLowerCase(Locale.ROOT);
         String value = assignment.substring(equals + 1);
-        changed.put(name, name.equals(PREFIX) ? value.stripLeading() : value.strip());
+        changed.put(name, name.equals(LOG_LINE_PREFIX) ? value.stripLeading() : value.strip());
         return new SettingsDraft(changed, hbaLines, identLines, slots);
     }
 
@@ -97,10 +97,10 @@ public record SettingsDraft(
      */
     public SettingsDraft withHba(String line) {
         int end = hbaLines.size();
-        boolean isLast = REFUSAL_OF_ALL.matcher(line.strip()).matches();
+        boolean isLast = REJECT_ALL.matcher(line.strip()).matches();
         while (!isLast
                 && end > 0
-                && REFUSAL_OF_ALL.matcher(hbaLines.get(end - 1)).matches()) {
+                && REJECT_ALL.matcher(hbaLines.get(end - 1)).matches()) {
             end--;
         }
         List<String> changed = new ArrayList<>(hbaLines);

@@ -43,7 +43,7 @@ final class SettingsEditCommand implements Callable<Integer> {
     private final SettingsChange.Options options = new SettingsChange.Options();
 
     /** The temporary file with the edited text, which is kept until the settings have been recorded. */
-    private Optional<Path> typed = Optional.empty();
+    private Optional<Path> editedFile = Optional.empty();
 
     SettingsEditCommand(Invocation invocation) {
         this.invocation = invocation;
@@ -58,7 +58,7 @@ final class SettingsEditCommand implements Callable<Integer> {
             isRecorded = end == ExitCode.OK && !options.isDryRun;
             return end.number();
         } finally {
-            leave(isRecorded);
+            cleanUp(isRecorded);
         }
     }
 
@@ -66,11 +66,11 @@ final class SettingsEditCommand implements Callable<Integer> {
      * Deletes the temporary file if the settings were recorded. Otherwise keeps it, so that one error does not lose all
      * edits.
      */
-    private void leave(boolean isRecorded) {
-        if (typed.isPresent() && isRecorded) {
-            delete(typed.get());
+    private void cleanUp(boolean isRecorded) {
+        if (editedFile.isPresent() && isRecorded) {
+            delete(editedFile.get());
         } else {
-            typed.ifPresent(draft -> invocation.progress(
+            editedFile.ifPresent(draft -> invocation.progress(
                     "clusterctl: your edits are saved in " + draft + "; to apply them, run 'clusterctl settings edit --file " + draft + "'"));
         }
     }
@@ -83,7 +83,7 @@ final class SettingsEditCommand implements Callable<Integer> {
         }
     }
 
-    private List<String> text(KeptSettings kept) {
+    private List<String> text(RetainedSettings kept) {
         try {
             if (file == null) {
                 return edited(kept);
@@ -94,7 +94,7 @@ final class SettingsEditCommand implements Callable<Integer> {
         }
     }
 
-    private List<String> edited(KeptSettings kept) throws IOException {
+    private List<String> edited(RetainedSettings kept) throws IOException {
         List<String> lines = new ArrayList<>(List.of(
                 "# Cluster-wide PostgreSQL settings, version " + kept.last().getNumber() + ".",
                 "# Parameters as in postgresql.conf: work_mem = '64MB'",
@@ -114,7 +114,7 @@ final class SettingsEditCommand implements Callable<Integer> {
             delete(draft);
             throw failed;
         }
-        typed = Optional.of(draft);
+        editedFile = Optional.of(draft);
         return linesOf(draft);
     }
 

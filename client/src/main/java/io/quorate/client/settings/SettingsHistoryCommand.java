@@ -28,13 +28,13 @@ final class SettingsHistoryCommand implements Callable<Integer> {
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.settings(invocation.timeout(TIMEOUT)), this::tell)
+                    .report(client.settings(invocation.timeout(TIMEOUT)), this::printResult)
                     .number();
         }
     }
 
-    private ExitCode tell(SettingsHistory history) {
-        SettingsText text = new SettingsText(invocation.style(), TimeOfDay.clock(invocation.isForPrograms()));
+    private ExitCode printResult(SettingsHistory history) {
+        SettingsText text = new SettingsText(invocation.style(), TimeOfDay.clock(invocation.isMachineReadable()));
         invocation.result(
                 () -> text.historyJson(history.getVersionsList()), () -> text.history(history.getVersionsList()));
         return invocation.confirmed(history.getSource(), "a newer settings version may exist");

@@ -37,18 +37,18 @@ final class SettingsShowCommand implements Callable<Integer> {
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.settings(invocation.timeout(TIMEOUT)), history -> tell(client, history))
+                    .report(client.settings(invocation.timeout(TIMEOUT)), history -> printResult(client, history))
                     .number();
         }
     }
 
-    private ExitCode tell(ClusterClient client, SettingsHistory history) {
-        SettingsVersion last = KeptSettings.of(history).last();
+    private ExitCode printResult(ClusterClient client, SettingsHistory history) {
+        SettingsVersion last = RetainedSettings.of(history).last();
         SortedMap<String, NodeAnswer> nodes =
                 invocation.statusFirst(client, TIMEOUT) instanceof Outcome.Done<ClusterStatus> status
                         ? client.check(status.value(), invocation.timeout(TIMEOUT))
                         : new TreeMap<>();
-        SettingsText text = new SettingsText(invocation.style(), TimeOfDay.clock(invocation.isForPrograms()));
+        SettingsText text = new SettingsText(invocation.style(), TimeOfDay.clock(invocation.isMachineReadable()));
         invocation.result(() -> text.showJson(last, nodes), () -> text.show(last, nodes));
         return invocation.confirmed(history.getSource(), "a newer settings version may exist");
     }

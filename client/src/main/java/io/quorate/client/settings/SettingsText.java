@@ -5,7 +5,7 @@ import io.quorate.client.Outcome;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.output.Style;
 import io.quorate.client.output.TextTable;
-import io.quorate.client.output.Words;
+import io.quorate.client.output.DisplayNames;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.PendingRestart;
 import io.quorate.proto.v1.SettingsVersion;
@@ -95,7 +95,7 @@ public record SettingsText(Style style, LongFunction<String> clock) {
         StringBuilder text = new StringBuilder();
         difference.removed().forEach(line -> text.append(style.red("- " + line)).append('\n'));
         difference.added().forEach(line -> text.append(style.bold("+ " + line)).append('\n'));
-        return difference.isNone() ? "no difference\n" : text.toString();
+        return difference.isEmpty() ? "no difference\n" : text.toString();
     }
 
     /** Returns the result of a settings change. */
@@ -167,7 +167,7 @@ public record SettingsText(Style style, LongFunction<String> clock) {
             SettingsVersion version, boolean isDryRun, SettingsDifference difference, Map<String, NodeAnswer> nodes) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("version", version.getNumber());
-            fields.field("changed", !isDryRun && !difference.isNone());
+            fields.field("changed", !isDryRun && !difference.isEmpty());
             writeDifference(fields, difference);
             writeNodes(fields, nodes);
         }));
@@ -182,7 +182,7 @@ public record SettingsText(Style style, LongFunction<String> clock) {
         boolean isSet = version.getNumber() > 0;
         json.field("version", version.getNumber());
         json.field("time", isSet ? clock.apply(version.getChangedAtMs()) : null);
-        json.field("requested_by", Words.orNull(version.getRequestedBy()));
+        json.field("requested_by", DisplayNames.orNull(version.getRequestedBy()));
         json.object("parameters", parameters -> {
             for (var parameter : version.getParametersList()) {
                 parameters.field(parameter.getName(), parameter.getValue());
@@ -194,8 +194,8 @@ public record SettingsText(Style style, LongFunction<String> clock) {
             for (var slot : version.getSlotsList()) {
                 slots.object(fields -> {
                     fields.field("name", slot.getName());
-                    fields.field("database", Words.orNull(slot.getDatabase()));
-                    fields.field("plugin", Words.orNull(slot.getPlugin()));
+                    fields.field("database", DisplayNames.orNull(slot.getDatabase()));
+                    fields.field("plugin", DisplayNames.orNull(slot.getPlugin()));
                 });
             }
         });

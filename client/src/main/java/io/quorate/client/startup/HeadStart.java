@@ -36,7 +36,7 @@ public final class HeadStart {
 
     /** Starts the warm-up for TLS. Call this after the security providers have been selected. */
     public static void forKeys() {
-        begin("head-start-keys", HeadStart::makeKey);
+        begin("head-start-keys", HeadStart::generateKey);
     }
 
     /** Triggers the one-time initialization that the first call needs. The returned objects are not used. */
@@ -57,7 +57,7 @@ public final class HeadStart {
      * Generates a throwaway key pair. The first key takes much longer than later ones, because the arithmetic is
      * compiled meanwhile and newer JDKs precompute a table for the curve.
      */
-    static KeyPair makeKey() throws GeneralSecurityException {
+    static KeyPair generateKey() throws GeneralSecurityException {
         KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
         keys.initialize(new ECGenParameterSpec("secp256r1"));
         return keys.generateKeyPair();

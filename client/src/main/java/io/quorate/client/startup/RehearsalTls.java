@@ -27,7 +27,7 @@ import javax.net.ssl.SSLServerSocket;
  */
 public final class RehearsalTls implements AutoCloseable {
     private static final String PASSWORD = "rehearsal";
-    private static final long LONGEST_KEYTOOL_SECONDS = 60;
+    private static final long KEYTOOL_TIMEOUT_SECONDS = 60;
 
     private final SSLServerSocket socket;
     private final Endpoint agent;
@@ -73,7 +73,7 @@ public final class RehearsalTls implements AutoCloseable {
                 .redirectOutput(directory.resolve("keytool.log").toFile())
                 .start();
         try {
-            if (!keytool.waitFor(LONGEST_KEYTOOL_SECONDS, TimeUnit.SECONDS) || keytool.exitValue() != 0) {
+            if (!keytool.waitFor(KEYTOOL_TIMEOUT_SECONDS, TimeUnit.SECONDS) || keytool.exitValue() != 0) {
                 throw new IOException("keytool could not generate a key: " + Files.readString(directory.resolve("keytool.log")));
             }
         } catch (InterruptedException e) {
@@ -124,12 +124,12 @@ public final class RehearsalTls implements AutoCloseable {
         while (!socket.isClosed()) {
             Socket outside = socket.accept();
             Socket inside = new Socket(agent.host(), agent.port());
-            start(() -> pass(outside.getInputStream(), inside.getOutputStream()));
-            start(() -> pass(inside.getInputStream(), outside.getOutputStream()));
+            start(() -> forward(outside.getInputStream(), inside.getOutputStream()));
+            start(() -> forward(inside.getInputStream(), outside.getOutputStream()));
         }
     }
 
-    private static void pass(InputStream from, OutputStream to) throws IOException {
+    private static void forward(InputStream from, OutputStream to) throws IOException {
         try (from;
                 to) {
             from.transferTo(to);

@@ -35,7 +35,7 @@ public record ConnectionUri(Optional<String> database, Optional<String> user, bo
 
     /** Returns a URI for psql and other libpq clients (PostgreSQL manual, section 34.1.1.2). */
     public String libpq(ClusterStatus status) {
-        return "postgresql://" + user.map(name -> encoded(name) + "@").orElse("") + place(status)
+        return "postgresql://" + user.map(name -> encoded(name) + "@").orElse("") + hostsAndDatabase(status)
                 + (isReadOnly ? "?target_session_attrs=prefer-standby" : "?target_session_attrs=read-write")
                 + "&connect_timeout=" + CONNECT_SECONDS;
     }
@@ -53,7 +53,7 @@ public record ConnectionUri(Optional<String> database, Optional<String> user, bo
         user.ifPresent(name -> parameters.add("user=" + encoded(name)));
         parameters.add("connectTimeout=" + CONNECT_SECONDS);
         parameters.add("tcpKeepAlive=true");
-        return "jdbc:postgresql://" + place(status) + "?" + String.join("&", parameters);
+        return "jdbc:postgresql://" + hostsAndDatabase(status) + "?" + String.join("&", parameters);
     }
 
     /** Returns the connection string and its hosts as a JSON object. */
@@ -64,7 +64,7 @@ public record ConnectionUri(Optional<String> database, Optional<String> user, bo
         }));
     }
 
-    private String place(ClusterStatus status) {
+    private String hostsAndDatabase(ClusterStatus status) {
         return String.join(",", hosts(status)) + "/"
                 + database.map(ConnectionUri::encoded).orElse("");
     }

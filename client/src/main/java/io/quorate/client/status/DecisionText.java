@@ -4,7 +4,7 @@ import io.quorate.client.output.JsonText;
 import io.quorate.client.output.Style;
 import io.quorate.client.output.TextTable;
 import io.quorate.client.output.TextTable.Cell;
-import io.quorate.client.output.Words;
+import io.quorate.client.output.DisplayNames;
 import io.quorate.common.EventCode;
 import io.quorate.proto.v1.LoggedDecision;
 import io.quorate.proto.v1.NumberedDecision;
@@ -51,7 +51,7 @@ public record DecisionText(Style style, LongFunction<String> clock) {
     }
 
     /** Returns each decision followed by the facts that it was based on. */
-    public String story(List<NumberedDecision> decisions) {
+    public String withFacts(List<NumberedDecision> decisions) {
         if (decisions.isEmpty()) {
             return NOTHING;
         }
@@ -98,12 +98,12 @@ public record DecisionText(Style style, LongFunction<String> clock) {
         json.field("time", time(decision));
         json.field("node", decision.getNode());
         json.field("epoch", decision.getEpoch());
-        json.field("rule", Words.orNull(decision.getRule()));
+        json.field("rule", DisplayNames.orNull(decision.getRule()));
         boolean hasCode =
                 decision.getRule().isEmpty() && decision.getRequestedBy().isEmpty();
         json.field("code", hasCode ? EventCode.idOf(decision.getWhat(), decision.getFactsList()) : null);
         json.field("what", decision.getWhat());
         json.texts("facts", EventCode.withoutCode(decision.getFactsList()));
-        json.field("requested_by", Words.orNull(decision.getRequestedBy()));
+        json.field("requested_by", DisplayNames.orNull(decision.getRequestedBy()));
     }
 }

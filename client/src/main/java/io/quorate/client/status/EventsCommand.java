@@ -53,7 +53,7 @@ public final class EventsCommand implements Callable<Integer> {
         }
         try (ClusterClient client = invocation.connect()) {
             Outcome<DecisionLog> first = client.decisions(0, invocation.timeout(TIMEOUT));
-            ExitCode code = invocation.report(first, this::tell);
+            ExitCode code = invocation.report(first, this::printResult);
             if (follows && first instanceof Outcome.Done<DecisionLog> done) {
                 follow(client, done.value());
             }
@@ -61,7 +61,7 @@ public final class EventsCommand implements Callable<Integer> {
         }
     }
 
-    private ExitCode tell(DecisionLog log) {
+    private ExitCode printResult(DecisionLog log) {
         List<NumberedDecision> all = log.getDecisionsList();
         List<NumberedDecision> latest = last == 0 ? all : all.subList(Math.max(0, all.size() - last), all.size());
         invocation.result(() -> text().json(latest), () -> text().table(latest));
@@ -96,6 +96,6 @@ public final class EventsCommand implements Callable<Integer> {
     }
 
     private DecisionText text() {
-        return new DecisionText(invocation.style(), TimeOfDay.clock(invocation.isForPrograms()));
+        return new DecisionText(invocation.style(), TimeOfDay.clock(invocation.isMachineReadable()));
     }
 }

@@ -53,38 +53,38 @@ public final class ExplainCommand implements Callable<Integer> {
     public Integer call() {
         boolean isAboutNode = WHY_NOT.equals(subject);
         if (isAboutNode != (node != null)) {
-            throw wrong(isAboutNode ? "why-not requires a node name" : "unexpected argument '" + node + "'");
+            throw usageError(isAboutNode ? "why-not requires a node name" : "unexpected argument '" + node + "'");
         }
         long number = subject == null || isAboutNode ? 0 : number(subject);
         try (ClusterClient client = invocation.connect()) {
             Duration timeout = invocation.timeout(TIMEOUT);
             ExitCode code = node == null
-                    ? invocation.report(client.decisions(0, timeout), log -> tell(log, number))
-                    : invocation.report(client.explain(node, timeout), this::tell);
+                    ? invocation.report(client.decisions(0, timeout), log -> printResult(log, number))
+                    : invocation.report(client.explain(node, timeout), this::printResult);
             return code.number();
         }
     }
 
-    private ExitCode tell(NodeExplanation explanation) {
+    private ExitCode printResult(NodeExplanation explanation) {
         invocation.result(() -> ExplanationText.json(explanation), () -> ExplanationText.text(explanation));
         return invocation.confirmed(explanation.getSource(), "the explanation may be out of date");
     }
 
-    private ExitCode tell(DecisionLog log, long number) {
+    private ExitCode printResult(DecisionLog log, long number) {
         List<NumberedDecision> all = log.getDecisionsList();
         List<NumberedDecision> wanted = number == 0
                 ? ChangeOfPrimary.of(all)
                 : all.stream().filter(each -> each.getNumber() == number).toList();
         if (wanted.isEmpty() && number != 0) {
-            invocation.progress("clusterctl: event " + number + " does not exist" + kept(all));
+            invocation.progress("clusterctl: event " + number + " does not exist" + describeRetained(all));
             return ExitCode.USAGE;
         }
-        DecisionText text = new DecisionText(invocation.style(), TimeOfDay.clock(invocation.isForPrograms()));
-        invocation.result(() -> text.json(wanted), () -> text.story(wanted));
+        DecisionText text = new DecisionText(invocation.style(), TimeOfDay.clock(invocation.isMachineReadable()));
+        invocation.result(() -> text.json(wanted), () -> text.withFacts(wanted));
         return invocation.confirmed(log.getSource(), "later decisions may be missing");
     }
 
-    private static String kept(List<NumberedDecision> all) {
+    private static String describeRetained(List<NumberedDecision> all) {
         return all.isEmpty()
                 ? ": no events have been recorded yet"
                 : ": the retained events are " + all.get(0).getNumber() + " to " + all.get(all.size() - 1).getNumber();
@@ -92,12 +92,12 @@ public final class ExplainCommand implements Callable<Integer> {
 
     private long number(String text) {
         if (!text.matches("[1-9][0-9]{0,17}")) {
-            throw wrong("invalid value \"" + text + "\" for EVENT: expected an event number or " + WHY_NOT);
+            throw usageError("invalid value \"" + text + "\" for EVENT: expected an event number or " + WHY_NOT);
         }
         return Long.parseLong(text);
     }
 
-    private ParameterException wrong(String what) {
-        return new ParameterException(spec.commandLine(), what);
+    private ParameterException usageError(String message) {
+        return new ParameterException(spec.commandLine(), message);
     }
 }

@@ -27,12 +27,12 @@ public final class HistoryCommand implements Callable<Integer> {
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.history(invocation.timeout(TIMEOUT)), this::tell)
+                    .report(client.history(invocation.timeout(TIMEOUT)), this::printResult)
                     .number();
         }
     }
 
-    private ExitCode tell(ClusterHistory history) {
+    private ExitCode printResult(ClusterHistory history) {
         invocation.result(() -> HistoryText.json(history), () -> HistoryText.table(history, invocation.style()));
         return invocation.confirmed(history.getSource(), "later promotions may be missing");
     }

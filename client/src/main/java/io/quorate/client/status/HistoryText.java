@@ -4,7 +4,7 @@ import io.quorate.client.output.JsonText;
 import io.quorate.client.output.Style;
 import io.quorate.client.output.TextTable;
 import io.quorate.client.output.TextTable.Cell;
-import io.quorate.client.output.Words;
+import io.quorate.client.output.DisplayNames;
 import io.quorate.common.ByteText;
 import io.quorate.common.LsnText;
 import io.quorate.common.PromotionCause;
@@ -118,7 +118,7 @@ public final class HistoryText {
         json.field("parent_timeline", Integer.toUnsignedLong(promotion.getParentTimeline()));
         json.field("fork_lsn", LsnText.of(promotion.getForkLsn()));
         json.field("lost_bytes", promotion.getLostBytes());
-        json.field("reason", Words.orNull(promotion.getReason()));
+        json.field("reason", DisplayNames.orNull(promotion.getReason()));
         json.field("reason_code", cause.code());
     }
 }

@@ -28,20 +28,20 @@ public final class LeaseCommand implements Callable<Integer> {
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.status(invocation.timeout(TIMEOUT)), this::tell)
+                    .report(client.status(invocation.timeout(TIMEOUT)), this::printResult)
                     .number();
         }
     }
 
-    private ExitCode tell(ClusterStatus status) {
+    private ExitCode printResult(ClusterStatus status) {
         invocation.result(() -> LeaseText.json(status), () -> LeaseText.table(status, invocation.style()));
         if (status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
             invocation.progress("clusterctl: this result was not confirmed by a majority: another node may hold the lease by now");
             return ExitCode.NO_QUORUM;
         }
-        boolean holds = status.getMembersList().stream()
+        boolean isSafe = status.getMembersList().stream()
                 .flatMap(member -> LeaseText.figures(member).stream())
                 .allMatch(figures -> figures.getNotElectable().isEmpty());
-        return holds ? ExitCode.OK : ExitCode.DEGRADED;
+        return isSafe ? ExitCode.OK : ExitCode.DEGRADED;
     }
 }

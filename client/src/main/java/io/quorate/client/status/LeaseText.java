@@ -33,7 +33,7 @@ public final class LeaseText {
             "WORST",
             "LEAST LEASE",
             "ARITHMETIC");
-    private static final Set<String> RIGHT =
+    private static final Set<String> RIGHT_ALIGNED =
             Set.of("LEFT", "MARGIN", "STOP TIME", "WORST TRIAL", "TRIALS", "ROUND TRIP", "WORST", "LEAST LEASE");
     private static final double MILLION = 1_000_000;
 
@@ -41,17 +41,17 @@ public final class LeaseText {
 
     /** Returns a summary and a table of the nodes. Each line ends with a line feed. */
     public static String table(ClusterStatus status, Style style) {
-        TextTable table = new TextTable(HEADINGS, RIGHT);
+        TextTable table = new TextTable(HEADINGS, RIGHT_ALIGNED);
         status.getMembersList().forEach(member -> table.add(row(status, member, style)));
         return header(status) + "\n" + table.render();
     }
 
     /** Returns the lease statistics that the member reported, or empty for a witness or an unreachable node. */
     public static Optional<LeaseFigures> figures(MemberStatus member) {
-        boolean isThere = member.getReachable()
+        boolean isReported = member.getReachable()
                 && member.hasStatus()
                 && member.getStatus().hasLeaseFigures();
-        return isThere ? Optional.of(member.getStatus().getLeaseFigures()) : Optional.empty();
+        return isReported ? Optional.of(member.getStatus().getLeaseFigures()) : Optional.empty();
     }
 
     private static String header(ClusterStatus status) {

@@ -1,7 +1,7 @@
 package io.quorate.client.status;
 
 import io.quorate.client.output.Style;
-import io.quorate.client.output.Words;
+import io.quorate.client.output.DisplayNames;
 import io.quorate.common.Durations;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.DurabilitySummary;
@@ -23,7 +23,7 @@ final class StatusHeader {
     }
 
     String render(ClusterStatus status) {
-        return agreed(status) + "\n" + details(status);
+        return summaryLine(status) + "\n" + details(status);
     }
 
     /** Returns all header lines except the first. */
@@ -40,7 +40,7 @@ final class StatusHeader {
         if (backups.isPresent()) {
             lines.append(backups(backups.get()));
         }
-        if (Words.isPaused(status.getPause()).orElse(false)) {
+        if (DisplayNames.isPaused(status.getPause()).orElse(false)) {
             lines.append(pause(status.getPause())).append('\n');
         }
         if (status.hasSwitchover()) {
@@ -53,7 +53,7 @@ final class StatusHeader {
     }
 
     /** Returns one line that says which node accepts writes, like the first line of the web page. */
-    String verdict(ClusterStatus status) {
+    String writableLine(ClusterStatus status) {
         WriteAvailability availability = WriteAvailability.of(status);
         return availability.writes() == WriteAvailability.Writes.YES
                 ? style.bold(availability.headline())
@@ -66,13 +66,13 @@ final class StatusHeader {
                 + (summary.level() == DurabilitySummary.Level.GOOD ? description : style.yellow(description));
     }
 
-    String agreed(ClusterStatus status) {
+    String summaryLine(ClusterStatus status) {
         String primary = status.getPrimary().isEmpty() ? style.red("none") : style.bold(status.getPrimary());
-        String paused = Words.isPaused(status.getPause())
+        String paused = DisplayNames.isPaused(status.getPause())
                 .map(isPaused -> isPaused ? style.yellow("yes") : "no")
                 .orElse("unknown");
         boolean isConfirmed = status.getSource() == StatusSource.STATUS_SOURCE_QUORUM;
-        String source = Words.source(status.getSource());
+        String source = DisplayNames.source(status.getSource());
         return "cluster "
                 + status.getCluster()
                 + "   epoch "
@@ -104,7 +104,7 @@ final class StatusHeader {
     }
 
     private String backups(BackupState state) {
-        StringBuilder lines = new StringBuilder(state.alarms().isEmpty() ? state.words() : style.yellow(state.words()));
+        StringBuilder lines = new StringBuilder(state.alarms().isEmpty() ? state.summary() : style.yellow(state.summary()));
         state.work().forEach(work -> lines.append('\n').append(work));
         return lines.append('\n').toString();
     }

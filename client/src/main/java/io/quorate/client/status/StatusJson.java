@@ -1,7 +1,7 @@
 package io.quorate.client.status;
 
 import io.quorate.client.output.JsonText;
-import io.quorate.client.output.Words;
+import io.quorate.client.output.DisplayNames;
 import io.quorate.common.Operation;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.MemberState;
@@ -32,23 +32,23 @@ public final class StatusJson {
     }
 
     private static void write(JsonText json, ClusterStatus status) throws IOException {
-        json.field("cluster", Words.orNull(status.getCluster()));
+        json.field("cluster", DisplayNames.orNull(status.getCluster()));
         json.field("epoch", status.getEpoch());
-        json.field("primary", Words.orNull(status.getPrimary()));
-        json.flag("paused", Words.isPaused(status.getPause()));
-        json.field("durability", Words.durability(status.getSettings().getDurability()));
+        json.field("primary", DisplayNames.orNull(status.getPrimary()));
+        json.flag("paused", DisplayNames.isPaused(status.getPause()));
+        json.field("durability", DisplayNames.durability(status.getSettings().getDurability()));
         json.flag(
                 "eager_failover",
                 Optional.of(status.getSettings().getEagerFailover()).filter(isOn -> status.hasSettings()));
         writeSync(json, status);
-        json.field("source", Words.source(status.getSource()));
-        json.field("coordinator", Words.orNull(status.getCoordinator()));
-        json.field("answered_by", Words.orNull(status.getAnsweredBy()));
+        json.field("source", DisplayNames.source(status.getSource()));
+        json.field("coordinator", DisplayNames.orNull(status.getCoordinator()));
+        json.field("answered_by", DisplayNames.orNull(status.getAnsweredBy()));
         // Written as a string, because most JSON parsers round integers beyond 53 bits.
         json.field("system_identifier", systemIdentifier(status.getSystemIdentifier()));
         json.object("pause", pause -> {
-            pause.field("state", Words.pauseState(status.getPause()));
-            pause.field("requested_by", Words.orNull(status.getPause().getRequestedBy()));
+            pause.field("state", DisplayNames.pauseState(status.getPause()));
+            pause.field("requested_by", DisplayNames.orNull(status.getPause().getRequestedBy()));
         });
         writeLease(json, status);
         json.array("members", members -> {
@@ -73,7 +73,7 @@ public final class StatusJson {
 
     private static void writeSync(JsonText json, ClusterStatus status) throws IOException {
         if (!status.hasSync()) {
-            json.nothing("sync");
+            json.nullField("sync");
             return;
         }
         SyncReplication recorded = status.getSync();
@@ -100,11 +100,11 @@ public final class StatusJson {
 
     private static void writeLease(JsonText json, ClusterStatus status) throws IOException {
         if (!status.hasLease()) {
-            json.nothing("lease");
+            json.nullField("lease");
             return;
         }
         json.object("lease", lease -> {
-            lease.field("holder", Words.orNull(status.getLease().getHolder()));
+            lease.field("holder", DisplayNames.orNull(status.getLease().getHolder()));
             lease.field("epoch", status.getLease().getEpoch());
             lease.number(
                     "remaining_ms",
@@ -136,41 +136,41 @@ public final class StatusJson {
 
     private static void writeSwitchover(JsonText json, ClusterStatus status) throws IOException {
         if (!status.hasSwitchover()) {
-            json.nothing("switchover");
+            json.nullField("switchover");
             return;
         }
         Switchover pending = status.getSwitchover();
         json.object("switchover", switchover -> {
             switchover.field("id", pending.getId());
-            switchover.field("kind", Words.switchoverKind(pending.getKind()));
-            switchover.field("from", Words.orNull(pending.getFrom()));
-            switchover.field("to", Words.orNull(pending.getTo()));
-            switchover.field("requested_by", Words.orNull(pending.getRequestedBy()));
+            switchover.field("kind", DisplayNames.switchoverKind(pending.getKind()));
+            switchover.field("from", DisplayNames.orNull(pending.getFrom()));
+            switchover.field("to", DisplayNames.orNull(pending.getTo()));
+            switchover.field("requested_by", DisplayNames.orNull(pending.getRequestedBy()));
         });
     }
 
     private static void writeRelease(JsonText json, ClusterStatus status) throws IOException {
         if (!status.hasRelease()) {
-            json.nothing("release");
+            json.nullField("release");
             return;
         }
         json.object("release", release -> {
-            release.field("node", Words.orNull(status.getRelease().getHolder()));
-            release.field("requested_by", Words.orNull(status.getRelease().getRequestedBy()));
+            release.field("node", DisplayNames.orNull(status.getRelease().getHolder()));
+            release.field("requested_by", DisplayNames.orNull(status.getRelease().getRequestedBy()));
             release.field("finished", status.getRelease().getIsFinished());
         });
     }
 
-    private static void writeBackups(JsonText json, Optional<BackupState> told) throws IOException {
-        if (told.isEmpty()) {
-            json.nothing("backups");
+    private static void writeBackups(JsonText json, Optional<BackupState> reported) throws IOException {
+        if (reported.isEmpty()) {
+            json.nullField("backups");
             return;
         }
-        BackupState state = told.get();
+        BackupState state = reported.get();
         json.object("backups", backups -> {
-            backups.field("wanted", state.areWanted());
+            backups.field("wanted", state.areEnabled());
             backups.number("backup_age_ms", state.backupAge());
-            backups.number("proof_age_ms", state.proofAge());
+            backups.number("proof_age_ms", state.verificationAge());
             backups.number("dump_age_ms", state.dumpAge());
             backups.number("archive_lag_bytes", state.archiveLag());
             backups.texts("work", state.work());
@@ -179,9 +179,9 @@ public final class StatusJson {
     }
 
     private static void writeProblem(JsonText json, Problem problem) throws IOException {
-        json.field("node", Words.orNull(problem.getNode()));
+        json.field("node", DisplayNames.orNull(problem.getNode()));
         json.field("what", problem.getWhat());
-        json.field("remedy", Words.orNull(problem.getRemedy()));
+        json.field("remedy", DisplayNames.orNull(problem.getRemedy()));
         json.field("code", problem.getCode());
         json.field("severity", problem.getSeverity());
         json.texts("commands", problem.getCommandsList());

@@ -24,7 +24,7 @@ import java.util.function.UnaryOperator;
 public final class StatusTable {
     private static final List<String> HEADINGS =
             List.of("NAME", "ROLE", "STATE", "TL", "LSN", "LAG", "UPSTREAM", "ENDPOINT");
-    private static final String NOT_KNOWN = "-";
+    private static final String UNKNOWN = "-";
 
     private final Style style;
     private final LineWidth width;
@@ -45,7 +45,7 @@ public final class StatusTable {
         return width.fit(new StatusHeader(style).render(status))
                 + "\n"
                 + table(members)
-                + width.fit(underWay(members) + new ProblemText(style).render(status));
+                + width.fit(operationsInProgress(members) + new ProblemText(style).render(status));
     }
 
     /**
@@ -68,11 +68,11 @@ public final class StatusTable {
                 ? epochs.map(known -> HistoryText.lastChange(known, style))
                         .orElse("last change of primary: unknown\n")
                 : "";
-        return width.fit(header.agreed(status) + "\n" + header.verdict(status) + "\n" + change
+        return width.fit(header.summaryLine(status) + "\n" + header.writableLine(status) + "\n" + change
                         + new ProblemText(style).render(status))
                 + "\n"
                 + table(members)
-                + width.fit(underWay(members) + "\n" + header.details(status)
+                + width.fit(operationsInProgress(members) + "\n" + header.details(status)
                         + epochs.map(known -> HistoryText.lastEpochs(known, style))
                                 .orElse(""));
     }
@@ -87,7 +87,7 @@ public final class StatusTable {
         return List.of(
                 new Cell(member.name()),
                 new Cell(member.role().word(), roleEmphasis(member.role())),
-                new Cell(member.state().map(MemberState::word).orElse(NOT_KNOWN), stateEmphasis(member)),
+                new Cell(member.state().map(MemberState::word).orElse(UNKNOWN), stateEmphasis(member)),
                 new Cell(text(member.timeline())),
                 new Cell(text(member.lsn())),
                 new Cell(text(member.lagBytes().map(ByteText::of))),
@@ -111,10 +111,10 @@ public final class StatusTable {
     }
 
     private static String text(Optional<?> value) {
-        return value.map(Object::toString).orElse(NOT_KNOWN);
+        return value.map(Object::toString).orElse(UNKNOWN);
     }
 
-    private static String underWay(List<MemberView> members) {
+    private static String operationsInProgress(List<MemberView> members) {
         StringBuilder lines = new StringBuilder();
         for (MemberView member : members) {
             member.operation()

@@ -47,13 +47,13 @@ public final class UriCommand implements Callable<Integer> {
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.status(invocation.timeout(TIMEOUT)), this::tell)
+                    .report(client.status(invocation.timeout(TIMEOUT)), this::printResult)
                     .number();
         }
     }
 
     /** Prints the connection string. No majority is needed, because addresses do not change while a cluster runs. */
-    private ExitCode tell(ClusterStatus status) {
+    private ExitCode printResult(ClusterStatus status) {
         if (ConnectionUri.hosts(status).isEmpty()) {
             invocation.progress("clusterctl: no responding agent knows the nodes of cluster " + status.getCluster());
             return ExitCode.NO_QUORUM;

@@ -7,7 +7,7 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.model.AwaitedState;
-import io.quorate.client.model.Shortfall;
+import io.quorate.client.model.UnmetConditions;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.StatusSource;
 import java.time.Duration;
@@ -39,8 +39,8 @@ import picocli.CommandLine.TypeConversionException;
         footer = {"  clusterctl wait --for healthy --timeout 5min", "  clusterctl wait --for primary=n2"})
 public final class WaitCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
-    private static final Duration QUESTION = Duration.ofSeconds(3);
-    private static final List<String> SILENCE = List.of("no agent is responding");
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
+    private static final List<String> NO_RESPONSE = List.of("no agent is responding");
 
     private final Invocation invocation;
 
@@ -62,26 +62,26 @@ public final class WaitCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        Timeouts patience = Timeouts.of(invocation.timeout(TIMEOUT));
+        Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
         try (ClusterClient client = invocation.connect()) {
-            return await(client, patience).number();
+            return await(client, waiting).number();
         }
     }
 
-    private ExitCode await(ClusterClient client, Timeouts patience) {
-        Look seen = new Look(Optional.empty(), SILENCE);
-        List<String> told = List.of();
+    private ExitCode await(ClusterClient client, Timeouts waiting) {
+        Observation seen = new Observation(Optional.empty(), NO_RESPONSE);
+        List<String> printed = List.of();
         do {
-            Look now = look(client, patience);
+            Observation now = poll(client, waiting);
             // Ignore an unconfirmed poll that the deadline cut short, because it may have missed the decisive
             // responses.
-            seen = now.isConfirmed() || !patience.left().isZero() ? now : seen;
-            if (!seen.missing().isEmpty() && !seen.missing().equals(told)) {
-                told = seen.missing();
-                invocation.progress(WaitText.progress(patience.elapsed().toMillis(), told));
+            seen = now.isConfirmed() || !waiting.left().isZero() ? now : seen;
+            if (!seen.missing().isEmpty() && !seen.missing().equals(printed)) {
+                printed = seen.missing();
+                invocation.progress(WaitText.progress(waiting.elapsed().toMillis(), printed));
             }
-        } while (!seen.missing().isEmpty() && patience.rest());
-        tell(seen, patience);
+        } while (!seen.missing().isEmpty() && waiting.pauseBeforeRetry());
+        printResult(seen, waiting);
         return seen.missing().isEmpty() ? ExitCode.OK : ExitCode.NOT_REACHED;
     }
 
@@ -90,29 +90,29 @@ public final class WaitCommand implements Callable<Integer> {
      *
      * @param status the cluster status; empty if no agent responded
      */
-    private record Look(Optional<ClusterStatus> status, List<String> missing) {
+    private record Observation(Optional<ClusterStatus> status, List<String> missing) {
         boolean isConfirmed() {
             return status.filter(seen -> seen.getSource() == StatusSource.STATUS_SOURCE_QUORUM)
                     .isPresent();
         }
     }
 
-    private Look look(ClusterClient client, Timeouts patience) {
-        Outcome<ClusterStatus> outcome = client.status(patience.forOne(QUESTION));
+    private Observation poll(ClusterClient client, Timeouts waiting) {
+        Outcome<ClusterStatus> outcome = client.status(waiting.requestTimeout(QUERY_TIMEOUT));
         if (!(outcome instanceof Outcome.Done<ClusterStatus> done)) {
-            return new Look(Optional.empty(), SILENCE);
+            return new Observation(Optional.empty(), NO_RESPONSE);
         }
-        awaited.mistake(done.value()).ifPresent(this::refuse);
-        return new Look(Optional.of(done.value()), Shortfall.of(done.value(), awaited));
+        awaited.validationError(done.value()).ifPresent(this::rejectState);
+        return new Observation(Optional.of(done.value()), UnmetConditions.of(done.value(), awaited));
     }
 
-    private void refuse(String mistake) {
-        throw new ParameterException(spec.commandLine(), "invalid value for --for: " + mistake);
+    private void rejectState(String error) {
+        throw new ParameterException(spec.commandLine(), "invalid value for --for: " + error);
     }
 
-    private void tell(Look last, Timeouts patience) {
+    private void printResult(Observation last, Timeouts waiting) {
         WaitText text = new WaitText(awaited);
-        long elapsed = patience.elapsed().toMillis();
+        long elapsed = waiting.elapsed().toMillis();
         invocation.result(
                 () -> text.json(last.status(), last.missing(), elapsed),
                 () -> text.result(last.status(), last.missing(), elapsed));
@@ -131,8 +131,8 @@ public final class WaitCommand implements Callable<Integer> {
         public AwaitedState convert(String text) {
             try {
                 return AwaitedState.parse(text);
-            } catch (IllegalArgumentException wrong) {
-                throw new TypeConversionException(String.valueOf(wrong.getMessage()));
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException(String.valueOf(e.getMessage()));
             }
         }
     }

@@ -6,7 +6,7 @@ import io.quorate.client.invocation.Confirmation;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.StepOptions;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.TimeOfDay;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.model.DataNodes;
@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
         },
         footer = {"  clusterctl upgrade-server --to 17 --check", "  clusterctl upgrade-server --to 17"})
 public final class UpgradeServerCommand implements Callable<Integer> {
-    private static final Duration QUESTION = Duration.ofSeconds(10);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration CHECK = Duration.ofMinutes(30);
     private static final Duration UPGRADE = Duration.ofDays(2);
 
@@ -48,7 +48,7 @@ public final class UpgradeServerCommand implements Callable<Integer> {
     private CommandSpec spec = CommandSpec.create();
 
     @Option(names = "--to", paramLabel = "RELEASE", description = "Major version to upgrade to, such as 18.")
-    private int release;
+    private int majorVersion;
 
     @Option(names = "--check", description = "Only report what prevents the upgrade on each node. Equivalent to --dry-run.")
     private boolean isCheck;
@@ -65,7 +65,7 @@ public final class UpgradeServerCommand implements Callable<Integer> {
     private boolean isBack;
 
     @Mixin
-    private final StepOptions steps = new StepOptions();
+    private final ConfirmationOptions steps = new ConfirmationOptions();
 
     public UpgradeServerCommand(Invocation invocation) {
         this.invocation = invocation;
@@ -73,7 +73,7 @@ public final class UpgradeServerCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        if (isBack == (release > 0) || release < 0 || (isBack && isLinked)) {
+        if (isBack == (majorVersion > 0) || majorVersion < 0 || (isBack && isLinked)) {
             throw new ParameterException(
                     spec.commandLine(),
                     "specify either --to with a major version such as 18 (optionally with --link), or --back");
@@ -81,7 +81,7 @@ public final class UpgradeServerCommand implements Callable<Integer> {
         boolean mustAsk = !isCheck && Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.status(invocation.atLeast(QUESTION)), status -> upgrade(client, status, mustAsk))
+                    .report(client.status(invocation.atLeast(QUERY_TIMEOUT)), status -> upgrade(client, status, mustAsk))
                     .number();
         }
     }
@@ -106,19 +106,19 @@ public final class UpgradeServerCommand implements Callable<Integer> {
                         .map(RetainedData::getSystemIdentifier)
                         .orElse(0L))
                 .build();
-        Timeouts patience = Timeouts.of(invocation.timeout(UPGRADE));
+        Timeouts waiting = Timeouts.of(invocation.timeout(UPGRADE));
         Outcome<UpgradeProgress> outcome = invocation
                 .progressWait(UPGRADE)
                 .call(
                         client,
                         status.getPrimary(),
-                        timeout -> client.upgrade(status, request, progress -> tell(progress, patience), timeout));
+                        timeout -> client.upgrade(status, request, progress -> printProgress(progress, waiting), timeout));
         return invocation.report(outcome, last -> {
             // The primary has checked again just before it stopped, so its latest warnings are the ones that apply.
             SortedMap<String, Outcome<UpgradeProgress>> latest = new TreeMap<>(answers.value());
             latest.put(status.getPrimary(), outcome);
             UpgradeText result = text(status, UpgradeReport.of(latest));
-            long elapsed = patience.elapsed().toMillis();
+            long elapsed = waiting.elapsed().toMillis();
             invocation.result(() -> result.json(false, elapsed), () -> result.done(elapsed));
             return ExitCode.OK;
         });
@@ -131,7 +131,7 @@ public final class UpgradeServerCommand implements Callable<Integer> {
     }
 
     private UpgradeText text(ClusterStatus status, UpgradeReport report) {
-        return new UpgradeText(release, isBack, status.getPrimary(), report, TimeOfDay.clock(true));
+        return new UpgradeText(majorVersion, isBack, status.getPrimary(), report, TimeOfDay.clock(true));
     }
 
     /** Returns the result of the upgrade check on each data node, by name. */
@@ -154,14 +154,14 @@ public final class UpgradeServerCommand implements Callable<Integer> {
     private UpgradeServerRequest.Builder request(boolean isDryRun) {
         return UpgradeServerRequest.newBuilder()
                 .setDryRun(isDryRun)
-                .setRelease(release)
+                .setRelease(majorVersion)
                 .setLink(isLinked)
                 .setBack(isBack)
                 .setShowsWarnings(true)
                 .setRequestedBy(Requester.name());
     }
 
-    private void tell(UpgradeProgress progress, Timeouts since) {
+    private void printProgress(UpgradeProgress progress, Timeouts since) {
         if (!progress.getFinished()) {
             invocation.progress(ProgressLine.of(
                     since.elapsed().toMillis(), isBack ? "back" : "upgrade-server", progress.getPhase()));

@@ -19,7 +19,7 @@ public final class UpgradeText {
 
     private static final String AFTERWARDS = "To return to the old data and lose everything written from now on, run: clusterctl upgrade-server --back\n" + "The old data is retained next to the new data on each node until you remove it.\n";
 
-    private final String wish;
+    private final String operation;
     private final boolean isBack;
     private final String primary;
     private final UpgradeReport report;
@@ -28,11 +28,11 @@ public final class UpgradeText {
     /**
      * Creates a formatter for one upgrade or return.
      *
-     * @param release the target major version; ignored for {@code --back}
+     * @param majorVersion the target major version; ignored for {@code --back}
      */
-    public UpgradeText(int release, boolean isBack, String primary, UpgradeReport report, LongFunction<String> time) {
+    public UpgradeText(int majorVersion, boolean isBack, String primary, UpgradeReport report, LongFunction<String> time) {
         this.time = time;
-        this.wish = isBack ? wayBack(report) : "the upgrade to PostgreSQL " + release;
+        this.operation = isBack ? describeReturn(report) : "the upgrade to PostgreSQL " + majorVersion;
         this.isBack = isBack;
         this.primary = primary;
         this.report = report;
@@ -41,7 +41,7 @@ public final class UpgradeText {
     /**
      * Describes what {@code --back} does. It reverses the last data replacement, which need not have been an upgrade.
      */
-    private static String wayBack(UpgradeReport report) {
+    private static String describeReturn(UpgradeReport report) {
         return report.returnsTo()
                 .map(data -> data.getVersion() == data.getPresentVersion()
                         ? "the return to the data that the last restore or undo replaced"
@@ -53,7 +53,7 @@ public final class UpgradeText {
         String consequence = isBack
                 ? "Everything written since that data was retained is lost."
                 : "Clients cannot write until it has finished." + (isLinked ? " With --link, it cannot be undone once the new server has started." : "");
-        return "Start " + wish + " for cluster " + cluster + " on " + primary + "? " + consequence;
+        return "Start " + operation + " for cluster " + cluster + " on " + primary + "? " + consequence;
     }
 
     /**
@@ -62,11 +62,11 @@ public final class UpgradeText {
      */
     public String checked() {
         if (!report.obstacles().isEmpty()) {
-            return wish + " is not possible yet:\n" + bullets(report.obstacles()) + remarks();
+            return operation + " is not possible yet:\n" + bullets(report.obstacles()) + remarks();
         }
         String verdict =
                 report.unchecked().isEmpty() ? " is possible" : " has no known obstacle, but was not fully checked";
-        return wish + verdict + " (nothing was changed)\n" + remarks();
+        return operation + verdict + " (nothing was changed)\n" + remarks();
     }
 
     /** Returns what the operator must know before confirming, as complete lines, or an empty string. */
@@ -95,7 +95,7 @@ public final class UpgradeText {
     /** Returns the result and the remaining manual steps. The text ends with a line feed. */
     public String done(long elapsedMs) {
         String statistics = report.unchecked().contains(primary) ? STATISTICS : "";
-        return wish + " done after " + Durations.formatSeconds(elapsedMs) + ": " + primary
+        return operation + " done after " + Durations.formatSeconds(elapsedMs) + ": " + primary
                 + " takes writes, and the other nodes clone it anew ('clusterctl wait --for healthy' waits for them)\n"
                 + warnings() + (isBack ? "" : statistics + AFTERWARDS);
     }

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Status;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.Backup;
 import io.quorate.proto.v1.BackupFigures;
@@ -38,7 +38,7 @@ class BackupCommandTest {
     private final FakeAgent standby = new FakeAgent();
 
     @BeforeEach
-    void tell() {
+    void stubAgents() {
         List<UpgradeProgress> steps = List.of(
                 UpgradeProgress.newBuilder()
                         .setPhase("made the backup 20261223-104625F")
@@ -71,29 +71,29 @@ class BackupCommandTest {
         standby.close();
     }
 
-    private Typed.Result run(String... arguments) {
-        return new Typed().endpoints(primary.endpoint()).run(arguments);
+    private ClusterctlRunner.Result run(String... arguments) {
+        return new ClusterctlRunner().endpoints(primary.endpoint()).run(arguments);
     }
 
     @Test
-    void the_list_has_the_proof_of_whichever_node_made_it() {
-        Typed.Result table = run("backup", "list");
+    void list_shows_the_verification_from_any_node() {
+        ClusterctlRunner.Result table = run("backup", "list");
         assertThat(table.out()).contains("20261223-104625F  full", "of replaced data", "Last proved: 20261223-104625F");
         assertThat(run("backup", "list", "-o", "json").out())
                 .contains("\"ended_at\": \"2026-12-23T10:46:29Z\"", "\"proved_at\": \"2026-12-23T10:46:40Z\"");
     }
 
     @Test
-    void a_list_that_nobody_has_tells_why() {
+    void list_reports_the_reason_when_no_node_can_list_backups() {
         primary.service().backups(failing(Status.FAILED_PRECONDITION.withDescription("n1: no backups")));
         standby.service().backups(failing(Status.FAILED_PRECONDITION.withDescription("n2: no backups")));
-        Typed.Result result = run("backup", "list");
+        ClusterctlRunner.Result result = run("backup", "list");
         assertThat(result.err()).contains("no backups");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
     }
 
     @Test
-    void backups_are_made_on_the_primary_and_proved_on_a_standby() {
+    void backups_are_taken_on_the_primary_and_verified_on_a_standby() {
         assertThat(run("backup", "now", "--type", "full").out()).isEqualTo("n1 made the backup 20261223-104625F\n");
         assertThat(run("backup", "verify").status()).isEqualTo(ExitCode.OK.number());
 
@@ -109,16 +109,16 @@ class BackupCommandTest {
                         made -> assertThat(made.getProve()).isTrue());
     }
 
-    private void tell(BackupFigures.Builder ofPrimary, BackupFigures.Builder ofStandby) {
+    private void stubAgents(BackupFigures.Builder primaryFigures, BackupFigures.Builder standbyFigures) {
         ClusterStatus.Builder status = Statuses.healthy();
         status.getMembersBuilder(0)
                 .getStatusBuilder()
                 .setSystemIdentifier(status.getSystemIdentifier())
-                .setBackups(ofPrimary.setWanted(true));
+                .setBackups(primaryFigures.setWanted(true));
         status.getMembersBuilder(1)
                 .getStatusBuilder()
                 .setSystemIdentifier(status.getSystemIdentifier())
-                .setBackups(ofStandby.setWanted(true));
+                .setBackups(standbyFigures.setWanted(true));
         status.getMembersBuilderList()
                 .forEach(member -> member.getMemberBuilder()
                         .setApiAddress(primary.endpoint().toString()));
@@ -126,20 +126,20 @@ class BackupCommandTest {
     }
 
     @Test
-    void status_and_check_tell_the_age_of_the_last_proof_and_its_failure() {
+    void status_and_check_report_the_age_and_failure_of_the_last_verification() {
         BackupFigures.Builder made = BackupFigures.newBuilder().setBackupAgeMs(600_000);
-        tell(made, BackupFigures.newBuilder());
+        stubAgents(made, BackupFigures.newBuilder());
         assertThat(run("check", "--nagios", "backup").out()).contains("WARNING", "last proved backup: none");
 
-        tell(made, BackupFigures.newBuilder().setProofAgeMs(25_300_000));
+        stubAgents(made, BackupFigures.newBuilder().setProofAgeMs(25_300_000));
         assertThat(run("status").out()).contains("last backup: 10 min ago, last proved backup: 7 h ago\n");
         assertThat(run("status", "-o", "json").out()).contains("\"proof_age_ms\": 253");
         assertThat(run("check", "backup").status()).isEqualTo(ExitCode.OK.number());
 
-        tell(made, BackupFigures.newBuilder().setProofAgeMs(25_300_000).addAlarms("proof_failed"));
+        stubAgents(made, BackupFigures.newBuilder().setProofAgeMs(25_300_000).addAlarms("proof_failed"));
         assertThat(run("check", "--nagios", "backup").out()).contains("CRITICAL", "proof failed");
 
-        tell(made.addAlarms("backup_damaged"), BackupFigures.newBuilder().setProofAgeMs(1));
+        stubAgents(made.addAlarms("backup_damaged"), BackupFigures.newBuilder().setProofAgeMs(1));
         assertThat(run("check", "--nagios", "backup").out()).contains("CRITICAL", "backup damaged");
     }
 
@@ -163,7 +163,7 @@ class BackupCommandTest {
 
     @Test
     void a_restore_is_checked_first() {
-        Typed.Result result = run("restore", "--to", "2026-12-23 07:33:11+01", "--yes");
+        ClusterctlRunner.Result result = run("restore", "--to", "2026-12-23 07:33:11+01", "--yes");
         assertThat(result.out()).contains("n1 takes writes", "restore --undo").doesNotContain("upgrade");
         assertThat(primary.service().commands())
                 .map(UpgradeServerRequest.class::cast)
@@ -176,7 +176,7 @@ class BackupCommandTest {
     @Test
     void a_restore_that_is_impossible_changes_nothing() {
         primary.service().upgrade(failing(Status.FAILED_PRECONDITION.withDescription("n1: there is no room")));
-        Typed.Result result = run("restore", "--yes");
+        ClusterctlRunner.Result result = run("restore", "--yes");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
         assertThat(result.err()).contains("there is no room");
         assertThat(primary.service().commands()).hasSize(1);

@@ -33,7 +33,7 @@ class BackupSettingsTest {
     }
 
     @Test
-    void what_was_set_before_stays() {
+    void earlier_settings_are_preserved() {
         SettingsDraft first = BackupSettings.of(BEFORE).with(Map.of(BackupSettings.KEEP, "7"), "shop");
         SettingsDraft again = new BackupSettings(first).with(Map.of(BackupSettings.STANZA, "main"), "shop");
         assertThat(again.parameters()).containsEntry("backup.keep", "7").containsEntry("backup.stanza", "main");
@@ -53,7 +53,7 @@ class BackupSettingsTest {
 
     /** The shell must receive the path unchanged after PostgreSQL has substituted the file name. */
     @Test
-    void a_path_is_text_in_the_shell() throws IOException, InterruptedException {
+    void a_path_is_quoted_for_the_shell() throws IOException, InterruptedException {
         String path = "/srv/it's $(date) 100%";
         String command = BackupSettings.of(BEFORE)
                 .with(Map.of(BackupSettings.REPOSITORY, path), "shop")

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Status;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.RestoreReport;
 import io.quorate.proto.v1.UpgradeProgress;
@@ -55,8 +55,8 @@ class RestoreCommandTest {
         primary.close();
     }
 
-    private Typed.Result run(String arguments) {
-        return new Typed().endpoints(primary.endpoint()).run(("restore --yes " + arguments).split(" ", -1));
+    private ClusterctlRunner.Result run(String arguments) {
+        return new ClusterctlRunner().endpoints(primary.endpoint()).run(("restore --yes " + arguments).split(" ", -1));
     }
 
     @Test
@@ -69,7 +69,7 @@ class RestoreCommandTest {
     }
 
     @Test
-    void the_restore_uses_the_backup_of_the_check_in_a_way_that_an_earlier_agent_cannot_ignore() {
+    void the_restore_pins_the_checked_backup_so_that_an_older_agent_cannot_ignore_it() {
         assertThat(run("--to latest").status()).isZero();
 
         assertThat(primary.service().commands())
@@ -80,10 +80,10 @@ class RestoreCommandTest {
     }
 
     @Test
-    void the_refusal_of_an_earlier_agent_is_explained() {
+    void explains_a_rejection_by_an_older_agent() {
         primary.service().upgrade(failing(Status.INVALID_ARGUMENT.withDescription("no state to restore")));
 
-        Typed.Result result = run("--timeline 2");
+        ClusterctlRunner.Result result = run("--timeline 2");
 
         assertThat(result.err()).contains("does not support this target");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
@@ -100,7 +100,7 @@ class RestoreCommandTest {
                 "--backup yesterday",
                 "--to " + LABEL + " --timeline 2"
             })
-    void options_that_do_not_fit_are_refused(String arguments) {
+    void rejects_invalid_or_conflicting_options(String arguments) {
         assertThat(run(arguments).status()).isEqualTo(ExitCode.USAGE.number());
         assertThat(primary.service().commands()).isEmpty();
     }

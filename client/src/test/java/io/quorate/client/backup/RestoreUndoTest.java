@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Status;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
@@ -23,7 +23,7 @@ class RestoreUndoTest {
     private final FakeAgent primary = new FakeAgent();
 
     @BeforeEach
-    void answer() {
+    void stubAgent() {
         primary.service()
                 .status(with(Statuses.healthy()
                         .clearMembers()
@@ -47,13 +47,13 @@ class RestoreUndoTest {
         primary.close();
     }
 
-    private Typed.Result run(String... arguments) {
-        return new Typed().endpoints(primary.endpoint()).run(arguments);
+    private ClusterctlRunner.Result run(String... arguments) {
+        return new ClusterctlRunner().endpoints(primary.endpoint()).run(arguments);
     }
 
     @Test
-    void an_undo_names_the_state_and_the_loss_and_is_bound_to_the_data_that_it_named() {
-        Typed.Result result = run("restore", "--undo", "--yes");
+    void undo_shows_the_target_and_the_data_loss_and_applies_only_to_the_data_shown() {
+        ClusterctlRunner.Result result = run("restore", "--undo", "--yes");
 
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
         assertThat(result.err()).contains(STOPPED, "/srv/data.moved-1", "Clients lose");
@@ -80,7 +80,7 @@ class RestoreUndoTest {
 
     @Test
     void an_undo_takes_no_target_and_needs_a_confirmation() {
-        Typed.Result result = run("restore", "--undo", "--to", "latest", "--yes");
+        ClusterctlRunner.Result result = run("restore", "--undo", "--to", "latest", "--yes");
 
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
         assertThat(result.err()).contains("--undo cannot be combined with --to");
@@ -89,10 +89,10 @@ class RestoreUndoTest {
     }
 
     @Test
-    void an_agent_that_does_not_know_the_request_is_named() {
+    void reports_an_agent_that_does_not_support_undo() {
         primary.service().upgrade(failing(Status.INVALID_ARGUMENT.withDescription("release is 0")));
 
-        Typed.Result result = run("restore", "--undo", "--yes");
+        ClusterctlRunner.Result result = run("restore", "--undo", "--yes");
 
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
         assertThat(result.err()).contains("the agent of n1 does not support --undo");

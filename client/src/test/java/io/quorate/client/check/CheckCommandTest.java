@@ -10,7 +10,7 @@ import io.quorate.client.Endpoint;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.NodeAnswers;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.ClusterStatus;
@@ -29,7 +29,7 @@ class CheckCommandTest {
     private final FakeAgent n3 = new FakeAgent();
 
     @BeforeEach
-    void tell() {
+    void stubAgents() {
         ClusterStatus status = Statuses.healthy()
                 .setMembers(0, at(Statuses.primary("n1"), n1.endpoint()))
                 .setMembers(1, at(Statuses.standby("n2"), n2.endpoint()))
@@ -57,15 +57,15 @@ class CheckCommandTest {
                 .build();
     }
 
-    private Typed.Result check(String options) {
-        return new Typed()
+    private ClusterctlRunner.Result check(String options) {
+        return new ClusterctlRunner()
                 .endpoints(n1.endpoint())
                 .run(("check " + options).strip().split(" "));
     }
 
     @Test
     void a_healthy_cluster_is_a_table_with_exit_code_0() {
-        Typed.Result result = check("");
+        ClusterctlRunner.Result result = check("");
 
         assertThat(result.out())
                 .startsWith("NODE  CHECK    VERDICT  WHY\n")
@@ -80,7 +80,7 @@ class CheckCommandTest {
         n2.close();
         n3.service().check(failing(Status.UNIMPLEMENTED));
 
-        Typed.Result result = check("disk");
+        ClusterctlRunner.Result result = check("disk");
 
         assertThat(result.out())
                 .contains("n1    disk   OK", "n2    disk   CRITICAL  its agent does not answer: ")
@@ -89,16 +89,16 @@ class CheckCommandTest {
     }
 
     @Test
-    void a_plugin_writes_one_line_and_ends_with_the_worst_verdict() {
-        Typed.Result well = check("--nagios --node n2 disk");
-        Typed.Result full = check("--nagios --node n2 --warning disk=50% disk role");
-        Typed.Result paged = check("--nagios --warning disk=50% --critical disk=44% disk");
+    void nagios_mode_prints_one_line_and_exits_with_the_worst_status() {
+        ClusterctlRunner.Result healthy = check("--nagios --node n2 disk");
+        ClusterctlRunner.Result full = check("--nagios --node n2 --warning disk=50% disk role");
+        ClusterctlRunner.Result paged = check("--nagios --warning disk=50% --critical disk=44% disk");
 
-        assertThat(well.out())
+        assertThat(healthy.out())
                 .isEqualTo("QUORATE OK: n2 disk: data: 43 % free, 43 GB (/var/lib/quorate/data)"
                         + " | n2_disk_data=43%;20:;10: n2_disk_wal=43%;20:;10: n2_disk_state=60%;20:;10:"
                         + " n2_disk_raft=60%;20:;10:\n");
-        assertThat(well.status()).isZero();
+        assertThat(healthy.status()).isZero();
         assertThat(full.out()).startsWith("QUORATE WARNING: n2 disk: data: 43 % free");
         assertThat(full.status()).isEqualTo(WARNING);
         assertThat(paged.status()).isEqualTo(CRITICAL);
@@ -114,9 +114,9 @@ class CheckCommandTest {
     }
 
     @Test
-    void a_monitoring_system_is_told_in_its_own_way_that_nobody_answers() {
+    void nagios_mode_reports_critical_when_no_agent_responds() {
         try (DeadAgent dead = new DeadAgent()) {
-            Typed typed = new Typed().endpoints(dead.endpoint());
+            ClusterctlRunner typed = new ClusterctlRunner().endpoints(dead.endpoint());
 
             assertThat(typed.run("check", "--nagios").out()).startsWith("QUORATE CRITICAL: no agent answered: ");
             assertThat(typed.run("check", "--nagios").status()).isEqualTo(CRITICAL);
@@ -125,9 +125,9 @@ class CheckCommandTest {
     }
 
     @Test
-    void a_monitoring_system_is_told_in_its_own_way_what_was_typed_wrong() {
-        for (String mistake : new String[] {"--nagios --node n9", "--nagios speed", "--nagios --warning disk=x"}) {
-            Typed.Result result = check(mistake);
+    void nagios_mode_reports_unknown_for_invalid_arguments() {
+        for (String invalidOptions : new String[] {"--nagios --node n9", "--nagios speed", "--nagios --warning disk=x"}) {
+            ClusterctlRunner.Result result = check(invalidOptions);
 
             assertThat(result.out()).startsWith("QUORATE UNKNOWN: ").contains(", expected ");
             assertThat(result.status()).isEqualTo(UNKNOWN);

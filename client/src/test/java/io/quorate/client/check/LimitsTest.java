@@ -29,14 +29,14 @@ class LimitsTest {
     }
 
     @Test
-    void the_manual_names_the_standard_thresholds() throws IOException {
+    void the_manual_lists_the_default_thresholds() throws IOException {
         List<String> rows = Files.readAllLines(Path.of("../deploy/docs/monitoring.md"));
         for (Check check : Check.values()) {
             String row = rows.stream()
                     .filter(line -> line.startsWith("| `" + check.word() + "` |"))
                     .findFirst()
                     .orElseThrow();
-            check.standard()
+            check.defaultThresholds()
                     .ifPresent(standard -> assertThat(row)
                             .contains(
                                     standard.unit().text(standard.warning()).replace(".0 ", " "),
@@ -52,7 +52,7 @@ class LimitsTest {
         "clock=5, 'expected a number with ms, s or m'",
         "disk=x, 'expected a percentage'"
     })
-    void anything_else_is_refused_with_what_is_allowed(String text, String allowed) {
+    void an_invalid_threshold_is_refused_with_the_expected_format(String text, String allowed) {
         assertThatThrownBy(() -> Limit.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageEndingWith(allowed);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.client.Statuses;
 import io.quorate.client.model.AwaitedState;
 import io.quorate.client.model.ClusterHealth;
-import io.quorate.client.model.Shortfall;
+import io.quorate.client.model.UnmetConditions;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.HealthEffect;
 import io.quorate.proto.v1.HealthFinding;
@@ -69,6 +69,6 @@ class ServerHealthChecksTest {
     }
 
     private static List<String> missing(String state, ClusterStatus status) {
-        return Shortfall.of(status, AwaitedState.parse(state));
+        return UnmetConditions.of(status, AwaitedState.parse(state));
     }
 }

@@ -33,7 +33,7 @@ class CompletionCommandTest {
 
     @BeforeEach
     void print() throws IOException {
-        Typed.Result result = new Typed().run("completion", "bash");
+        ClusterctlRunner.Result result = new ClusterctlRunner().run("completion", "bash");
         assertThat(result.err()).isEmpty();
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
         script = Files.writeString(folder.resolve("clusterctl"), result.out());
@@ -80,7 +80,7 @@ class CompletionCommandTest {
 
     @Test
     void the_script_says_for_which_shell_it_is_and_nothing_of_other_ways_to_install_it() {
-        assertThat(new Typed().run("completion", "zsh").out())
+        assertThat(new ClusterctlRunner().run("completion", "zsh").out())
                 .startsWith("# Completes clusterctl in zsh: printed by 'clusterctl completion zsh'")
                 .contains("bashcompinit")
                 .doesNotContain("YOUR_APP_HOME");

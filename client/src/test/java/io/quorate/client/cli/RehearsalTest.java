@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RehearsalTest {
     @Test
-    void every_form_of_the_status_is_answered_without_a_cluster_by_tls_too(@TempDir Path directory) throws IOException {
+    void prints_every_status_format_without_a_cluster_with_and_without_tls(@TempDir Path directory) throws IOException {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         Shell shell = new Shell(

@@ -11,7 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class InvocationTest {
-    private static final Duration STANDARD = Duration.ofSeconds(10);
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
     private final GlobalOptions options = new GlobalOptions();
     private final Invocation invocation = new Invocation(
@@ -24,34 +24,34 @@ class InvocationTest {
             options);
 
     @Test
-    void the_time_that_was_typed_is_that_of_all_steps_together() {
-        options.take("--timeout", "60");
+    void an_explicit_timeout_covers_all_steps_together() {
+        options.trySet("--timeout", "60");
 
-        Duration first = invocation.timeout(STANDARD);
-        Duration next = invocation.timeout(STANDARD);
-        assertThat(first).isBetween(STANDARD, Duration.ofSeconds(60));
+        Duration first = invocation.timeout(DEFAULT_TIMEOUT);
+        Duration next = invocation.timeout(DEFAULT_TIMEOUT);
+        assertThat(first).isBetween(DEFAULT_TIMEOUT, Duration.ofSeconds(60));
         assertThat(next).isLessThan(first);
-        assertThat(invocation.timeoutOfEach(STANDARD)).isEqualTo(Duration.ofSeconds(60));
+        assertThat(invocation.timeoutOfEach(DEFAULT_TIMEOUT)).isEqualTo(Duration.ofSeconds(60));
 
-        while (invocation.timeout(STANDARD).compareTo(Duration.ofMillis(59_800)) > 0) {
+        while (invocation.timeout(DEFAULT_TIMEOUT).compareTo(Duration.ofMillis(59_800)) > 0) {
             Thread.onSpinWait();
         }
-        invocation.beginAnew();
-        assertThat(invocation.timeout(STANDARD)).isGreaterThan(Duration.ofMillis(59_800));
+        invocation.restartClock();
+        assertThat(invocation.timeout(DEFAULT_TIMEOUT)).isGreaterThan(Duration.ofMillis(59_800));
     }
 
     @Test
-    void the_standard_is_that_of_each_step() {
-        assertThat(invocation.timeout(STANDARD)).isEqualTo(STANDARD);
-        assertThat(invocation.timeoutOfEach(STANDARD)).isEqualTo(STANDARD);
+    void the_default_timeout_applies_to_each_step() {
+        assertThat(invocation.timeout(DEFAULT_TIMEOUT)).isEqualTo(DEFAULT_TIMEOUT);
+        assertThat(invocation.timeoutOfEach(DEFAULT_TIMEOUT)).isEqualTo(DEFAULT_TIMEOUT);
     }
 
     @Test
-    void of_many_questions_one_may_take_as_long_as_all_before() {
-        Timeouts patience = Timeouts.of(Duration.ofMinutes(1));
+    void the_timeout_of_one_request_is_positive_and_limited_by_the_remaining_time() {
+        Timeouts timeouts = Timeouts.of(Duration.ofMinutes(1));
 
-        assertThat(patience.forOne(STANDARD)).isEqualTo(STANDARD);
-        assertThat(patience.forOne(Duration.ofHours(1))).isLessThan(Duration.ofMinutes(1));
-        assertThat(patience.forOne(Duration.ZERO)).isPositive();
+        assertThat(timeouts.requestTimeout(DEFAULT_TIMEOUT)).isEqualTo(DEFAULT_TIMEOUT);
+        assertThat(timeouts.requestTimeout(Duration.ofHours(1))).isLessThan(Duration.ofMinutes(1));
+        assertThat(timeouts.requestTimeout(Duration.ZERO)).isPositive();
     }
 }

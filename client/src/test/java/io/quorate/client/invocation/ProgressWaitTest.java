@@ -23,7 +23,7 @@ class ProgressWaitTest {
 
         Outcome<String> outcome = wait.call(timeout -> {
             Timeouts work = Timeouts.of(STALL.multipliedBy(2));
-            while (work.rest()) {
+            while (work.pauseBeforeRetry()) {
                 messages.accept("progress");
             }
             return new Outcome.Done<>(timeout.compareTo(work.elapsed()) > 0 ? "done" : "timed out");
@@ -37,7 +37,7 @@ class ProgressWaitTest {
         ClusterStatus status = statusWithNote("checkpoint in progress for 1 s: 8 MB written");
 
         Outcome<String> outcome = wait.call(timeout -> {
-            for (Timeouts work = Timeouts.of(timeout); work.rest(); ) {
+            for (Timeouts work = Timeouts.of(timeout); work.pauseBeforeRetry(); ) {
                 wait.observe(status, "n1");
             }
             return new Outcome.Done<>("done");
@@ -50,7 +50,7 @@ class ProgressWaitTest {
     void a_note_that_changes_is_progress() {
         for (Timeouts work = Timeouts.of(STALL.multipliedBy(2)); work.left().toMillis() > 0; ) {
             wait.observe(statusWithNote("checkpoint in progress for " + work.elapsed()), "n1");
-            assertThat(wait.rest()).isTrue();
+            assertThat(wait.pauseBeforeRetry()).isTrue();
         }
     }
 

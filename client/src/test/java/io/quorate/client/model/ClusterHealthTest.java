@@ -29,7 +29,7 @@ class ClusterHealthTest {
                         "a stale node status",
                         Statuses.healthy().setMembers(2, Statuses.standby("n3").setAgeMs(60_000)),
                         ClusterHealth.DEGRADED),
-                Arguments.of("a node that has never reported", neverHeard(), ClusterHealth.DEGRADED),
+                Arguments.of("a node that has never reported", neverReported(), ClusterHealth.DEGRADED),
                 Arguments.of("no primary", Statuses.healthy().clearPrimary(), ClusterHealth.DEGRADED),
                 Arguments.of("no lease", Statuses.healthy().clearLease(), ClusterHealth.DEGRADED),
                 Arguments.of(
@@ -45,7 +45,7 @@ class ClusterHealthTest {
                 Arguments.of("no source", Statuses.healthy().clearSource(), ClusterHealth.PARTIAL));
     }
 
-    private static ClusterStatus.Builder neverHeard() {
+    private static ClusterStatus.Builder neverReported() {
         return Statuses.healthy().setMembers(2, Statuses.standby("n3").clearStatus());
     }
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ConsoleFuzzTest {
     private static final String READY = message('Z', "I");
     private static final String COLUMN = "\0".repeat(1 + 18);
-    private static final String SOUND = message('R', "\0\0\0\0")
+    private static final String VALID_RESPONSE = message('R', "\0\0\0\0")
             + READY
             + message('T', "\0\2name" + COLUMN + "host" + COLUMN)
             + message('D', "\0\2\0\0\0\3app\0\0\0\3db1")
@@ -50,26 +50,26 @@ class ConsoleFuzzTest {
     }
 
     @AfterEach
-    void end() throws IOException {
+    void tearDown() throws IOException {
         thread.shutdownNow();
         listener.close();
     }
 
     @Test
-    void a_sound_answer_is_read() throws Exception {
-        assertThat(rowsOf(SOUND.getBytes(UTF_8))).containsExactly(Map.of("name", "app", "host", "db1"));
+    void a_valid_response_is_parsed() throws Exception {
+        assertThat(rowsOf(VALID_RESPONSE.getBytes(UTF_8))).containsExactly(Map.of("name", "app", "host", "db1"));
     }
 
     @Test
-    void a_damaged_answer_is_read_or_refused_with_words() throws Exception {
+    void a_corrupt_response_is_parsed_or_rejected_with_a_message() throws Exception {
         Random random = new Random(1);
         int refused = 0;
         for (int i = 0; i < 2_000; i++) {
             byte[] answer = damaged(random);
             try {
                 assertThat(rowsOf(answer)).hasSizeLessThan(3);
-            } catch (IOException told) {
-                assertThat(told.getMessage()).as(Arrays.toString(answer)).isNotBlank();
+            } catch (IOException e) {
+                assertThat(e.getMessage()).as(Arrays.toString(answer)).isNotBlank();
                 refused++;
             }
         }
@@ -77,7 +77,7 @@ class ConsoleFuzzTest {
     }
 
     private static byte[] damaged(Random random) {
-        byte[] answer = SOUND.getBytes(UTF_8);
+        byte[] answer = VALID_RESPONSE.getBytes(UTF_8);
         byte[] stray = {0, 1, 4, 127, -1, -128, 'D', 'E', 'R', 'T', 'Z'};
         for (int left = 1 + random.nextInt(2); left > 0; left--) {
             answer[random.nextInt(answer.length)] = stray[random.nextInt(stray.length)];
@@ -92,7 +92,7 @@ class ConsoleFuzzTest {
             return session.shutdownOutput();
         };
         Future<SocketChannel> session = thread.submit(answering);
-        try (Console console = Console.open(socket)) {
+        try (PgBouncerConsole console = PgBouncerConsole.open(socket)) {
             return console.run("SHOW DATABASES");
         } finally {
             session.get().close();

@@ -21,7 +21,7 @@ class DatabasesFileTest {
     Path directory;
 
     @Test
-    void a_file_that_is_missing_is_made_for_all_databases_and_then_left_alone() throws IOException {
+    void a_missing_file_is_created_for_all_databases_and_not_rewritten() throws IOException {
         DatabasesFile file = new DatabasesFile(directory.resolve("databases.ini"));
 
         assertThat(file.pointAt(Endpoint.parse("[fd00::2]:5432"))).isTrue();
@@ -31,7 +31,7 @@ class DatabasesFileTest {
     }
 
     @Test
-    void all_but_hosts_and_ports_stays_also_mode_and_link() throws IOException {
+    void only_hosts_and_ports_change_and_the_file_mode_and_symlink_are_preserved() throws IOException {
         Path real = Files.writeString(directory.resolve("real"), """
                 \uFEFF; für alle: host=db1\r
                 app = pool_size=20 host=db1,db3 port = 1\r
@@ -66,7 +66,7 @@ class DatabasesFileTest {
             app = port=1\u00a0password=secret | line 2 of database app is not understood from character 6 on
             ; app = password=secret        | names no database: allowed are lines such as
             """)
-    void what_is_not_understood_is_named_without_its_values_and_stays(String line, String message) throws IOException {
+    void an_invalid_line_is_reported_without_its_values_and_left_unchanged(String line, String message) throws IOException {
         Path path = Files.writeString(directory.resolve("databases.ini"), "[databases]\n" + line + "\n");
 
         assertThatThrownBy(() -> new DatabasesFile(path).pointAt(DB2))

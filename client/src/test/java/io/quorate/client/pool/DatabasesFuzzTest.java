@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class DatabasesFuzzTest {
     private static final Endpoint DB2 = new Endpoint("db2", 5433);
     private static final Endpoint DB3 = new Endpoint("db3", 5434);
-    private static final String SOUND = """
+    private static final String VALID_FILE = """
             [databases]
             app = host=db1 port=5432 pool_size=20
             'my shop' = connect_query='SET x = ''y'' ' password=secret
@@ -20,7 +20,7 @@ class DatabasesFuzzTest {
     private static final String STRAY = " \t\n\r\0'=;#%[]*a1\u00a0\u0085";
 
     @Test
-    void a_damaged_file_is_refused_or_keeps_no_trace_of_the_primary_before() throws IOException {
+    void a_corrupt_file_is_rejected_or_keeps_no_trace_of_the_previous_primary() throws IOException {
         Random random = new Random(1);
         int read = 0;
         for (int i = 0; i < 10_000; i++) {
@@ -40,7 +40,7 @@ class DatabasesFuzzTest {
     }
 
     private static String damaged(Random random) {
-        StringBuilder text = new StringBuilder(SOUND);
+        StringBuilder text = new StringBuilder(VALID_FILE);
         for (int left = 1 + random.nextInt(3); left > 0; left--) {
             int at = random.nextInt(text.length());
             if (random.nextBoolean()) {

@@ -26,14 +26,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the follower against a console that responds to RELOAD with an error, as PgBouncer 1.25 and later do. */
 class FailedReloadTest {
-    private final List<String> said = new ArrayList<>();
+    private final List<String> messages = new ArrayList<>();
     private final AtomicInteger reloads = new AtomicInteger();
     private volatile boolean readsDatabases = true;
     private volatile boolean isPaused;
     private volatile String host = "none";
     private Path file;
     private ServerSocketChannel listener;
-    private Steering steering;
+    private PoolController steering;
 
     @BeforeEach
     void listen(@TempDir Path folder) throws IOException {
@@ -41,13 +41,13 @@ class FailedReloadTest {
         file = folder.resolve("databases.ini");
         listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(UnixDomainSocketAddress.of(socket));
         new Thread(this::accept, "console-listener").start();
-        steering = new Steering(
-                new PgBouncer(socket, new DatabasesFile(file), said::add), Duration.ofMinutes(1), () -> 0, said::add);
+        steering = new PoolController(
+                new PgBouncer(socket, new DatabasesFile(file), messages::add), Duration.ofMinutes(1), () -> 0, messages::add);
     }
 
     @AfterEach
     void close() throws IOException {
-        steering.letGo();
+        steering.resumeOnExit();
         listener.close();
     }
 
@@ -60,7 +60,7 @@ class FailedReloadTest {
         assertThat(isPaused).isFalse();
         assertThat(host).isEqualTo("n2");
         assertThat(steering.isFailing()).isFalse();
-        assertThat(said).anyMatch(line -> line.contains("RELOAD failed"));
+        assertThat(messages).anyMatch(line -> line.contains("RELOAD failed"));
     }
 
     @Test
@@ -72,7 +72,7 @@ class FailedReloadTest {
 
         assertThat(isPaused).isFalse();
         assertThat(steering.isFailing()).isTrue();
-        assertThat(said)
+        assertThat(messages)
                 .noneMatch(line -> line.contains("leads to n2"))
                 .anyMatch(line -> line.contains("no database points to"));
         int before = reloads.get();
@@ -105,7 +105,7 @@ class FailedReloadTest {
         do {
             step(node, 1);
         } while (steering.isDraining() && System.nanoTime() - end < 0);
-        assertThat(isPaused).as("%s", said).isTrue();
+        assertThat(isPaused).as("%s", messages).isTrue();
     }
 
     private void step(String node, long switchover) throws IOException, InterruptedException {

@@ -3,7 +3,7 @@ package io.quorate.client.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.FakeAgent;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -26,19 +26,19 @@ class FollowCommandTest {
             --pgbouncer --file=DIR/no/f --socket=DIR/s            | --file DIR/no/f cannot be replaced: allowed is a file in a directory
             --pgbouncer --file=DIR --socket=DIR/s                 | --file DIR: is no file of databases
             """)
-    void what_is_typed_wrong_is_named(String options, String message) {
+    void reports_invalid_options(String options, String message) {
         String typed = "follow " + options.replace("DIR", directory.toString());
 
-        Typed.Result result = new Typed().run(typed.split(" ", -1));
+        ClusterctlRunner.Result result = new ClusterctlRunner().run(typed.split(" ", -1));
 
         assertThat(result.err()).contains(message.replace("DIR", directory.toString()));
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
     }
 
     @Test
-    void agents_that_know_no_followers_end_it_and_nothing_is_written() {
+    void exits_without_writing_when_agents_do_not_support_followers() {
         try (FakeAgent old = new FakeAgent()) {
-            Typed.Result result = new Typed()
+            ClusterctlRunner.Result result = new ClusterctlRunner()
                     .endpoints(old.endpoint())
                     .run(
                             "follow",

@@ -11,15 +11,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ResumeGuardTest {
     /** The bits of SIGHUP, SIGINT and SIGTERM in the kernel's signal mask. */
-    private static final long POLITE_SIGNALS = 1 | 1 << 1 | 1 << 14;
+    private static final long TERMINATION_SIGNALS = 1 | 1 << 1 | 1 << 14;
 
     @RepeatedTest(20)
-    void a_guard_that_is_started_outlives_the_signals_that_end_a_service(@TempDir Path folder) throws IOException {
+    void a_started_guard_ignores_the_signals_that_stop_a_service(@TempDir Path folder) throws IOException {
         ResumeGuard guard = ResumeGuard.start(folder.resolve("socket"), "RESUME", Duration.ofMinutes(1));
         try {
             String status = Files.readString(Path.of("/proc/" + guard.pid() + "/status"));
             String ignored = status.replaceFirst("(?s).*\nSigIgn:\\s*(\\p{XDigit}+)\n.*", "$1");
-            assertThat(Long.parseUnsignedLong(ignored, 16) & POLITE_SIGNALS).isEqualTo(POLITE_SIGNALS);
+            assertThat(Long.parseUnsignedLong(ignored, 16) & TERMINATION_SIGNALS).isEqualTo(TERMINATION_SIGNALS);
         } finally {
             guard.dismiss();
         }

@@ -14,7 +14,7 @@ import io.quorate.client.FakeAgent;
 import io.quorate.client.FrozenAgent;
 import io.quorate.client.RecoveryPlans;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
@@ -38,7 +38,7 @@ class RecoverQuorumCommandTest {
     @BeforeEach
     void withoutAMajority() {
         for (FakeAgent agent : List.of(n2, n4)) {
-            agent.service().status(with(status(dead.endpoint()))).order(this::take);
+            agent.service().status(with(status(dead.endpoint()))).order(this::acceptOrder);
         }
         n2.service().plan(with(RecoveryPlans.reply(1234, "n2", "n4").build()));
         n4.service().plan(with(RecoveryPlans.reply(1235, "n4", "n2").build()));
@@ -52,7 +52,7 @@ class RecoverQuorumCommandTest {
     }
 
     /** Accepts the recovery order and then reports a cluster that has a primary. */
-    private void take(StreamObserver<TakeRecoveryOrderReply> observer) {
+    private void acceptOrder(StreamObserver<TakeRecoveryOrderReply> observer) {
         n2.service()
                 .status(with(Statuses.healthy()
                         .setPrimary("n4")
@@ -76,10 +76,10 @@ class RecoverQuorumCommandTest {
         return Statuses.changeRecord(member, record -> record.setApiAddress(endpoint.toString()));
     }
 
-    private Typed.Result run(String... more) {
+    private ClusterctlRunner.Result run(String... more) {
         List<String> words = new ArrayList<>(List.of(LOST));
         words.addAll(List.of(more));
-        return new Typed().endpoints(n2.endpoint()).run(words.toArray(String[]::new));
+        return new ClusterctlRunner().endpoints(n2.endpoint()).run(words.toArray(String[]::new));
     }
 
     private List<Object> commands() {
@@ -88,7 +88,7 @@ class RecoverQuorumCommandTest {
         return all;
     }
 
-    private void assertNothingDone(Typed.Result result, ExitCode code, String... reasons) {
+    private void assertNothingDone(ClusterctlRunner.Result result, ExitCode code, String... reasons) {
         assertThat(result.err()).contains(reasons);
         assertThat(result.out()).isEmpty();
         assertThat(result.status()).isEqualTo(code.number());
@@ -97,7 +97,7 @@ class RecoverQuorumCommandTest {
 
     @Test
     void without_a_confirmation_the_plan_of_the_furthest_log_is_shown_and_nothing_is_done() {
-        Typed.Result result = run();
+        ClusterctlRunner.Result result = run();
 
         assertThat(result.out()).isEqualTo("""
                         recovery 1 of cluster demo, seen from n4
@@ -111,7 +111,7 @@ class RecoverQuorumCommandTest {
 
     @Test
     void every_survivor_is_given_the_same_order_and_the_primary_is_awaited() {
-        Typed.Result result = run("--confirm", "demo");
+        ClusterctlRunner.Result result = run("--confirm", "demo");
 
         assertThat(result.err())
                 .contains("seen from n4", "n2 has taken the order", "n4 has taken the order", "waiting for a primary");
@@ -132,12 +132,12 @@ class RecoverQuorumCommandTest {
     }
 
     @Test
-    void a_primary_that_does_not_come_in_time_is_exit_code_4() {
+    void a_timeout_while_waiting_for_a_primary_is_exit_code_4() {
         for (FakeAgent agent : List.of(n2, n4)) {
             agent.service().order(with(TakeRecoveryOrderReply.getDefaultInstance()));
         }
 
-        Typed.Result result = run("--confirm", "demo", "--timeout", "1");
+        ClusterctlRunner.Result result = run("--confirm", "demo", "--timeout", "1");
 
         assertThat(result.out())
                 .matches("recover-quorum: every survivor has taken the order of recovery 1, no primary after .* s\n");
@@ -152,8 +152,8 @@ class RecoverQuorumCommandTest {
     }
 
     @Test
-    void names_that_are_no_nodes_or_all_of_them_are_exit_code_2() {
-        Typed typed = new Typed().endpoints(n2.endpoint());
+    void naming_unknown_nodes_or_all_nodes_as_lost_is_exit_code_2() {
+        ClusterctlRunner typed = new ClusterctlRunner().endpoints(n2.endpoint());
 
         assertNothingDone(
                 typed.run("recover-quorum", "--lost", "n1,n9"),
@@ -167,7 +167,7 @@ class RecoverQuorumCommandTest {
     }
 
     @Test
-    void a_lost_node_at_whose_address_somebody_listens_is_not_lost() {
+    void refuses_if_a_lost_node_still_accepts_connections() {
         try (FrozenAgent n3 = new FrozenAgent()) {
             n2.service().status(with(status(n3.endpoint())));
             n4.service().status(with(status(n3.endpoint())));
@@ -180,7 +180,7 @@ class RecoverQuorumCommandTest {
     }
 
     @Test
-    void a_lost_node_that_a_survivor_has_heard_of_is_not_lost() {
+    void refuses_if_a_survivor_has_recently_heard_from_a_lost_node() {
         n4.service()
                 .status(with(status(dead.endpoint()).toBuilder()
                         .setMembers(2, at(dead.endpoint(), Statuses.standby("n3")))
@@ -219,7 +219,7 @@ class RecoverQuorumCommandTest {
     }
 
     @Test
-    void a_survivor_that_knows_no_members_any_more_is_told_the_other_way() {
+    void suggests_offline_recovery_when_a_survivor_knows_no_members() {
         ClusterStatus nothing = ClusterStatus.newBuilder().setCluster("demo").build();
         n2.service().status(with(nothing));
 
@@ -227,10 +227,10 @@ class RecoverQuorumCommandTest {
     }
 
     @Test
-    void who_has_taken_the_order_is_told_when_another_has_not() {
+    void reports_which_survivors_accepted_the_order_when_one_rejects_it() {
         n4.service().order(failing(Status.FAILED_PRECONDITION.withDescription("disk full")));
 
-        Typed.Result result = run("--confirm", "demo");
+        ClusterctlRunner.Result result = run("--confirm", "demo");
 
         assertThat(result.err())
                 .contains(
@@ -244,17 +244,17 @@ class RecoverQuorumCommandTest {
     }
 
     @Test
-    void an_answer_that_breaks_off_is_not_known() {
+    void an_interrupted_response_is_an_unknown_outcome() {
         n4.service().order(observer -> n4.close());
 
-        Typed.Result result = run("--confirm", "demo");
+        ClusterctlRunner.Result result = run("--confirm", "demo");
 
         assertThat(result.err()).contains("it is not known whether n4 has taken the order", "directory of n2");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }
 
     @Test
-    void a_second_try_gives_the_others_what_one_has_taken() {
+    void a_retry_sends_the_order_that_one_survivor_already_accepted() {
         n2.service()
                 .plan(with(RecoveryPlans.reply(1235, "n2", "n4")
                         .setOrder("taken before")

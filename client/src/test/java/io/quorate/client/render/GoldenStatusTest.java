@@ -44,7 +44,7 @@ class GoldenStatusTest {
                 Arguments.of(
                         "strict-alone", durability(Durability.DURABILITY_STRICT).setSync(Statuses.sync(3, "n1"))),
                 Arguments.of("not-established", Statuses.healthy().setSync(Statuses.sync(2, "n2", "n1", "n3"))),
-                Arguments.of("released", released()),
+                Arguments.of("released", detached()),
                 Arguments.of("nothing-known", ClusterStatus.newBuilder().setCluster("demo")));
     }
 
@@ -54,7 +54,7 @@ class GoldenStatusTest {
         return status;
     }
 
-    private static ClusterStatus.Builder released() {
+    private static ClusterStatus.Builder detached() {
         return Statuses.healthy()
                 .clearPrimary()
                 .clearLease()
@@ -159,13 +159,13 @@ class GoldenStatusTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("statuses")
-    void the_table_is_as_agreed(String name, ClusterStatus.Builder status) throws IOException {
+    void the_table_matches_the_golden_file(String name, ClusterStatus.Builder status) throws IOException {
         Golden.check("status-" + name + ".txt", new StatusTable(Style.PLAIN).render(status.build()));
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("statuses")
-    void the_json_is_as_agreed(String name, ClusterStatus.Builder status) throws IOException {
+    void the_json_matches_the_golden_file(String name, ClusterStatus.Builder status) throws IOException {
         String json = StatusJson.render(status.build());
 
         Golden.check("status-" + name + ".json", json);
@@ -173,14 +173,14 @@ class GoldenStatusTest {
     }
 
     @Test
-    void on_a_terminal_sentences_are_broken_where_it_ends() throws IOException {
-        String broken = new StatusTable(Style.COLOUR, new LineWidth(80))
+    void lines_are_wrapped_at_the_terminal_width() throws IOException {
+        String wrapped = new StatusTable(Style.COLOUR, new LineWidth(80))
                 .render(notStarting().build());
 
-        assertThat(broken.replaceAll("\u001b\\[[0-9]+m", "").lines())
+        assertThat(wrapped.replaceAll("\u001b\\[[0-9]+m", "").lines())
                 .filteredOn(line -> !line.contains("/srv/quorate/state"))
                 .allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(80));
-        Golden.check("status-80-columns.txt", broken.replaceAll("\u001b\\[[0-9]+m", ""));
+        Golden.check("status-80-columns.txt", wrapped.replaceAll("\u001b\\[[0-9]+m", ""));
     }
 
     @Test

@@ -10,7 +10,7 @@ import io.quorate.client.RecoveryPlans;
 import io.quorate.client.SettingsVersions;
 import io.quorate.client.Statuses;
 import io.quorate.client.check.Check;
-import io.quorate.client.check.Checkup;
+import io.quorate.client.check.CheckRunner;
 import io.quorate.client.check.Finding;
 import io.quorate.client.check.FindingText;
 import io.quorate.client.check.Limits;
@@ -25,9 +25,9 @@ import io.quorate.client.recovery.RecoveryText;
 import io.quorate.client.server.PendingSettings;
 import io.quorate.client.server.ReinitText;
 import io.quorate.client.server.ReloadText;
-import io.quorate.client.server.Replacement;
+import io.quorate.client.server.ReinitProgress;
 import io.quorate.client.server.RestartText;
-import io.quorate.client.server.RollPlan;
+import io.quorate.client.server.RollingRestartPlan;
 import io.quorate.client.settings.SettingsDifference;
 import io.quorate.client.settings.SettingsDraft;
 import io.quorate.client.settings.SettingsText;
@@ -94,7 +94,7 @@ class GoldenTextTest {
     }
 
     @Test
-    void decisions_are_lines_and_on_demand_stories_with_their_facts() throws IOException {
+    void decisions_are_shown_as_lines_or_explained_with_their_facts() throws IOException {
         DecisionText text = new DecisionText(
                 Style.PLAIN, millis -> Instant.ofEpochMilli(millis).toString());
         List<NumberedDecision> decisions = Decisions.failover().getDecisionsList();
@@ -102,11 +102,11 @@ class GoldenTextTest {
         Golden.check("events.txt", text.table(decisions));
         Golden.check("events-none.txt", text.table(List.of()));
         Golden.check("events.json", text.json(decisions));
-        Golden.check("explain.txt", text.story(decisions));
+        Golden.check("explain.txt", text.withFacts(decisions));
     }
 
     @Test
-    void a_node_that_would_not_be_chosen_is_told_with_the_reasons() throws IOException {
+    void an_ineligible_node_is_shown_with_the_reasons() throws IOException {
         NodeExplanation explanation = NodeExplanation.newBuilder()
                 .setNode("n3")
                 .addReasons("n3 has priority 0: it is never chosen")
@@ -118,7 +118,7 @@ class GoldenTextTest {
     }
 
     @Test
-    void a_lease_shows_its_arithmetic_and_a_node_where_it_does_not_hold() throws IOException {
+    void the_lease_table_shows_the_timing_and_any_node_that_violates_it() throws IOException {
         ClusterStatus status = Statuses.healthy()
                 .setMembers(
                         0,
@@ -144,7 +144,7 @@ class GoldenTextTest {
     }
 
     @Test
-    void a_switchover_tells_its_phases_and_its_end() throws IOException {
+    void a_switchover_reports_its_phases_and_result() throws IOException {
         SwitchoverProgress phase = SwitchoverProgress.newBuilder()
                 .setPhase("checkpoint")
                 .setDetail("on n1")
@@ -177,16 +177,16 @@ class GoldenTextTest {
     }
 
     @Test
-    void a_restart_tells_its_order_and_where_it_stopped() throws IOException {
+    void a_restart_reports_its_order_and_where_it_stopped() throws IOException {
         ClusterStatus status = Statuses.healthy().build();
-        RestartText all = new RestartText(RollPlan.of(status, node -> true, false, PendingSettings.NONE));
-        RestartText primary = new RestartText(RollPlan.of(status, "n1"::equals, true, PendingSettings.NONE));
+        RestartText all = new RestartText(RollingRestartPlan.of(status, node -> true, false, PendingSettings.NONE));
+        RestartText primary = new RestartText(RollingRestartPlan.of(status, "n1"::equals, true, PendingSettings.NONE));
         Optional<String> obstacle = Optional.of("it was stopped, and has not come back");
         String text = all.question("demo") + "\n" + all.possible() + primary.possible()
                 + ProgressLine.of(1_230, "restarted", "n2 streams again") + "\n"
                 + all.result(3, 4_210) + all.result(1, 12_100)
                 + primary.result(0, 900)
-                + new RestartText(RollPlan.of(status, node -> false, false, PendingSettings.NONE)).result(0, 0);
+                + new RestartText(RollingRestartPlan.of(status, node -> false, false, PendingSettings.NONE)).result(0, 0);
 
         Golden.check("restart.txt", text);
         Golden.check(
@@ -197,7 +197,7 @@ class GoldenTextTest {
     }
 
     @Test
-    void a_reload_tells_what_waits_for_a_restart() throws IOException {
+    void a_reload_reports_parameters_pending_restart() throws IOException {
         PendingRestart raised = PendingRestart.newBuilder()
                 .setParameter("max_connections")
                 .setRunning("100")
@@ -214,7 +214,7 @@ class GoldenTextTest {
     }
 
     @Test
-    void a_reinit_tells_how_far_it_is_and_its_end() throws IOException {
+    void a_reinit_reports_its_progress_and_result() throws IOException {
         ClusterStatus cloning = Statuses.healthy()
                 .setMembers(
                         1,
@@ -224,7 +224,7 @@ class GoldenTextTest {
                                         .clearIncarnation()))
                 .addProblems(Problem.newBuilder().setNode("n2").setWhat("cloning: clone: no space left on the disk"))
                 .build();
-        Optional<String> missing = Replacement.missing(cloning, "n2", "00000000000000b1");
+        Optional<String> missing = ReinitProgress.missing(cloning, "n2", "00000000000000b1");
         ClusterStatus done = Statuses.healthy()
                 .setMembers(
                         1,
@@ -236,13 +236,13 @@ class GoldenTextTest {
                 ReinitText.question("demo", "n2", "n1") + "\n" + ReinitText.possible("n2")
                         + ReinitText.result("n2", missing, 12_000)
                         + ReinitText.givenUp("n2", missing.orElseThrow(), 7_000)
-                        + ReinitText.result("n2", Replacement.missing(done, "n2", "00000000000000b2"), 500)
-                        + ReinitText.result("n2", Replacement.missing(done, "n2", "00000000000000b1"), 12_300));
+                        + ReinitText.result("n2", ReinitProgress.missing(done, "n2", "00000000000000b2"), 500)
+                        + ReinitText.result("n2", ReinitProgress.missing(done, "n2", "00000000000000b1"), 12_300));
         Golden.check("reinit.json", ReinitText.json("n2", false, missing, 12_000));
     }
 
     @Test
-    void pause_and_resume_tell_what_holds_now() throws IOException {
+    void pause_and_resume_report_the_new_state() throws IOException {
         StringBuilder lines = new StringBuilder();
         StringBuilder json = new StringBuilder();
         for (PauseState.Kind kind : List.of(
@@ -260,7 +260,7 @@ class GoldenTextTest {
     }
 
     @Test
-    void a_wait_tells_what_is_missing_and_its_end() throws IOException {
+    void a_wait_reports_unmet_conditions_and_its_result() throws IOException {
         WaitText text = new WaitText(AwaitedState.parse("healthy"));
         Optional<ClusterStatus> healthy = Optional.of(Statuses.healthy().build());
         Optional<ClusterStatus> degraded = Optional.of(Statuses.degraded().build());
@@ -276,12 +276,12 @@ class GoldenTextTest {
     }
 
     @Test
-    void a_checkup_shows_a_table_a_document_and_a_line_for_plugins() throws IOException {
+    void check_results_are_rendered_as_a_table_json_and_a_nagios_line() throws IOException {
         ClusterStatus status = Statuses.degraded().build();
         SortedMap<String, NodeAnswer> answers = NodeAnswers.healthy();
         answers.put("n3", new NodeAnswer(new Outcome.Unreached<>("Connection refused"), 0, 0));
         Limits limits = new Limits(List.of(Limits.Limit.parse("disk=50%")), List.of());
-        List<Finding> findings = new Checkup(status, answers, limits).run(List.of(Check.values()), Optional.empty());
+        List<Finding> findings = new CheckRunner(status, answers, limits).run(List.of(Check.values()), Optional.empty());
 
         Golden.check("check.txt", FindingText.table(findings, Style.PLAIN));
         Golden.check("check.json", FindingText.json(findings));
@@ -289,7 +289,7 @@ class GoldenTextTest {
     }
 
     @Test
-    void versions_are_told_of_every_agent_that_answered() throws IOException {
+    void versions_are_shown_for_every_agent_that_responded() throws IOException {
         List<AgentVersion> agents = List.of(
                 new AgentVersion.Told(
                         new Endpoint("10.0.0.1", 7001),
@@ -307,7 +307,7 @@ class GoldenTextTest {
     }
 
     @Test
-    void a_recovery_of_the_quorum_tells_its_plan_what_is_missing_and_its_end() throws IOException {
+    void a_quorum_recovery_reports_its_plan_remaining_steps_and_result() throws IOException {
         RecoveryText text = new RecoveryText(RecoveryPlans.withoutTwo());
         Optional<ClusterStatus> recovered = Optional.of(
                 Statuses.healthy().setPrimary("n2").setEpoch(1_000_000_003).build());
@@ -315,7 +315,7 @@ class GoldenTextTest {
         Golden.check(
                 "recovery.txt",
                 text.proposal()
-                        + "\n" + String.join("\n", text.halfDone(List.of("n2"), List.of("n4", "n6")))
+                        + "\n" + String.join("\n", text.incompleteInstructions(List.of("n2"), List.of("n4", "n6")))
                         + "\n\n" + text.result(recovered, 7_400)
                         + text.result(Optional.empty(), 60_000));
         Golden.check("recovery-plan.json", text.json(false, Optional.empty(), Optional.empty()));
@@ -323,7 +323,7 @@ class GoldenTextTest {
     }
 
     @Test
-    void settings_show_what_holds_what_each_server_has_and_what_waits_for_a_restart() throws IOException {
+    void settings_show_the_current_version_each_servers_version_and_pending_restarts() throws IOException {
         SettingsText text = new SettingsText(
                 Style.PLAIN, millis -> Instant.ofEpochMilli(millis).toString());
         SettingsVersion last = SettingsVersions.second();
@@ -340,9 +340,9 @@ class GoldenTextTest {
                         .setRunning("10")
                         .setConfigured("6")
                         .setPrimaryFirst(true));
-        nodes.put("n1", NodeAnswers.told(behind));
+        nodes.put("n1", NodeAnswers.answered(behind));
         nodes.put("n3", new NodeAnswer(new Outcome.Unreached<>("Connection refused"), 0, 0));
-        nodes.put("n4", NodeAnswers.told(NodeAnswers.witness("n4")));
+        nodes.put("n4", NodeAnswers.answered(NodeAnswers.witness("n4")));
         SettingsDifference difference = SettingsDifference.between(
                 SettingsDraft.of(SettingsVersions.first()), SettingsDraft.of(SettingsVersions.second()));
 

@@ -26,7 +26,7 @@ class GoldenYamlTest {
 
     @ParameterizedTest
     @MethodSource("pictures")
-    void the_yaml_says_what_the_json_says(String name) throws IOException {
+    void the_yaml_is_equivalent_to_the_json(String name) throws IOException {
         String json = Golden.read(name);
 
         assertThat(documents(new YAMLMapper(), YamlText.of(json)))
@@ -36,7 +36,7 @@ class GoldenYamlTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"status-node-lost", "events", "history-empty", "restart"})
-    void the_yaml_is_as_agreed(String name) throws IOException {
+    void the_yaml_matches_the_golden_file(String name) throws IOException {
         Golden.check(name + ".yaml", YamlText.of(Golden.read(name + ".json")));
     }
 

@@ -22,11 +22,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  * never responds.
  */
 class SilentHostTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @ParameterizedTest
     @ValueSource(strings = {"sslmode=require&sslResponseTimeout=100", "sslmode=disable&socketTimeout=1"})
-    void the_driver_goes_on_to_the_next_host(String options) throws IOException {
+    void the_driver_tries_the_next_host(String options) throws IOException {
         FutureTask<Connection> attempt;
         try (ServerSocket silent = listen();
                 ServerSocket next = listen()) {
@@ -44,12 +44,12 @@ class SilentHostTest {
                 assertThat(reached.getInputStream().read()).isNotNegative();
             }
         }
-        assertThat(attempt).failsWithin(PATIENCE);
+        assertThat(attempt).failsWithin(TIMEOUT);
     }
 
     private static ServerSocket listen() throws IOException {
         ServerSocket server = new ServerSocket(0, 5, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}));
-        server.setSoTimeout((int) PATIENCE.toMillis());
+        server.setSoTimeout((int) TIMEOUT.toMillis());
         return server;
     }
 }

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Status;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeState;
@@ -22,7 +22,7 @@ class ReinitCommandTest {
     private final FakeAgent agent = new FakeAgent();
 
     @BeforeEach
-    void tell() {
+    void stubAgent() {
         agent.service()
                 .status(with(status(OLD, NodeState.NODE_STATE_STREAMING)))
                 .reinit(with(ReinitServerReply.newBuilder().setIncarnation(OLD).build()));
@@ -45,12 +45,12 @@ class ReinitCommandTest {
                 .build();
     }
 
-    private Typed.Result run(String... arguments) {
-        return new Typed().endpoints(agent.endpoint()).run(arguments);
+    private ClusterctlRunner.Result run(String... arguments) {
+        return new ClusterctlRunner().endpoints(agent.endpoint()).run(arguments);
     }
 
     @Test
-    void it_ends_when_the_standby_streams_with_other_data() {
+    void succeeds_when_the_standby_streams_with_a_new_incarnation() {
         agent.service().reinit(observer -> {
             // The real request follows the dry run. The client sends its next request as soon as it gets a response, so
             // the next stub is set first.
@@ -61,7 +61,7 @@ class ReinitCommandTest {
             with(ReinitServerReply.newBuilder().setIncarnation(OLD).build()).accept(observer);
         });
 
-        Typed.Result result = run("reinit", "n2", "--yes");
+        ClusterctlRunner.Result result = run("reinit", "n2", "--yes");
 
         assertThat(result.err()).contains("n2 is cloning");
         assertThat(result.out()).startsWith("reinit of n2 done after ").endsWith(": it streams\n");
@@ -69,8 +69,8 @@ class ReinitCommandTest {
     }
 
     @Test
-    void it_ends_with_a_failure_when_the_standby_goes_on_with_the_data_that_it_had() {
-        Typed.Result result = run("reinit", "n2", "--yes");
+    void fails_when_the_standby_continues_with_its_old_data() {
+        ClusterctlRunner.Result result = run("reinit", "n2", "--yes");
 
         assertThat(result.out())
                 .startsWith("reinit of n2 failed after ")
@@ -79,19 +79,19 @@ class ReinitCommandTest {
     }
 
     @Test
-    void at_the_time_out_it_says_that_it_goes_on() {
+    void a_timeout_reports_that_the_reinit_continues() {
         agent.service().status(with(status(OLD, NodeState.NODE_STATE_CLONING)));
 
-        Typed.Result result = run("reinit", "n2", "--yes", "--timeout", "1");
+        ClusterctlRunner.Result result = run("reinit", "n2", "--yes", "--timeout", "1");
 
         assertThat(result.out()).startsWith("reinit of n2 has not ended").endsWith("it goes on by itself\n");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }
 
     @Test
-    void nothing_happens_without_consent_or_for_a_name_that_is_none() {
+    void does_nothing_without_confirmation_or_for_an_invalid_node() {
         assertThat(run("reinit", "n2").err()).contains("add --yes");
-        assertThat(new Typed()
+        assertThat(new ClusterctlRunner()
                         .endpoints(agent.endpoint())
                         .atTerminal("n\n")
                         .run("reinit", "n2")

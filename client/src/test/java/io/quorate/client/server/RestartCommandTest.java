@@ -10,7 +10,7 @@ import io.quorate.client.Endpoint;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.NodeAnswers;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.ClusterStatus;
@@ -37,7 +37,7 @@ class RestartCommandTest {
     private final FakeAgent n3 = new FakeAgent();
 
     @BeforeEach
-    void tell() {
+    void stubAgents() {
         n1.service().status(with(status("n1").build())).steps(this::switchOver);
         Stream.of(n1, n2, n3)
                 .forEach(agent -> agent.service()
@@ -79,8 +79,8 @@ class RestartCommandTest {
         n3.close();
     }
 
-    private Typed.Result run(String... arguments) {
-        return new Typed().endpoints(n1.endpoint()).run(arguments);
+    private ClusterctlRunner.Result run(String... arguments) {
+        return new ClusterctlRunner().endpoints(n1.endpoint()).run(arguments);
     }
 
     /** Counts the restart requests, excluding dry runs. */
@@ -92,7 +92,7 @@ class RestartCommandTest {
 
     @Test
     void standbys_come_first_and_the_primary_last_by_a_switchover() {
-        Typed.Result result = run("restart", "--yes");
+        ClusterctlRunner.Result result = run("restart", "--yes");
 
         assertThat(result.out()).startsWith("restart done after ").endsWith(": n2, n3, n1\n");
         assertThat(result.err())
@@ -109,7 +109,7 @@ class RestartCommandTest {
     }
 
     @Test
-    void a_switchover_that_is_refused_right_after_it_was_possible_is_asked_for_again() {
+    void retries_a_switchover_that_is_rejected_after_a_successful_dry_run() {
         AtomicInteger refusals = new AtomicInteger();
         n1.service().steps(observer -> {
             boolean isReal = n1.service().commands().stream()
@@ -124,14 +124,14 @@ class RestartCommandTest {
             }
         });
 
-        Typed.Result result = run("restart", "--yes");
+        ClusterctlRunner.Result result = run("restart", "--yes");
 
         assertThat(result.out()).startsWith("restart done after ").endsWith(": n2, n3, n1\n");
         assertThat(refusals).hasValue(2);
     }
 
     @Test
-    void a_node_that_does_not_come_back_ends_it() {
+    void stops_when_a_node_does_not_come_back() {
         // Both the initial dry run and the one just before the restart succeed. The client sends its next request as
         // soon as it gets a response, so the next stub is set first.
         n2.service().restart(observer -> {
@@ -142,7 +142,7 @@ class RestartCommandTest {
             with(RestartServerReply.getDefaultInstance()).accept(observer);
         });
 
-        Typed.Result result = run("restart", "--yes");
+        ClusterctlRunner.Result result = run("restart", "--yes");
 
         assertThat(result.err()).contains("clusterctl: refused: n2: has not come back");
         assertThat(result.out())
@@ -153,12 +153,12 @@ class RestartCommandTest {
     }
 
     @Test
-    void a_node_that_went_back_to_earlier_settings_ends_it_with_the_reason() {
+    void stops_with_the_reason_when_a_node_reverts_to_earlier_settings() {
         CheckNodeReply.Builder earlier = NodeAnswers.reply("n2");
         earlier.getServerBuilder().setSettingsVersion(6).setSettingsRefusal("PostgreSQL did not start: no memory");
         n2.service().check(with(earlier.build()));
 
-        Typed.Result result = run("restart", "--yes", "-o", "json");
+        ClusterctlRunner.Result result = run("restart", "--yes", "-o", "json");
 
         assertThat(result.out())
                 .contains(
@@ -170,10 +170,10 @@ class RestartCommandTest {
     }
 
     @Test
-    void what_is_refused_at_the_beginning_restarts_nobody() {
+    void restarts_no_node_when_the_initial_check_fails() {
         n3.service().restart(failing(Status.FAILED_PRECONDITION.withDescription("writes would wait")));
 
-        Typed.Result result = run("restart", "--yes");
+        ClusterctlRunner.Result result = run("restart", "--yes");
 
         assertThat(result.err()).contains("refused: writes would wait");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
@@ -181,7 +181,7 @@ class RestartCommandTest {
     }
 
     @Test
-    void only_who_waits_for_a_restart_is_restarted_when_that_is_asked_for() {
+    void pending_restarts_only_nodes_with_a_pending_restart() {
         Stream.of(n1, n2).forEach(agent -> agent.service().check(with(waiting(List.of()))));
         n3.service().check(with(waiting(List.of(SETTING))));
         assertThat(run("restart", "--pending", "--yes").out()).endsWith(": n3\n");
@@ -192,7 +192,7 @@ class RestartCommandTest {
     }
 
     @Test
-    void with_fewer_connections_the_primary_comes_first_and_each_standby_when_it_has_heard_of_it() {
+    void lowering_max_connections_restarts_the_primary_first_and_each_standby_once_it_has_the_change() {
         PendingRestart lowered = SETTING.toBuilder().setPrimaryFirst(true).build();
         Stream.of(n1, n2, n3).forEach(agent -> agent.service().check(with(waiting(List.of(lowered)))));
         n1.service().restart(observer -> {
@@ -207,18 +207,18 @@ class RestartCommandTest {
             with(RestartServerReply.getDefaultInstance()).accept(observer);
         });
 
-        Typed.Result result = run("restart", "--pending", "--yes");
+        ClusterctlRunner.Result result = run("restart", "--pending", "--yes");
 
         assertThat(result.out()).startsWith("restart done after ").endsWith(": n1, n2, n3\n");
         assertThat(restarts(n1)).as("in place").isEqualTo(1);
     }
 
     @Test
-    void a_primary_that_did_not_start_with_less_ends_it() {
+    void stops_when_the_primary_does_not_start_with_the_lower_value() {
         PendingRestart lowered = SETTING.toBuilder().setPrimaryFirst(true).build();
         Stream.of(n1, n2, n3).forEach(agent -> agent.service().check(with(waiting(List.of(lowered)))));
 
-        Typed.Result result = run("restart", "--yes");
+        ClusterctlRunner.Result result = run("restart", "--yes");
 
         assertThat(result.err()).contains("n1 was restarted, and PostgreSQL did not start with less max_connections");
         assertThat(restarts(n2)).isZero();
@@ -231,7 +231,7 @@ class RestartCommandTest {
     }
 
     @Test
-    void the_primary_alone_is_restarted_in_place_when_that_is_asked_for() {
+    void restarts_only_the_primary_in_place_on_request() {
         assertThat(run("restart", "--role", "primary", "--in-place", "--yes").out())
                 .endsWith(": n1\n");
 
@@ -251,10 +251,10 @@ class RestartCommandTest {
     }
 
     @Test
-    void a_reload_asks_every_node_and_tells_of_each() {
+    void reload_contacts_every_node_and_reports_each_result() {
         n3.service().reload(failing(Status.FAILED_PRECONDITION.withDescription("n3: line 4 cannot be read")));
 
-        Typed.Result result = run("reload");
+        ClusterctlRunner.Result result = run("reload");
 
         assertThat(result.out()).isEqualTo("""
                 NODE  RELOADED  DETAIL

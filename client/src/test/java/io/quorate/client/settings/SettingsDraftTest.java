@@ -11,7 +11,7 @@ class SettingsDraftTest {
     private static final SettingsDraft NONE = new SettingsDraft(new TreeMap<>(), List.of(), List.of(), new TreeMap<>());
 
     @Test
-    void what_was_written_is_read_again() {
+    void a_draft_survives_a_round_trip_through_text() {
         SettingsDraft draft = NONE.with("log_line_prefix=it's \\ %m # ")
                 .with("Work_Mem = 64MB")
                 .withHba("host all all samenet scram-sha-256")
@@ -26,7 +26,7 @@ class SettingsDraftTest {
     }
 
     @Test
-    void lines_are_read_as_people_write_them() {
+    void parsing_accepts_comments_blank_lines_and_extra_spaces() {
         SettingsDraft draft = SettingsDraft.parse(
                 List.of("# note", "", " work_mem=64MB  # more", "hostssl  all all all md5", "a.b = ''"));
 
@@ -38,7 +38,7 @@ class SettingsDraftTest {
     }
 
     @Test
-    void what_is_not_there_cannot_be_taken_away() {
+    void a_missing_entry_cannot_be_removed() {
         assertThatThrownBy(() -> NONE.without("work_mem")).hasMessageContaining("'work_mem' is not set");
         assertThatThrownBy(() -> NONE.withoutHba("host x")).hasMessageContaining("no line 'host x'");
         assertThatThrownBy(() -> NONE.with("work_mem")).hasMessageContaining("expected NAME=VALUE");
@@ -46,7 +46,7 @@ class SettingsDraftTest {
 
     /** PostgreSQL uses the first rule that matches a client. */
     @Test
-    void a_line_for_clients_goes_before_those_that_refuse_everybody() {
+    void a_new_hba_rule_is_inserted_before_catch_all_reject_rules() {
         String all = "host all all all reject";
         String replication = "host  replication all all reject";
 
@@ -54,24 +54,24 @@ class SettingsDraftTest {
                 NONE.withHba("host a").withHba(all).withHba(replication).withHba("host b");
 
         assertThat(draft.hbaLines()).containsExactly("host a", "host b", all, replication);
-        String ofFour = "host all all 0.0.0.0/0 reject";
-        String ofSix = "host all all ::/0 reject";
-        assertThat(NONE.withHba(ofFour).withHba(ofSix).withHba("host b").hbaLines())
-                .containsExactly("host b", ofFour, ofSix);
+        String rejectIpv4 = "host all all 0.0.0.0/0 reject";
+        String rejectIpv6 = "host all all ::/0 reject";
+        assertThat(NONE.withHba(rejectIpv4).withHba(rejectIpv6).withHba("host b").hbaLines())
+                .containsExactly("host b", rejectIpv4, rejectIpv6);
         assertThat(NONE.withHba("host all guest all reject").withHba("host b").hbaLines())
                 .containsExactly("host all guest all reject", "host b");
     }
 
     @Test
-    void lines_in_another_order_are_another_configuration() {
+    void the_order_of_hba_rules_matters() {
         SettingsDraft draft = NONE.withHba("host a").withHba("host b");
         SettingsDraft other = NONE.withHba("host b").withHba("host a");
 
         SettingsDifference difference = SettingsDifference.between(draft, other);
 
-        assertThat(difference.isNone()).isFalse();
+        assertThat(difference.isEmpty()).isFalse();
         assertThat(difference.added()).containsExactly("host b", "host a");
-        assertThat(SettingsDifference.between(draft, draft).isNone()).isTrue();
+        assertThat(SettingsDifference.between(draft, draft).isEmpty()).isTrue();
     }
 
     @Test
@@ -91,14 +91,14 @@ class SettingsDraftTest {
     }
 
     @Test
-    void lines_for_maps_have_their_own_word_and_no_order() {
+    void ident_lines_have_their_own_prefix_and_are_unordered() {
         SettingsDraft draft = NONE.withIdent("staff a b").withIdent("staff c d");
 
         assertThat(SettingsDifference.between(NONE, draft).added())
                 .containsExactly("ident staff a b", "ident staff c d");
         assertThat(SettingsDifference.between(NONE, draft).topics()).containsExactly("pg_ident.conf");
         assertThat(SettingsDifference.between(draft, NONE.withIdent("staff c d").withIdent("staff a b"))
-                        .isNone())
+                        .isEmpty())
                 .isTrue();
         assertThat(draft.withoutIdent("staff a b").identLines()).containsExactly("staff c d");
     }

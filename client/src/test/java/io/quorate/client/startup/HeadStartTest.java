@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 /** Tests the warm-up directly, because a failure would be invisible in clusterctl: commands would only be slower. */
 class HeadStartTest {
     @Test
-    void all_that_is_made_ahead_of_a_call_can_be_made() throws IOException, GeneralSecurityException {
+    void every_warm_up_step_succeeds() throws IOException, GeneralSecurityException {
         assertThat(HeadStart.prepareCalls(true)).contains("quorate");
-        assertThat(HeadStart.makeKey().getPublic().getAlgorithm()).isEqualTo("EC");
+        assertThat(HeadStart.generateKey().getPublic().getAlgorithm()).isEqualTo("EC");
     }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ChangeOfPrimaryTest {
     @Test
-    void it_tells_what_led_to_the_last_grant_and_how_it_was_taken_up() {
+    void selects_the_decisions_before_and_after_the_last_grant() {
         List<NumberedDecision> all = new ArrayList<>();
         for (int number = 1; number <= 60; number++) {
             all.add(Decisions.decision(number, "n1", number <= 30 ? 4 : 5, "N50", "decided"));

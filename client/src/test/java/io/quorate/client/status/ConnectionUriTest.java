@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.Driver;
 
 class ConnectionUriTest {
-    private static final String STRANGE = "a b+c%&=@/:?ü";
+    private static final String SPECIAL_CHARACTERS = "a b+c%&=@/:?ü";
 
     /** A cluster in which n2 has an IPv6 address and n3 is a witness. */
     private static final ClusterStatus MIXED = Statuses.healthy()
@@ -23,15 +23,15 @@ class ConnectionUriTest {
             .setMembers(2, Statuses.witness("n3"))
             .build();
 
-    private static ConnectionUri wish(String database, String user, boolean isReadOnly) {
+    private static ConnectionUri uri(String database, String user, boolean isReadOnly) {
         return new ConnectionUri(Optional.of(database), Optional.of(user), isReadOnly);
     }
 
     @Test
-    void every_form_is_as_agreed() throws IOException {
+    void every_form_matches_the_golden_file() throws IOException {
         ConnectionUri plain = new ConnectionUri(Optional.empty(), Optional.empty(), false);
-        ConnectionUri reading = wish("shop", "app", true);
-        ConnectionUri strange = wish(STRANGE, STRANGE, false);
+        ConnectionUri reading = uri("shop", "app", true);
+        ConnectionUri strange = uri(SPECIAL_CHARACTERS, SPECIAL_CHARACTERS, false);
 
         Golden.check(
                 "uri.txt",
@@ -48,14 +48,14 @@ class ConnectionUriTest {
     }
 
     @Test
-    void the_jdbc_driver_reads_what_was_meant() {
-        Properties read = Driver.parseURL(wish(STRANGE, STRANGE, false).jdbc(MIXED), null);
+    void the_jdbc_driver_parses_the_intended_values() {
+        Properties read = Driver.parseURL(uri(SPECIAL_CHARACTERS, SPECIAL_CHARACTERS, false).jdbc(MIXED), null);
 
         assertThat(read).isNotNull();
         assertThat(read.getProperty("PGHOST")).isEqualTo("10.0.0.1,[fd00::2]");
         assertThat(read.getProperty("PGPORT")).isEqualTo("5432,5433");
-        assertThat(read.getProperty("PGDBNAME")).isEqualTo(STRANGE);
-        assertThat(read.getProperty("user")).isEqualTo(STRANGE);
+        assertThat(read.getProperty("PGDBNAME")).isEqualTo(SPECIAL_CHARACTERS);
+        assertThat(read.getProperty("user")).isEqualTo(SPECIAL_CHARACTERS);
         assertThat(read.getProperty("targetServerType")).isEqualTo("primary");
         assertThat(read.getProperty("connectTimeout")).isEqualTo("5");
         assertThat(read.getProperty("tcpKeepAlive")).isEqualTo("true");

@@ -9,7 +9,7 @@ import io.quorate.client.DeadAgent;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.Statuses;
 import io.quorate.client.cli.ClusterctlMain;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.output.YamlText;
 import io.quorate.common.LegacyText;
@@ -34,17 +34,17 @@ class StatusCommandTest {
         n1.close();
     }
 
-    private Typed typed() {
-        return new Typed().endpoints(n1.endpoint());
+    private ClusterctlRunner typed() {
+        return new ClusterctlRunner().endpoints(n1.endpoint());
     }
 
-    private Typed telling(ClusterStatus.Builder status) {
+    private ClusterctlRunner withStatus(ClusterStatus.Builder status) {
         n1.service().status(with(status.build()));
         return typed();
     }
 
     @Test
-    void the_lease_command_ends_with_the_code_of_its_verdict() {
+    void the_lease_command_exits_with_the_code_of_its_result() {
         ClusterStatus.Builder holding = Statuses.healthy();
         ClusterStatus.Builder failing = Statuses.healthy()
                 .setMembers(
@@ -53,14 +53,14 @@ class StatusCommandTest {
                                 Statuses.standby("n2"),
                                 node -> node.setLeaseFigures(Statuses.figures().setNotElectable("its guard is slow"))));
 
-        assertThat(telling(holding).run("lease").status()).isEqualTo(ExitCode.OK.number());
-        assertThat(telling(failing).run("lease").status()).isEqualTo(ExitCode.DEGRADED.number());
-        assertThat(telling(Statuses.partial()).run("lease").status()).isEqualTo(ExitCode.NO_QUORUM.number());
+        assertThat(withStatus(holding).run("lease").status()).isEqualTo(ExitCode.OK.number());
+        assertThat(withStatus(failing).run("lease").status()).isEqualTo(ExitCode.DEGRADED.number());
+        assertThat(withStatus(Statuses.partial()).run("lease").status()).isEqualTo(ExitCode.NO_QUORUM.number());
     }
 
     @Test
     void a_healthy_cluster_is_a_table_on_stdout_and_exit_code_0() {
-        Typed.Result result = telling(Statuses.healthy()).run("status");
+        ClusterctlRunner.Result result = withStatus(Statuses.healthy()).run("status");
 
         assertThat(result.out()).contains("cluster demo", "n1    primary  running");
         assertThat(result.err()).isEmpty();
@@ -68,24 +68,24 @@ class StatusCommandTest {
     }
 
     @Test
-    void eager_failover_is_told_where_it_is_on_and_so_is_a_doubt() {
+    void shows_eager_failover_and_a_suspicion_only_when_enabled() {
         ClusterStatus.Builder eager = Statuses.healthy();
-        assertThat(telling(eager).run("status").out()).doesNotContain("eager");
+        assertThat(withStatus(eager).run("status").out()).doesNotContain("eager");
 
         eager.getSettingsBuilder().setEagerFailover(true);
-        assertThat(telling(eager).run("status").out()).contains("eager failover: on\n");
+        assertThat(withStatus(eager).run("status").out()).contains("eager failover: on\n");
         eager.getLeaseBuilder().setIsDoubted(true);
-        assertThat(telling(eager).run("status").out()).contains("eager failover: on, and the lease is doubted");
+        assertThat(withStatus(eager).run("status").out()).contains("eager failover: on, and the lease is doubted");
     }
 
     @Test
     void a_lost_node_is_exit_code_5() {
-        assertThat(telling(Statuses.degraded()).run("status").status()).isEqualTo(ExitCode.DEGRADED.number());
+        assertThat(withStatus(Statuses.degraded()).run("status").status()).isEqualTo(ExitCode.DEGRADED.number());
     }
 
     @Test
-    void what_no_majority_confirmed_is_shown_with_exit_code_3() {
-        Typed.Result result = telling(Statuses.partial().clearMembers()).run("status");
+    void a_status_without_quorum_is_shown_with_exit_code_3() {
+        ClusterctlRunner.Result result = withStatus(Statuses.partial().clearMembers()).run("status");
 
         assertThat(result.out()).contains("source partial");
         assertThat(result.status()).isEqualTo(ExitCode.NO_QUORUM.number());
@@ -94,7 +94,7 @@ class StatusCommandTest {
     @Test
     void with_every_agent_down_stdout_stays_empty_and_the_exit_code_is_3() {
         try (DeadAgent dead = new DeadAgent()) {
-            Typed.Result result = new Typed().endpoints(dead.endpoint()).run("status", "-o", "json");
+            ClusterctlRunner.Result result = new ClusterctlRunner().endpoints(dead.endpoint()).run("status", "-o", "json");
 
             assertThat(result.out()).isEmpty();
             assertThat(result.err()).startsWith("clusterctl: no agent answered: " + dead.endpoint());
@@ -104,8 +104,8 @@ class StatusCommandTest {
 
     @Test
     void json_has_the_agreed_fields_before_or_after_the_command() throws IOException {
-        Typed typed = telling(Statuses.degraded());
-        Typed.Result result = typed.run("-o", "json", "status");
+        ClusterctlRunner typed = withStatus(Statuses.degraded());
+        ClusterctlRunner.Result result = typed.run("-o", "json", "status");
 
         assertThat(typed.run("status", "-o", "json")).isEqualTo(result);
         JsonNode status = new ObjectMapper().readTree(result.out());
@@ -122,15 +122,15 @@ class StatusCommandTest {
 
     @Test
     void colours_are_for_terminals_without_no_color() {
-        Typed atTerminal = telling(Statuses.healthy()).atTerminal("");
+        ClusterctlRunner atTerminal = withStatus(Statuses.healthy()).atTerminal("");
 
         assertThat(atTerminal.run("status").out()).contains("\u001b[1mprimary\u001b[0m");
         assertThat(atTerminal.variable("NO_COLOR", "1").run("status").out()).doesNotContain("\u001b");
-        assertThat(telling(Statuses.healthy()).run("status").out()).doesNotContain("\u001b");
+        assertThat(withStatus(Statuses.healthy()).run("status").out()).doesNotContain("\u001b");
     }
 
     @Test
-    void a_watch_shows_the_status_again_until_nobody_reads_it() {
+    void watch_repeats_the_status_until_the_output_is_closed() {
         n1.service().status(with(Statuses.healthy().build()));
         ClosingWriter out = new ClosingWriter(3);
         Map<String, String> environment =
@@ -144,7 +144,7 @@ class StatusCommandTest {
     }
 
     @Test
-    void a_watch_has_the_order_of_the_agents_page() {
+    void watch_uses_the_same_order_as_the_status_page() {
         Promotion.Builder promotion = Promotion.newBuilder().setNumber(1);
         n1.service()
                 .status(with(Statuses.degraded().build()))
@@ -179,7 +179,7 @@ class StatusCommandTest {
                         .setSource(StatusSource.STATUS_SOURCE_PARTIAL)
                         .build()));
 
-        Typed.Result result = typed().run("history");
+        ClusterctlRunner.Result result = typed().run("history");
 
         assertThat(result.out()).isEqualTo("cluster demo: no promotion yet\n");
         assertThat(result.err()).contains("no majority confirmed this");
@@ -188,7 +188,7 @@ class StatusCommandTest {
 
     @Test
     void yaml_has_the_fields_of_json() {
-        Typed typed = telling(Statuses.degraded());
+        ClusterctlRunner typed = withStatus(Statuses.degraded());
 
         assertThat(typed.run("status", "-o", "yaml").out())
                 .isEqualTo(YamlText.of(typed.run("status", "-o", "json").out()))
@@ -203,21 +203,21 @@ class StatusCommandTest {
                         .setSource(StatusSource.STATUS_SOURCE_QUORUM)
                         .build()));
 
-        Typed.Result result = typed().run("history", "-o", "json");
+        ClusterctlRunner.Result result = typed().run("history", "-o", "json");
 
         assertThat(result.out()).isEqualTo("[ ]\n");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
     }
 
     @Test
-    void version_tells_those_of_the_agents() {
+    void version_shows_the_versions_of_the_agents() {
         n1.service()
                 .version(with(VersionReply.newBuilder()
                         .setNode("n1")
                         .setAgentVersion("9.9")
                         .build()));
 
-        Typed.Result result = typed().run("version");
+        ClusterctlRunner.Result result = typed().run("version");
 
         assertThat(result.out()).contains("clusterctl ", "n1    9.9");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
@@ -226,25 +226,25 @@ class StatusCommandTest {
     /** Accepts the given number of status outputs and then fails like a closed pipe. */
     private static final class ClosingWriter extends Writer {
         private final StringBuilder text = new StringBuilder();
-        private int shown;
+        private int remaining;
 
-        ClosingWriter(int shown) {
-            this.shown = shown;
+        ClosingWriter(int remaining) {
+            this.remaining = remaining;
         }
 
         @Override
         public void write(char[] buffer, int offset, int length) throws IOException {
-            if (shown == 0) {
+            if (remaining == 0) {
                 throw new IOException("closed");
             }
             String part = new String(buffer, offset, length);
             text.append(part);
-            shown -= part.split("cluster demo", -1).length - 1;
+            remaining -= part.split("cluster demo", -1).length - 1;
         }
 
         @Override
         public void flush() throws IOException {
-            if (shown == 0) {
+            if (remaining == 0) {
                 throw new IOException("closed");
             }
         }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.FakeAgent;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -20,18 +20,18 @@ class UriCommandTest {
         n1.close();
     }
 
-    private Typed.Result uri(String... options) {
-        String[] words = new String[options.length + 1];
-        words[0] = "uri";
-        System.arraycopy(options, 0, words, 1, options.length);
-        return new Typed().endpoints(n1.endpoint()).run(words);
+    private ClusterctlRunner.Result uri(String... options) {
+        String[] arguments = new String[options.length + 1];
+        arguments[0] = "uri";
+        System.arraycopy(options, 0, arguments, 1, options.length);
+        return new ClusterctlRunner().endpoints(n1.endpoint()).run(arguments);
     }
 
     @Test
-    void a_line_names_every_data_node_also_when_no_majority_answers() {
+    void the_uri_lists_every_data_node_even_without_quorum() {
         n1.service().status(with(Statuses.partial().build()));
 
-        Typed.Result result = uri("--database", "shop", "--user", "app");
+        ClusterctlRunner.Result result = uri("--database", "shop", "--user", "app");
 
         assertThat(result.out())
                 .isEqualTo("postgresql://app@" + HOSTS + "/shop?target_session_attrs=read-write&connect_timeout=5\n");
@@ -49,7 +49,7 @@ class UriCommandTest {
     void without_known_nodes_stdout_stays_empty() {
         n1.service().status(with(Statuses.partial().clearMembers().build()));
 
-        Typed.Result result = uri();
+        ClusterctlRunner.Result result = uri();
 
         assertThat(result.out()).isEmpty();
         assertThat(result.err()).contains("knows the nodes of cluster demo");

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.client.DeadAgent;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.ClusterStatus;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,17 +22,17 @@ class WaitCommandTest {
     }
 
     /** Makes the agent return the given statuses in order and then repeat the last one. */
-    private Typed telling(ClusterStatus.Builder... statuses) {
+    private ClusterctlRunner withStatuses(ClusterStatus.Builder... statuses) {
         AtomicInteger asked = new AtomicInteger();
         n1.service()
                 .status(observer -> with(statuses[Math.min(asked.getAndIncrement(), statuses.length - 1)].build())
                         .accept(observer));
-        return new Typed().endpoints(n1.endpoint());
+        return new ClusterctlRunner().endpoints(n1.endpoint());
     }
 
     @Test
-    void a_state_that_is_reached_is_told_at_once() {
-        Typed.Result result = telling(Statuses.healthy()).run("wait", "--for", "healthy");
+    void returns_at_once_if_the_state_is_already_reached() {
+        ClusterctlRunner.Result result = withStatuses(Statuses.healthy()).run("wait", "--for", "healthy");
 
         assertThat(result.out()).matches("healthy after [0-9.]+ s: n1 is primary, epoch 3\n");
         assertThat(result.err()).isEmpty();
@@ -40,8 +40,8 @@ class WaitCommandTest {
     }
 
     @Test
-    void what_is_missing_is_told_once_until_it_changes() {
-        Typed.Result result = telling(Statuses.partial(), Statuses.degraded(), Statuses.degraded(), Statuses.healthy())
+    void prints_an_unmet_condition_only_when_it_changes() {
+        ClusterctlRunner.Result result = withStatuses(Statuses.partial(), Statuses.degraded(), Statuses.degraded(), Statuses.healthy())
                 .run("wait", "--for=healthy");
 
         assertThat(result.err().lines())
@@ -55,9 +55,9 @@ class WaitCommandTest {
     }
 
     @Test
-    void what_has_not_come_in_time_is_told_with_an_exit_code_of_its_own() {
-        Typed.Result result =
-                telling(Statuses.degraded()).run("-o", "json", "wait", "--for", "streaming=n3", "--timeout", "3");
+    void a_timeout_reports_the_unmet_condition_with_its_own_exit_code() {
+        ClusterctlRunner.Result result =
+                withStatuses(Statuses.degraded()).run("-o", "json", "wait", "--for", "streaming=n3", "--timeout", "3");
 
         assertThat(result.out()).contains("\"reached\": false", "\"n3 is unreachable\"");
         assertThat(result.err()).endsWith(" s  n3 is unreachable\n");
@@ -67,8 +67,8 @@ class WaitCommandTest {
     @Test
     void a_cluster_that_is_down_is_waited_for() {
         try (DeadAgent dead = new DeadAgent()) {
-            Typed.Result result =
-                    new Typed().endpoints(dead.endpoint()).run("wait", "--for", "quorum", "--timeout", "300ms");
+            ClusterctlRunner.Result result =
+                    new ClusterctlRunner().endpoints(dead.endpoint()).run("wait", "--for", "quorum", "--timeout", "300ms");
 
             assertThat(result.out()).matches("not quorum after 0\\.[0-9] s: no agent answers\n");
             assertThat(result.err()).endsWith(" s  no agent answers\n");
@@ -77,8 +77,8 @@ class WaitCommandTest {
     }
 
     @Test
-    void nobody_waits_for_a_node_that_does_not_exist() {
-        Typed.Result result = telling(Statuses.healthy()).run("wait", "--for", "primary=n9");
+    void rejects_a_condition_on_an_unknown_node() {
+        ClusterctlRunner.Result result = withStatuses(Statuses.healthy()).run("wait", "--for", "primary=n9");
 
         assertThat(result.err()).contains("--for: 'primary=n9' names no node", "expected one of n1, n2, n3");
         assertThat(result.out()).isEmpty();

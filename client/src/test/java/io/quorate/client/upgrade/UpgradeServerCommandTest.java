@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Status;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.RetainedData;
@@ -28,7 +28,7 @@ class UpgradeServerCommandTest {
     private final FakeAgent standby = new FakeAgent();
 
     @BeforeEach
-    void tell() {
+    void stubAgents() {
         primary.service()
                 .status(with(Statuses.healthy()
                         .clearMembers()
@@ -54,13 +54,13 @@ class UpgradeServerCommandTest {
         standby.close();
     }
 
-    private Typed.Result run(String... arguments) {
-        return new Typed().endpoints(primary.endpoint()).run(arguments);
+    private ClusterctlRunner.Result run(String... arguments) {
+        return new ClusterctlRunner().endpoints(primary.endpoint()).run(arguments);
     }
 
     @Test
-    void the_primary_is_upgraded_after_every_node_has_been_asked() {
-        Typed.Result result = run("upgrade-server", "--to", "18", "--yes");
+    void the_primary_is_upgraded_after_every_node_has_been_checked() {
+        ClusterctlRunner.Result result = run("upgrade-server", "--to", "18", "--yes");
 
         assertThat(result.err()).contains("pg_upgrade works");
         assertThat(result.out())
@@ -71,17 +71,17 @@ class UpgradeServerCommandTest {
                 .singleElement()
                 .isInstanceOfSatisfying(
                         UpgradeServerRequest.class,
-                        asked -> assertThat(asked.getDryRun()).isTrue());
+                        request -> assertThat(request.getDryRun()).isTrue());
         assertThat(primary.service().commands()).hasSize(2);
     }
 
     @Test
-    void what_speaks_against_it_is_told_of_each_node_and_nothing_begins() {
+    void obstacles_are_reported_per_node_and_the_upgrade_does_not_start() {
         standby.service()
                 .upgrade(failing(Status.FAILED_PRECONDITION.withDescription(
                         "n2: the programs of PostgreSQL 18 are not installed on n2")));
 
-        Typed.Result result = run("upgrade-server", "--to", "18", "--yes");
+        ClusterctlRunner.Result result = run("upgrade-server", "--to", "18", "--yes");
 
         assertThat(result.out()).isEqualTo("""
                 the upgrade to PostgreSQL 18 is not possible yet:
@@ -92,14 +92,14 @@ class UpgradeServerCommandTest {
     }
 
     @Test
-    void a_check_changes_nothing_and_asks_nobody() {
+    void a_check_changes_nothing_and_needs_no_confirmation() {
         assertThat(run("upgrade-server", "--to", "18", "--check").out())
                 .isEqualTo("the upgrade to PostgreSQL 18 is possible (nothing was changed)\n");
         assertThat(run("upgrade-server", "--back", "--check", "-o", "json").out())
                 .contains("\"command\": \"upgrade-server\"", "\"back\": true", "\"obstacles\": [ ]");
         assertThat(primary.service().commands())
-                .allSatisfy(asked ->
-                        assertThat(((UpgradeServerRequest) asked).getDryRun()).isTrue());
+                .allSatisfy(request ->
+                        assertThat(((UpgradeServerRequest) request).getDryRun()).isTrue());
     }
 
     @Test
@@ -121,13 +121,13 @@ class UpgradeServerCommandTest {
         assertThat(run("upgrade-server", "--to", "18", "--check").out()).endsWith(warnings);
         assertThat(run("upgrade-server", "--to", "18", "--check", "-o", "json").out())
                 .contains("\"n1: resume s\"");
-        Typed.Result result = run("upgrade-server", "--to", "18", "--yes");
+        ClusterctlRunner.Result result = run("upgrade-server", "--to", "18", "--yes");
         assertThat(result.err()).contains(warnings);
         assertThat(result.out()).contains(warnings);
     }
 
     @Test
-    void an_earlier_agent_is_named_as_not_checked() {
+    void an_older_agent_is_reported_as_not_checked() {
         primary.service()
                 .upgrade(with(UpgradeProgress.newBuilder().setFinished(true).build()));
 
@@ -138,10 +138,10 @@ class UpgradeServerCommandTest {
     }
 
     @Test
-    void a_node_that_cannot_be_asked_is_an_obstacle() {
+    void an_unreachable_node_is_an_obstacle() {
         standby.service().upgrade(failing(Status.UNAVAILABLE));
 
-        Typed.Result result = run("upgrade-server", "--to", "18", "--yes");
+        ClusterctlRunner.Result result = run("upgrade-server", "--to", "18", "--yes");
 
         assertThat(result.out()).contains("is not possible yet", "- n2: ");
         assertThat(primary.service().commands()).hasSize(1);
@@ -159,13 +159,13 @@ class UpgradeServerCommandTest {
     }
 
     @Test
-    void a_command_line_names_one_direction() {
+    void exactly_one_of_to_and_back_is_required() {
         for (List<String> wrong : List.of(
                 List.of("upgrade-server"),
                 List.of("upgrade-server", "--to", "18", "--back"),
                 List.of("upgrade-server", "--to", "0"),
                 List.of("upgrade-server", "--back", "--link"))) {
-            Typed.Result result = run(wrong.toArray(String[]::new));
+            ClusterctlRunner.Result result = run(wrong.toArray(String[]::new));
             assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
             assertThat(result.err()).contains("--to with a major release such as 18");
         }

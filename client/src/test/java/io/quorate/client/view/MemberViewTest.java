@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class MemberViewTest {
     @Test
-    void of_an_unreachable_node_only_the_recorded_facts_are_told() {
+    void an_unreachable_node_shows_only_its_member_record() {
         MemberView view = MemberView.of(Statuses.unreachable("n2", 9_000).build());
 
         assertThat(view.role()).isEqualTo(MemberRole.UNKNOWN);

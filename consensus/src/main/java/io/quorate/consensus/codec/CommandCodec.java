@@ -41,7 +41,7 @@ public final class CommandCodec {
      */
     public static ClusterCommand decode(byte[] bytes) throws CodecException {
         var message = Fields.parse("command", io.quorate.proto.v1.ClusterCommand.parser(), bytes);
-        UnknownContent.refuse(message);
+        UnknownContent.reject(message);
         return switch (message.getCommandCase()) {
             case FOUND_CLUSTER -> foundCluster(message.getFoundCluster());
             case RECOVER_CLUSTER -> recoverCluster(message.getRecoverCluster());

@@ -18,7 +18,7 @@ public final class DecisionCodec {
                 .setWhat(decision.what())
                 .addAllFacts(decision.facts())
                 .setRequestedBy(decision.requestedBy())
-                .setToldAtMs(decision.toldAtMs())
+                .setToldAtMs(decision.reportedAtMs())
                 .build();
     }
 

@@ -50,7 +50,7 @@ public final class EvidenceCodec {
         io.quorate.proto.v1.Promise.Builder message = io.quorate.proto.v1.Promise.newBuilder()
                 .setNode(promise.node().name())
                 .setPosition(ModelCodec.toProto(promise.position()))
-                .setIncarnation(promise.incarnation().word())
+                .setIncarnation(promise.incarnation().id())
                 .setEpoch(promise.epoch().number());
         promise.renewals().ifPresent(message::setRenewals);
         return message.build();

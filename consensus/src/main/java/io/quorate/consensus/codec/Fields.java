@@ -39,8 +39,8 @@ final class Fields {
         return checked(field, () -> new Epoch(number));
     }
 
-    static Incarnation incarnation(String field, String word) throws CodecException {
-        return checked(field, () -> new Incarnation(word));
+    static Incarnation incarnation(String field, String id) throws CodecException {
+        return checked(field, () -> new Incarnation(id));
     }
 
     static Timeline timeline(String field, int unsigned) throws CodecException {
@@ -62,9 +62,9 @@ final class Fields {
         return atLeast(0, field, value);
     }
 
-    static long atLeast(long least, String field, long value) throws CodecException {
-        if (value < least) {
-            throw new CodecException("invalid value \"" + value + "\" for " + field + ": expected at least " + least);
+    static long atLeast(long minimum, String field, long value) throws CodecException {
+        if (value < minimum) {
+            throw new CodecException("invalid value \"" + value + "\" for " + field + ": expected at least " + minimum);
         }
         return value;
     }

@@ -24,7 +24,7 @@ public final class MemberCodec {
                 .setPriority(member.priority())
                 .setRaftIncarnation(member.raftIncarnation())
                 .setNeverAcknowledges(!member.mayAcknowledge())
-                .setMaintenanceAsked(member.isMaintenanceAsked())
+                .setMaintenanceAsked(member.isMaintenanceRequested())
                 .build();
     }
 

@@ -43,11 +43,11 @@ public final class ModelCodec {
                 .setRenewals(lease.renewals())
                 .setReason(lease.reason())
                 .setPossibleLossBytes(lease.possibleLossBytes())
-                .setIsDoubted(lease.isDoubted());
+                .setIsDoubted(lease.isSuspected());
         lease.position().ifPresent(position -> message.setPosition(toProto(position)));
         lease.predecessor().ifPresent(predecessor -> message.setPredecessor(toProto(predecessor)));
-        lease.incarnation().ifPresent(life -> message.setIncarnation(life.word()));
-        lease.completeness().ifPresent(then -> message.setCompleteness(toProto(then)));
+        lease.incarnation().ifPresent(incarnation -> message.setIncarnation(incarnation.id()));
+        lease.completeness().ifPresent(completeness -> message.setCompleteness(toProto(completeness)));
         return message.build();
     }
 
@@ -68,10 +68,10 @@ public final class ModelCodec {
                 message.getIsDoubted());
     }
 
-    static io.quorate.proto.v1.Completeness toProto(Completeness then) {
+    static io.quorate.proto.v1.Completeness toProto(Completeness completeness) {
         return io.quorate.proto.v1.Completeness.newBuilder()
-                .setIncarnation(then.incarnation().word())
-                .setPosition(toProto(then.position()))
+                .setIncarnation(completeness.incarnation().id())
+                .setPosition(toProto(completeness.position()))
                 .build();
     }
 
@@ -248,7 +248,7 @@ public final class ModelCodec {
                 .setReason(vacancy.reason())
                 .setSuccessor(vacancy.successor().map(NodeId::name).orElse(""));
         vacancy.position().ifPresent(position -> message.setPosition(toProto(position)));
-        vacancy.completeness().ifPresent(then -> message.setCompleteness(toProto(then)));
+        vacancy.completeness().ifPresent(completeness -> message.setCompleteness(toProto(completeness)));
         return message.build();
     }
 

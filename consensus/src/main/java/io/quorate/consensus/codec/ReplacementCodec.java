@@ -19,7 +19,7 @@ final class ReplacementCodec {
                 .setEpoch(replacement.epoch().number())
                 .setBefore(replacement.before())
                 .setAfter(replacement.after())
-                .setRelease(replacement.release())
+                .setRelease(replacement.majorVersion())
                 .setRequestedBy(replacement.requestedBy())
                 .build();
     }

@@ -54,7 +54,7 @@ public final class ReplyCodec {
     /** Decodes a reply from bytes. The result and the errors are those of {@link #fromProto}. */
     public static ProposalOutcome decode(byte[] bytes) throws CodecException {
         CommandReply message = Fields.parse("reply", CommandReply.parser(), bytes);
-        UnknownContent.refuse(message);
+        UnknownContent.reject(message);
         return fromProto(message);
     }
 }

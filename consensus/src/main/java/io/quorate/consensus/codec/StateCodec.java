@@ -21,15 +21,15 @@ public final class StateCodec {
     /**
      * Encodes the state for a snapshot that only agents with a minimum format version may open.
      *
-     * @param readers the format version that an agent must support to read the snapshot; ignored unless it is later
+     * @param requiredFormat the format version that an agent must support to read the snapshot; ignored unless it is later
      *     than the format that the cluster uses
      */
-    public static byte[] encode(ClusterState state, int readers) {
-        if (readers <= state.formatVersion()) {
+    public static byte[] encode(ClusterState state, int requiredFormat) {
+        if (requiredFormat <= state.formatVersion()) {
             return encode(state);
         }
         return toProto(state).toBuilder()
-                .setFormatVersion(readers)
+                .setFormatVersion(requiredFormat)
                 .setUsedFormatVersion(state.formatVersion())
                 .build()
                 .toByteArray();
@@ -38,9 +38,9 @@ public final class StateCodec {
     /**
      * A cluster state as read from a snapshot.
      *
-     * @param readers the format version that an agent must support to read the snapshot
+     * @param requiredFormat the format version that an agent must support to read the snapshot
      */
-    public record Stored(ClusterState state, int readers) {}
+    public record Stored(ClusterState state, int requiredFormat) {}
 
     /**
      * Decodes the cluster state from the bytes of a snapshot.
@@ -55,7 +55,7 @@ public final class StateCodec {
     public static Stored decodeStored(byte[] bytes) throws CodecException {
         var message = Fields.parse("cluster state", io.quorate.proto.v1.ClusterState.parser(), bytes);
         requireKnownFormat(message.getFormatVersion());
-        UnknownContent.refuse(message);
+        UnknownContent.reject(message);
         return new Stored(fromProto(message), message.getFormatVersion());
     }
 

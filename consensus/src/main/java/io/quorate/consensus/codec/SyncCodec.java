@@ -25,7 +25,7 @@ public final class SyncCodec {
         return io.quorate.proto.v1.SyncReplication.newBuilder()
                 .setEpoch(sync.epoch().number())
                 .setHolder(sync.holder().name())
-                .setIncarnation(sync.incarnation().word())
+                .setIncarnation(sync.incarnation().id())
                 .addAllMembers(toProto(sync.members()))
                 .setPromises(sync.promises())
                 .setRevision(sync.revision())
@@ -53,7 +53,7 @@ public final class SyncCodec {
         return EstablishEpoch.newBuilder()
                 .setHolder(command.holder().name())
                 .setEpoch(command.epoch().number())
-                .setIncarnation(command.incarnation().word())
+                .setIncarnation(command.incarnation().id())
                 .addAllStandbys(toProto(command.standbys()))
                 .setAcknowledgements(command.acknowledgements())
                 .build();
@@ -75,8 +75,8 @@ public final class SyncCodec {
                 .addAllMembers(toProto(command.members()))
                 .setPromises(command.promises())
                 .addAllStandbysInForce(
-                        command.inForce().standbys().stream().map(NodeId::name).toList())
-                .setAcknowledgementsInForce(command.inForce().acknowledgements())
+                        command.inEffect().standbys().stream().map(NodeId::name).toList())
+                .setAcknowledgementsInForce(command.inEffect().acknowledgements())
                 .setRevision(command.revision())
                 .build();
     }
@@ -87,13 +87,13 @@ public final class SyncCodec {
             standbys.add(Fields.node("synchronous standby in effect", name));
         }
         int acknowledgements = count("number of acknowledgements in effect", message.getAcknowledgementsInForce());
-        SyncSet inForce = Fields.checked("synchronous standbys in effect", () -> new SyncSet(standbys, acknowledgements));
+        SyncSet inEffect = Fields.checked("synchronous standbys in effect", () -> new SyncSet(standbys, acknowledgements));
         return new ClusterCommand.RecordSync(
                 Fields.node("lease holder of the synchronous replication record", message.getHolder()),
                 Fields.epoch("epoch of the synchronous replication record", message.getEpoch()),
                 members("member", message.getMembersList()),
                 count("promises", message.getPromises()),
-                inForce,
+                inEffect,
                 Fields.atLeast(SyncReplication.FIRST_REVISION, "revision of the synchronous replication record", message.getRevision()));
     }
 
@@ -105,7 +105,7 @@ public final class SyncCodec {
         return members.entrySet().stream()
                 .map(member -> SyncMember.newBuilder()
                         .setNode(member.getKey().name())
-                        .setIncarnation(member.getValue().word())
+                        .setIncarnation(member.getValue().id())
                         .build())
                 .toList();
     }

@@ -11,21 +11,21 @@ import java.util.Collection;
 final class UnknownContent {
     private UnknownContent() {}
 
-    static void refuse(Message message) throws CodecException {
+    static void reject(Message message) throws CodecException {
         if (!message.getUnknownFields().asMap().isEmpty()) {
             throw new CodecException(message.getDescriptorForType().getName() + " has unknown fields " + message.getUnknownFields().asMap().keySet() + ": it was written by a newer version");
         }
         for (Object value : message.getAllFields().values()) {
-            refuseWithin(value);
+            rejectNested(value);
         }
     }
 
-    private static void refuseWithin(Object value) throws CodecException {
+    private static void rejectNested(Object value) throws CodecException {
         if (value instanceof Message message) {
-            refuse(message);
+            reject(message);
         } else if (value instanceof Collection<?> elements) {
             for (Object element : elements) {
-                refuseWithin(element);
+                rejectNested(element);
             }
         }
     }

@@ -27,7 +27,7 @@ import java.util.TreeMap;
  */
 public sealed interface ClusterCommand {
     /** The first format version that supports detaching the cluster from Quorate. */
-    int RELEASE_FORMAT = 3;
+    int DETACH_FORMAT = 3;
 
     /** The first format version that supports replacing the cluster's database. */
     int REPLACEMENT_FORMAT = 4;
@@ -231,7 +231,7 @@ public sealed interface ClusterCommand {
      *     revision exists, so once a command is applied, no command proposed before it can still take effect.
      */
     record RecordSync(
-            NodeId holder, Epoch epoch, Map<NodeId, Incarnation> members, int promises, SyncSet inForce, long revision)
+            NodeId holder, Epoch epoch, Map<NodeId, Incarnation> members, int promises, SyncSet inEffect, long revision)
             implements ClusterCommand {
         public RecordSync {
             members = Collections.unmodifiableMap(new TreeMap<>(members));
@@ -341,7 +341,7 @@ public sealed interface ClusterCommand {
     record ReleaseCluster(NodeId holder, Epoch epoch, String requestedBy) implements ClusterCommand {
         @Override
         public int formatVersion() {
-            return RELEASE_FORMAT;
+            return DETACH_FORMAT;
         }
 
         @Override
@@ -357,7 +357,7 @@ public sealed interface ClusterCommand {
     record CancelClusterRelease(String requestedBy) implements ClusterCommand {
         @Override
         public int formatVersion() {
-            return RELEASE_FORMAT;
+            return DETACH_FORMAT;
         }
 
         @Override
@@ -377,7 +377,7 @@ public sealed interface ClusterCommand {
             implements ClusterCommand {
         @Override
         public int formatVersion() {
-            return RELEASE_FORMAT;
+            return DETACH_FORMAT;
         }
 
         @Override

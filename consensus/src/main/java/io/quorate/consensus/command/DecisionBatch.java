@@ -7,10 +7,10 @@ import java.util.List;
 
 /** Limits the number of decisions in one command, so that Raft log entries stay small. */
 public final class DecisionBatch {
-    private static final int MOST_AT_ONCE = 20;
+    private static final int MAX_DECISIONS = 20;
 
     /** The longest possible decision uses about half of this limit. */
-    private static final int MOST_CHARACTERS = 16_000;
+    private static final int MAX_CHARACTERS = 16_000;
 
     private DecisionBatch() {}
 
@@ -20,7 +20,7 @@ public final class DecisionBatch {
         int characters = 0;
         for (LoggedDecision decision : decisions) {
             characters += decision.length();
-            if (first.size() == MOST_AT_ONCE || characters > MOST_CHARACTERS) {
+            if (first.size() == MAX_DECISIONS || characters > MAX_CHARACTERS) {
                 break;
             }
             first.add(decision);
@@ -35,7 +35,7 @@ public final class DecisionBatch {
      */
     static void require(List<LoggedDecision> decisions) {
         if (decisions.isEmpty() || fitting(decisions).size() < decisions.size()) {
-            throw new IllegalArgumentException("invalid batch of " + decisions.size() + " events: expected 1 to " + MOST_AT_ONCE + " events with at most " + MOST_CHARACTERS + " characters in total");
+            throw new IllegalArgumentException("invalid batch of " + decisions.size() + " events: expected 1 to " + MAX_DECISIONS + " events with at most " + MAX_CHARACTERS + " characters in total");
         }
     }
 }

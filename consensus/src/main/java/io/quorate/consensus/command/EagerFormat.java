@@ -17,7 +17,7 @@ public final class EagerFormat {
                     .anyMatch(promise -> promise.renewals().isPresent());
         }
         return command instanceof ClusterCommand.Eager
-                || (command instanceof ClusterCommand.FoundCluster founding
-                        && founding.settings().eagerFailover());
+                || (command instanceof ClusterCommand.FoundCluster bootstrap
+                        && bootstrap.settings().eagerFailover());
     }
 }

@@ -22,12 +22,12 @@ public final class Promises {
      * that had every acknowledged write when it was elected, still has the same incarnation and WAL, and never
      * established its epoch, so that no write was acknowledged in that epoch.
      */
-    public static boolean holdEverything(ClusterState state, Collection<Promise> promises) {
-        Map<NodeId, Incarnation> lives = new HashMap<>();
-        promises.forEach(promise -> lives.put(promise.node(), promise.incarnation()));
+    public static boolean coverAllAcknowledgedWrites(ClusterState state, Collection<Promise> promises) {
+        Map<NodeId, Incarnation> incarnations = new HashMap<>();
+        promises.forEach(promise -> incarnations.put(promise.node(), promise.incarnation()));
         Optional<SyncReplication> record = state.sync();
         return record.isPresent()
-                && (record.get().isSatisfiedBy(lives) || isLastHolderAmong(state, record.get(), promises));
+                && (record.get().isSatisfiedBy(incarnations) || isLastHolderAmong(state, record.get(), promises));
     }
 
     private static boolean isLastHolderAmong(ClusterState state, SyncReplication record, Collection<Promise> promises) {
@@ -36,7 +36,7 @@ public final class Promises {
         return last.flatMap(Vacancy::completeness).isPresent()
                 && promises.stream()
                         .filter(promise -> promise.node().equals(last.get().lastHolder()))
-                        .anyMatch(promise -> isAsComplete(
+                        .anyMatch(promise -> isStillComplete(
                                 state, promise, last.get().completeness().get()));
     }
 
@@ -44,8 +44,8 @@ public final class Promises {
      * Returns true if the node still has the incarnation and the WAL that it was elected with. The position must be
      * checked too, because a data directory that was restored to an earlier state may have kept its incarnation.
      */
-    private static boolean isAsComplete(ClusterState state, Promise promise, Completeness then) {
-        return promise.incarnation().equals(then.incarnation())
-                && state.walHistory().compare(promise.position(), then.position()) >= 0;
+    private static boolean isStillComplete(ClusterState state, Promise promise, Completeness atElection) {
+        return promise.incarnation().equals(atElection.incarnation())
+                && state.walHistory().compare(promise.position(), atElection.position()) >= 0;
     }
 }

@@ -11,7 +11,7 @@ package io.quorate.consensus.model;
 public record ClusterRelease(NodeId holder, Epoch epoch, String requestedBy, boolean isFinished) {
 
     /** Returns a description for operators, as a sentence without a final period. */
-    public String words() {
+    public String describe() {
         return isFinished
                 ? requestedBy + " has detached the cluster from Quorate: the current data is on " + holder
                 : requestedBy + " is detaching the cluster from Quorate: the data on " + holder + " will no longer be managed";

@@ -24,16 +24,16 @@ public record ClusterSettings(
         int acknowledgements,
         long maxLagOnFailoverBytes,
         boolean eagerFailover) {
-    public static final int MOST_ACKNOWLEDGEMENTS = 6;
+    public static final int MAX_ACKNOWLEDGEMENTS = 6;
 
     public static final ClusterSettings DEFAULT = new ClusterSettings(
             Duration.ofSeconds(6), Duration.ofSeconds(1), Duration.ofSeconds(1), Durability.QUORUM, 1, 16L << 20);
 
     public ClusterSettings {
         LeaseArithmetic.check(leaseDuration, leaseMargin, renewalInterval);
-        if (acknowledgements < 1 || acknowledgements > MOST_ACKNOWLEDGEMENTS) {
+        if (acknowledgements < 1 || acknowledgements > MAX_ACKNOWLEDGEMENTS) {
             throw new IllegalArgumentException(
-                    "invalid value \"" + acknowledgements + "\" for acknowledgements: expected an integer from 1 to " + MOST_ACKNOWLEDGEMENTS);
+                    "invalid value \"" + acknowledgements + "\" for acknowledgements: expected an integer from 1 to " + MAX_ACKNOWLEDGEMENTS);
         }
         if (maxLagOnFailoverBytes < 0) {
             throw new IllegalArgumentException(

@@ -104,7 +104,7 @@ public record ClusterState(
         replacements = List.copyOf(replacements);
     }
 
-    public boolean isFounded() {
+    public boolean isBootstrapped() {
         return !cluster.isEmpty();
     }
 
@@ -117,7 +117,7 @@ public record ClusterState(
      * Returns true if no epoch has been established since a quorum recovery. It is then unknown whose promises make an
      * election safe, so an election needs the promises of {@linkplain #survivors all survivors}.
      */
-    public boolean isRecordLost() {
+    public boolean isSyncRecordLost() {
         return recovery() > 0 && sync.isEmpty();
     }
 
@@ -126,7 +126,7 @@ public record ClusterState(
      * last lease to expire.
      */
     public boolean hasJustBeenRecovered() {
-        return isRecordLost()
+        return isSyncRecordLost()
                 && lastTimeline
                         .filter(reserved -> reserved.epoch().equals(lastEpoch))
                         .isPresent()
@@ -161,7 +161,7 @@ public record ClusterState(
                 .isPresent();
         boolean isLastHolder =
                 vacancy.filter(ended -> ended.lastHolder().equals(node)).isPresent();
-        return isRecorded || isLastHolder || (isRecordLost() && survivors().contains(node));
+        return isRecorded || isLastHolder || (isSyncRecordLost() && survivors().contains(node));
     }
 
     /**
@@ -170,7 +170,7 @@ public record ClusterState(
      */
     public boolean isInMaintenance(NodeId node) {
         Member member = members.get(node);
-        return member != null && member.isMaintenanceAsked() && !isReliedOn(node);
+        return member != null && member.isMaintenanceRequested() && !isReliedOn(node);
     }
 
     /**
@@ -198,8 +198,8 @@ public record ClusterState(
      * Returns the renewal count of the lease while its holder is suspected of having failed, and empty otherwise. A
      * promise counts only if it carries this number.
      */
-    public Optional<Long> doubtedAt() {
-        return lease.filter(Lease::isDoubted).map(Lease::renewals);
+    public Optional<Long> suspectedAtRenewal() {
+        return lease.filter(Lease::isSuspected).map(Lease::renewals);
     }
 
     /**
@@ -207,7 +207,7 @@ public record ClusterState(
      * be. A lease that is longer than usual belongs to an agent that is restarting: that agent could not clear a false
      * suspicion, and its server would keep running for the whole lease.
      */
-    public Optional<String> obstacleToDoubt() {
+    public Optional<String> obstacleToSuspicion() {
         if (pause.kind() != PauseState.Kind.RUNNING || release.isPresent()) {
             return Optional.of("automatic actions are disabled");
         }
@@ -232,7 +232,7 @@ public record ClusterState(
      * Returns the system identifiers that the cluster had before its current one. A data directory with one of these
      * identifiers belongs to this cluster but is obsolete.
      */
-    public Set<Long> formerSystems() {
+    public Set<Long> previousSystemIdentifiers() {
         Set<Long> former = new TreeSet<>();
         for (DatabaseReplacement replacement : replacements) {
             former.add(replacement.before());
@@ -245,7 +245,7 @@ public record ClusterState(
     /**
      * Returns true if the cluster has been detached from Quorate, so that its data may be writable outside the cluster.
      */
-    public boolean isReleased() {
+    public boolean isDetached() {
         return release.filter(ClusterRelease::isFinished).isPresent();
     }
 
@@ -255,7 +255,7 @@ public record ClusterState(
     }
 
     public WalHistory walHistory() {
-        return new WalHistory(history, lastTimeline, unreported, isRecordLost());
+        return new WalHistory(history, lastTimeline, unreported, isSyncRecordLost());
     }
 
     /**

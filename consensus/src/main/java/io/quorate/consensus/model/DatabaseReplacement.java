@@ -7,16 +7,16 @@ package io.quorate.consensus.model;
  * @param holder the lease holder, which was the only node with the new database at that time
  * @param before the previous system identifier, unsigned
  * @param after the new system identifier, unsigned
- * @param release the PostgreSQL major version of the new database, such as 18
+ * @param majorVersion the PostgreSQL major version of the new database, such as 18
  */
 public record DatabaseReplacement(
-        NodeId holder, Epoch epoch, long before, long after, int release, String requestedBy) {
+        NodeId holder, Epoch epoch, long before, long after, int majorVersion, String requestedBy) {
     public DatabaseReplacement {
         if (before == 0 || after == 0 || before == after) {
             throw new IllegalArgumentException("cannot replace system identifier " + Long.toUnsignedString(before) + " with " + Long.toUnsignedString(after));
         }
-        if (release < 1) {
-            throw new IllegalArgumentException("invalid value \"" + release + "\" for the PostgreSQL major version: expected a positive integer");
+        if (majorVersion < 1) {
+            throw new IllegalArgumentException("invalid value \"" + majorVersion + "\" for the PostgreSQL major version: expected a positive integer");
         }
     }
 }

@@ -7,26 +7,26 @@ import java.util.regex.Pattern;
  * replaced (initialized, cloned, rewound or restored). A promise or an acknowledgement is valid only for the
  * incarnation that gave it.
  */
-public record Incarnation(String word) implements Comparable<Incarnation> {
+public record Incarnation(String id) implements Comparable<Incarnation> {
     private static final Pattern ALLOWED = Pattern.compile("[0-9a-f]{16}");
 
     public Incarnation {
-        if (!isValid(word)) {
-            throw new IllegalArgumentException("invalid value \"" + word + "\" for incarnation: expected 16 hexadecimal digits");
+        if (!isValid(id)) {
+            throw new IllegalArgumentException("invalid value \"" + id + "\" for incarnation: expected 16 hexadecimal digits");
         }
     }
 
-    public static boolean isValid(String word) {
-        return ALLOWED.matcher(word).matches();
+    public static boolean isValid(String id) {
+        return ALLOWED.matcher(id).matches();
     }
 
     @Override
     public int compareTo(Incarnation other) {
-        return word.compareTo(other.word);
+        return id.compareTo(other.id);
     }
 
     @Override
     public String toString() {
-        return word;
+        return id;
     }
 }

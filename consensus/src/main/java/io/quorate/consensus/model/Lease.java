@@ -16,7 +16,7 @@ import java.util.Optional;
  *     still compared with the WAL that the previous holder wrote.
  * @param incarnation the incarnation of the holder's data directory when it was elected; empty for the first primary
  * @param completeness empty if the grant does not prove that the holder has every acknowledged write
- * @param isDoubted true if the holder is suspected of having failed and an election is in progress; the next renewal
+ * @param isSuspected true if the holder is suspected of having failed and an election is in progress; the next renewal
  *     clears this flag
  */
 public record Lease(
@@ -30,7 +30,7 @@ public record Lease(
         Optional<Vacancy> predecessor,
         Optional<Incarnation> incarnation,
         Optional<Completeness> completeness,
-        boolean isDoubted) {
+        boolean isSuspected) {
 
     /** Creates a lease without a predecessor. */
     public Lease(
@@ -78,7 +78,7 @@ public record Lease(
                 false);
     }
 
-    public Lease doubted() {
+    public Lease suspected() {
         return new Lease(
                 holder,
                 epoch,
@@ -109,7 +109,7 @@ public record Lease(
                 Optional.empty(),
                 incarnation,
                 Optional.empty(),
-                isDoubted);
+                isSuspected);
     }
 
     /** Returns a copy of this lease with the given WAL position, unless the lease already has a position. */
@@ -126,6 +126,6 @@ public record Lease(
                 predecessor,
                 incarnation,
                 completeness,
-                isDoubted);
+                isSuspected);
     }
 }

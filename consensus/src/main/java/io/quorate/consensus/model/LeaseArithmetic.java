@@ -27,15 +27,15 @@ public final class LeaseArithmetic {
     private LeaseArithmetic() {}
 
     /** Returns the smallest safe margin for the given lease duration. */
-    public static Duration leastMargin(Duration duration) {
-        return leastMargin(duration, GUARD_STOP_TIME);
+    public static Duration minimumMargin(Duration duration) {
+        return minimumMargin(duration, GUARD_STOP_TIME);
     }
 
     /**
      * Returns the smallest safe margin for the given lease duration on a node whose guard needs {@code guardStopTime}
      * to kill PostgreSQL.
      */
-    public static Duration leastMargin(Duration duration, Duration guardStopTime) {
+    public static Duration minimumMargin(Duration duration, Duration guardStopTime) {
         return guardStopTime.plusNanos((long) Math.ceil(2 * DRIFT_BOUND * duration.toNanos()));
     }
 
@@ -43,7 +43,7 @@ public final class LeaseArithmetic {
      * Returns the shortest practical lease duration. After a missed renewal, there must still be time for a Raft
      * election and another renewal.
      */
-    public static Duration leastDuration(Duration margin, Duration renewalInterval) {
+    public static Duration minimumDuration(Duration margin, Duration renewalInterval) {
         Duration forElection = margin.plus(LONGEST_ELECTION).plus(renewalInterval);
         Duration forRenewals = margin.plusNanos(RENEWALS_PER_LEASE * renewalInterval.toNanos());
         return forElection.compareTo(forRenewals) > 0 ? forElection : forRenewals;
@@ -62,12 +62,12 @@ public final class LeaseArithmetic {
         if (duration.compareTo(LONGEST_LEASE) > 0) {
             throw new IllegalArgumentException("invalid value \"" + text(duration) + "\" for lease: expected at most 1 h");
         }
-        if (margin.compareTo(leastMargin(duration)) < 0) {
+        if (margin.compareTo(minimumMargin(duration)) < 0) {
             throw new IllegalArgumentException(
-                    "invalid value \"" + text(margin) + "\" for lease_margin: expected at least " + text(leastMargin(duration)) + " for a lease of " + text(duration) + " (to cover clock drift and the time that the guard needs to kill PostgreSQL)");
+                    "invalid value \"" + text(margin) + "\" for lease_margin: expected at least " + text(minimumMargin(duration)) + " for a lease of " + text(duration) + " (to cover clock drift and the time that the guard needs to kill PostgreSQL)");
         }
-        if (duration.compareTo(leastDuration(margin, renewalInterval)) < 0) {
-            throw new IllegalArgumentException("invalid value \"" + text(duration) + "\" for lease: expected at least " + text(leastDuration(margin, renewalInterval)) + " with lease_margin " + text(margin) + " and renewal_interval " + text(renewalInterval) + " (to leave time for a Raft election after a missed renewal)");
+        if (duration.compareTo(minimumDuration(margin, renewalInterval)) < 0) {
+            throw new IllegalArgumentException("invalid value \"" + text(duration) + "\" for lease: expected at least " + text(minimumDuration(margin, renewalInterval)) + " with lease_margin " + text(margin) + " and renewal_interval " + text(renewalInterval) + " (to leave time for a Raft election after a missed renewal)");
         }
     }
 

@@ -9,16 +9,16 @@ import java.util.List;
  * @param epoch the last epoch that had been granted at that time
  * @param rule the ID of the rule in the rule tables; empty if an operator or another part of the agent made the
  *     decision
- * @param what one sentence of 1 to {@link #LONGEST_TEXT} characters
- * @param facts the facts that the decision was based on: at most {@link #MOST_FACTS}, each with the same length limit
+ * @param what one sentence of 1 to {@link #MAX_TEXT_LENGTH} characters
+ * @param facts the facts that the decision was based on: at most {@link #MAX_FACTS}, each with the same length limit
  *     as {@code what}
  * @param requestedBy the operator who requested the action; empty if it was automatic
- * @param toldAtMs the wall clock time of the deciding node, in milliseconds since 1970; never used in comparisons
+ * @param reportedAtMs the wall clock time of the deciding node, in milliseconds since 1970; never used in comparisons
  */
 public record LoggedDecision(
-        NodeId node, Epoch epoch, String rule, String what, List<String> facts, String requestedBy, long toldAtMs) {
-    public static final int LONGEST_TEXT = 500;
-    public static final int MOST_FACTS = 12;
+        NodeId node, Epoch epoch, String rule, String what, List<String> facts, String requestedBy, long reportedAtMs) {
+    public static final int MAX_TEXT_LENGTH = 500;
+    public static final int MAX_FACTS = 12;
 
     /**
      * Validates the texts of the event.
@@ -30,8 +30,8 @@ public record LoggedDecision(
         if (what.isEmpty()) {
             throw new IllegalArgumentException("the event description is missing");
         }
-        if (facts.size() > MOST_FACTS) {
-            throw new IllegalArgumentException("the event has " + facts.size() + " facts: expected at most " + MOST_FACTS);
+        if (facts.size() > MAX_FACTS) {
+            throw new IllegalArgumentException("the event has " + facts.size() + " facts: expected at most " + MAX_FACTS);
         }
         requireShort(rule);
         requireShort(what);
@@ -48,9 +48,9 @@ public record LoggedDecision(
     }
 
     private static void requireShort(String text) {
-        if (text.length() > LONGEST_TEXT) {
+        if (text.length() > MAX_TEXT_LENGTH) {
             throw new IllegalArgumentException(
-                    "an event text has " + text.length() + " characters: expected at most " + LONGEST_TEXT);
+                    "an event text has " + text.length() + " characters: expected at most " + MAX_TEXT_LENGTH);
         }
     }
 }

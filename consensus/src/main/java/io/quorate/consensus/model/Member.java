@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  *     member with priority 0 is never elected.
  * @param raftIncarnation the number of the node's Raft identity, starting at 1
  * @param mayAcknowledge true if the member may be a synchronous standby
- * @param isMaintenanceAsked true if an operator has requested maintenance mode, which takes effect when
+ * @param isMaintenanceRequested true if an operator has requested maintenance mode, which takes effect when
  *     {@link ClusterState#isInMaintenance} returns true
  */
 public record Member(
@@ -26,7 +26,7 @@ public record Member(
         int priority,
         int raftIncarnation,
         boolean mayAcknowledge,
-        boolean isMaintenanceAsked) {
+        boolean isMaintenanceRequested) {
     public static final int MAX_PRIORITY = 100;
     public static final int DEFAULT_PRIORITY = 50;
     public static final int FIRST_INCARNATION = 1;
@@ -85,12 +85,12 @@ public record Member(
                 priority,
                 number,
                 mayAcknowledge,
-                isMaintenanceAsked);
+                isMaintenanceRequested);
     }
 
     /** Returns true if a primary may use this member as a synchronous standby. */
-    public boolean isWaitedFor() {
-        return isData() && mayAcknowledge && !isMaintenanceAsked;
+    public boolean canBeSynchronous() {
+        return isData() && mayAcknowledge && !isMaintenanceRequested;
     }
 
     public boolean isData() {
@@ -107,7 +107,7 @@ public record Member(
     public record Change(
             NodeId node, Optional<Integer> priority, Optional<Boolean> mayAcknowledge, Optional<Boolean> maintenance) {
         /** Lists the properties that can be changed, for the error message about an empty change. */
-        public static final String CHOICE = "the priority, the eligibility as a synchronous standby, or maintenance mode";
+        public static final String CHANGEABLE_PROPERTIES = "the priority, the eligibility as a synchronous standby, or maintenance mode";
 
         public Change {
             priority.ifPresent(number -> requirePriority(node, number));
@@ -131,11 +131,11 @@ public record Member(
             return new Change(node, priority, Optional.of(may), maintenance);
         }
 
-        public Change withMaintenance(boolean isAsked) {
-            return new Change(node, priority, mayAcknowledge, Optional.of(isAsked));
+        public Change withMaintenance(boolean isRequested) {
+            return new Change(node, priority, mayAcknowledge, Optional.of(isRequested));
         }
 
-        public boolean isNone() {
+        public boolean isEmpty() {
             return equals(of(node));
         }
 
@@ -150,11 +150,11 @@ public record Member(
                     priority.orElse(member.priority),
                     member.raftIncarnation,
                     mayAcknowledge.orElse(member.mayAcknowledge),
-                    maintenance.orElse(member.isMaintenanceAsked));
+                    maintenance.orElse(member.isMaintenanceRequested));
         }
 
         /** Returns a description of the change for the event log. */
-        public String words() {
+        public String describe() {
             List<String> parts = new ArrayList<>();
             maintenance.ifPresent(asked ->
                     parts.add(asked ? "put " + node + " into maintenance mode" : "took " + node + " out of maintenance mode"));

@@ -16,7 +16,7 @@ public record PauseState(Kind kind, long resumeNumber, String requestedBy) {
     }
 
     /** Returns true while the lease cannot be expired or granted. */
-    public boolean holdsDecisions() {
+    public boolean blocksLeaseChanges() {
         return kind != Kind.RUNNING;
     }
 }

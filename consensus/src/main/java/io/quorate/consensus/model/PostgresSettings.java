@@ -26,10 +26,10 @@ public record PostgresSettings(
      * every check in this class, the limit decides whether an entry is applied. It must therefore never change, or
      * nodes of different versions would reach different states.
      */
-    public static final int MOST_CHARACTERS = 16_000;
+    public static final int MAX_CHARACTERS = 16_000;
 
     private static final Pattern NAME = Pattern.compile("[a-z_][a-z0-9_$]*(\\.[a-z_][a-z0-9_$]*)?");
-    private static final int LONGEST_NAME = 127;
+    private static final int MAX_NAME_LENGTH = 127;
 
     public static final PostgresSettings NONE = new PostgresSettings(Map.of(), List.of(), List.of());
 
@@ -45,7 +45,7 @@ public record PostgresSettings(
         identLines = List.copyOf(identLines);
         slots = List.copyOf(slots);
         parameters.forEach((name, value) -> {
-            if (!NAME.matcher(name).matches() || name.length() > LONGEST_NAME) {
+            if (!NAME.matcher(name).matches() || name.length() > MAX_NAME_LENGTH) {
                 throw new IllegalArgumentException("invalid parameter name \"" + name + "\"");
             }
             requireOneLine("the value of " + name, value);
@@ -63,9 +63,9 @@ public record PostgresSettings(
                 .flatMap(texts -> texts.stream())
                 .mapToInt(String::length)
                 .sum();
-        if (characters > MOST_CHARACTERS) {
+        if (characters > MAX_CHARACTERS) {
             throw new IllegalArgumentException(
-                    "the cluster-wide settings have " + characters + " characters: expected at most " + MOST_CHARACTERS);
+                    "the cluster-wide settings have " + characters + " characters: expected at most " + MAX_CHARACTERS);
         }
     }
 

@@ -102,12 +102,12 @@ public record SyncReplication(
      * waits for. It always holds for a record without members, which requires the holder's own promise, and for a
      * server that acknowledges no writes.
      */
-    public boolean isSafeWith(SyncSet inForce) {
-        if (isAlone() || !inForce.canAcknowledge()) {
+    public boolean isSafeWith(SyncSet inEffect) {
+        if (isAlone() || !inEffect.canAcknowledge()) {
             return true;
         }
-        Set<NodeId> union = new HashSet<>(inForce.standbys());
+        Set<NodeId> union = new HashSet<>(inEffect.standbys());
         union.addAll(members.keySet());
-        return inForce.acknowledgements() + promises > union.size();
+        return inEffect.acknowledgements() + promises > union.size();
     }
 }

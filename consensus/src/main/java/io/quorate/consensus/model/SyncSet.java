@@ -13,7 +13,7 @@ import java.util.TreeSet;
  */
 public record SyncSet(Set<NodeId> standbys, int acknowledgements) {
     /** Commits do not wait for any standby. */
-    public static final SyncSet NOBODY = new SyncSet(Set.of(), 0);
+    public static final SyncSet ASYNCHRONOUS = new SyncSet(Set.of(), 0);
 
     /** No write is acknowledged. Every server other than an established primary has this setting. */
     public static final SyncSet BLOCKED = new SyncSet(Set.of(), 1);
@@ -26,7 +26,7 @@ public record SyncSet(Set<NodeId> standbys, int acknowledgements) {
         }
     }
 
-    public boolean waitsForNobody() {
+    public boolean isAsynchronous() {
         return acknowledgements == 0;
     }
 
@@ -39,6 +39,6 @@ public record SyncSet(Set<NodeId> standbys, int acknowledgements) {
 
     @Override
     public String toString() {
-        return waitsForNobody() ? "no standby" : acknowledgements + " of " + standbys;
+        return isAsynchronous() ? "no standby" : acknowledgements + " of " + standbys;
     }
 }

@@ -27,13 +27,13 @@ public record Vacancy(
      * The reason that is recorded when a lease ends through the next grant, after its holder was suspected of having
      * failed.
      */
-    public static final String DOUBTED = "doubted";
+    public static final String SUSPECTED_REASON = "doubted";
 
     /**
      * Returns true if the lease ended through an eager failover before it expired. Its holder may have continued to
      * write for a short time.
      */
-    public boolean wasDoubted() {
-        return !released && reason.equals(DOUBTED);
+    public boolean wasSuspected() {
+        return !released && reason.equals(SUSPECTED_REASON);
     }
 }

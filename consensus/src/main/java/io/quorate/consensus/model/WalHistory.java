@@ -17,7 +17,7 @@ public final class WalHistory {
     private final NavigableMap<Long, Epoch> epochs = new TreeMap<>();
     private final List<Promotion> promotions;
     private final Optional<ReservedTimeline> reserved;
-    private final boolean isRecordLost;
+    private final boolean isSyncRecordLost;
 
     /** Creates the history of a cluster that has never had a quorum recovery. */
     public WalHistory(
@@ -30,14 +30,14 @@ public final class WalHistory {
      *
      * @param reserved the last reserved timeline
      * @param unreported reserved timelines that may have been used by a promotion that was never reported
-     * @param isRecordLost see {@link ClusterState#isRecordLost}
+     * @param isSyncRecordLost see {@link ClusterState#isSyncRecordLost}
      */
     public WalHistory(
             List<Promotion> promotions,
             Optional<ReservedTimeline> reserved,
             List<ReservedTimeline> unreported,
-            boolean isRecordLost) {
-        this.isRecordLost = isRecordLost;
+            boolean isSyncRecordLost) {
+        this.isSyncRecordLost = isSyncRecordLost;
         unreported.forEach(each -> epochs.put(each.timeline().number(), each.epoch()));
         reserved.ifPresent(last -> epochs.put(last.timeline().number(), last.epoch()));
         this.promotions = List.copyOf(promotions);
@@ -60,17 +60,17 @@ public final class WalHistory {
             return exact;
         }
         Map.Entry<Long, Epoch> lower = epochs.floorEntry(timeline.number());
-        return lower != null && isRecordLost && isBeforeLastReserved(timeline) ? lower.getValue() : Epoch.NONE;
+        return lower != null && isSyncRecordLost && isBeforeLastReserved(timeline) ? lower.getValue() : Epoch.NONE;
     }
 
     /**
      * Returns true if the timeline appears to come from a manual promotion: it is newer than the first recorded
      * promotion and was never reserved. A reservation that this node has not applied yet gives the same result.
      */
-    public boolean isOpenedByHand(Timeline timeline) {
-        boolean isYounger =
+    public boolean isFromManualPromotion(Timeline timeline) {
+        boolean isNewer =
                 !promotions.isEmpty() && timeline.isAfter(promotions.get(0).timeline());
-        return isYounger && epochOf(timeline).equals(Epoch.NONE);
+        return isNewer && epochOf(timeline).equals(Epoch.NONE);
     }
 
     /** Compares two positions by epoch and then by LSN. This is the order in which a new primary is chosen. */
@@ -84,7 +84,7 @@ public final class WalHistory {
      * the position belongs to a newer epoch. A position of an older epoch lacks at least one byte, and if it has
      * diverged, all WAL since the fork point. Returns empty if the fork point is not recorded.
      */
-    public Optional<Long> lackedBytes(WalPosition position, WalPosition end) {
+    public Optional<Long> missingBytes(WalPosition position, WalPosition end) {
         int byEpoch = epochOf(position.timeline()).compareTo(epochOf(end.timeline()));
         if (byEpoch > 0) {
             return Optional.of(0L);

@@ -18,7 +18,7 @@ final class FormatSnapshots {
     private final RaftNode node;
     private final Submissions submissions;
     private final StoredFormat format;
-    private CompletableFuture<String> underWay = CompletableFuture.completedFuture(TAKEN);
+    private CompletableFuture<String> inProgress = CompletableFuture.completedFuture(TAKEN);
     private long lastNanos;
 
     FormatSnapshots(RaftNode node, Submissions submissions, StoredFormat format) {
@@ -29,19 +29,19 @@ final class FormatSnapshots {
     }
 
     void poll(long nanos, ClusterState state) {
-        boolean isResting = nanos - lastNanos < DEADLINE.toNanos();
-        if (isResting || !underWay.isDone() || !format.isBehind(state)) {
+        boolean isBackingOff = nanos - lastNanos < DEADLINE.toNanos();
+        if (isBackingOff || !inProgress.isDone() || !format.isBehind(state)) {
             return;
         }
         lastNanos = nanos;
         int version = format.next(state);
-        underWay = submissions.ask(DEADLINE, reason -> reason, answer -> {
+        inProgress = submissions.request(DEADLINE, reason -> reason, answer -> {
             var unused = node.takeSnapshot(DEADLINE)
                     .whenCompleteAsync(
                             (reply, failure) -> answer.complete(failure == null ? TAKEN : failure.toString()),
                             submissions.outcomes());
         });
-        var unused = underWay.thenAccept(failure -> {
+        var unused = inProgress.thenAccept(failure -> {
             if (!failure.equals(TAKEN)) {
                 LOG.atWarn().log("could not take a Raft snapshot in format {}, will retry: {}", version, failure);
             }

@@ -13,14 +13,14 @@ import org.slf4j.LoggerFactory;
 final class LeaderDuties {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderDuties.class);
     private static final Duration DEADLINE = Duration.ofSeconds(2);
-    private static final int POLLS_UNTIL_CUT_OFF = 3;
+    private static final int POLLS_UNTIL_STEP_DOWN = 3;
 
     private final RaftNode node;
     private final Submissions submissions;
     private final RaftTuning tuning;
     private int pollsWithoutMajority;
     private long lastApplied = -1;
-    private long standsSinceNanos;
+    private long idleSinceNanos;
 
     LeaderDuties(RaftNode node, Submissions submissions, RaftTuning tuning) {
         this.node = node;
@@ -29,7 +29,7 @@ final class LeaderDuties {
     }
 
     void poll(long nanos, long applied) {
-        stepDownWhenCutOff();
+        stepDownWhenPartitioned();
         writeWhenIdle(nanos, applied);
     }
 
@@ -38,9 +38,9 @@ final class LeaderDuties {
      * without any other event, so a partitioned leader that receives commands more often than that would remain leader
      * forever.
      */
-    private void stepDownWhenCutOff() {
+    private void stepDownWhenPartitioned() {
         pollsWithoutMajority = node.lacksMajorityFor(tuning.electionTimeoutMax()) ? pollsWithoutMajority + 1 : 0;
-        if (pollsWithoutMajority == POLLS_UNTIL_CUT_OFF) {
+        if (pollsWithoutMajority == POLLS_UNTIL_STEP_DOWN) {
             pollsWithoutMajority = 0;
             LOG.atWarn().log("stepping down as Raft leader: could not reach a majority of the voters");
             submit(node::stepDown);
@@ -54,15 +54,15 @@ final class LeaderDuties {
     private void writeWhenIdle(long nanos, long applied) {
         if (applied != lastApplied || !node.isReadyLeader()) {
             lastApplied = applied;
-            standsSinceNanos = nanos;
-        } else if (nanos - standsSinceNanos > tuning.idleWriteInterval().toNanos()) {
-            standsSinceNanos = nanos;
+            idleSinceNanos = nanos;
+        } else if (nanos - idleSinceNanos > tuning.idleWriteInterval().toNanos()) {
+            idleSinceNanos = nanos;
             submit(() -> node.submit(CommandCodec.encode(new ClusterCommand.Observe())));
         }
     }
 
     private void submit(Submission submission) {
-        CompletableFuture<String> unused = submissions.ask(DEADLINE, reason -> reason, answer -> {
+        CompletableFuture<String> unused = submissions.request(DEADLINE, reason -> reason, answer -> {
             try {
                 var ignored = submission
                         .submit()

@@ -25,16 +25,16 @@ final class LinkWatch implements AutoCloseable {
     private static final Duration SILENCE = Duration.ofSeconds(2);
 
     /** The timeout for a probe. TCP retransmits its first packet after one second, and then waits twice as long. */
-    private static final Duration KNOCK = Duration.ofMillis(1200);
+    private static final Duration PROBE_TIMEOUT = Duration.ofMillis(1200);
 
     private final RaftNode node;
-    private final StalledLinks<RaftPeer> links = new StalledLinks<>(LinkWatch::knock, this::connectAnew);
+    private final StalledLinks<RaftPeer> links = new StalledLinks<>(LinkWatch::probe, this::reconnect);
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread named = new Thread(task, "log-links");
         named.setDaemon(true);
         return named;
     });
-    private long ledAt = System.nanoTime();
+    private long leaderSeenAt = System.nanoTime();
 
     LinkWatch(RaftNode node) {
         this.node = node;
@@ -42,37 +42,37 @@ final class LinkWatch implements AutoCloseable {
 
     void start() {
         ScheduledFuture<?> unused = thread.scheduleWithFixedDelay(
-                this::look, INTERVAL.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+                this::check, INTERVAL.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /**
      * Checks the connections once. This method catches all runtime exceptions, because an exception would silently
      * cancel the scheduled task.
      */
-    private void look() {
+    private void check() {
         try {
             List<RaftPeer> others = node.otherVoters();
-            ledAt = node.hasLeader() ? System.nanoTime() : ledAt;
-            boolean waitsForAll = node.isReadyLeader() || System.nanoTime() - ledAt > SILENCE.toNanos();
-            List<RaftPeer> heard = node.heardAmong(others, SILENCE);
+            leaderSeenAt = node.hasLeader() ? System.nanoTime() : leaderSeenAt;
+            boolean waitsForAll = node.isReadyLeader() || System.nanoTime() - leaderSeenAt > SILENCE.toNanos();
+            List<RaftPeer> responsive = node.responsiveAmong(others, SILENCE);
             List<RaftPeer> silent = others.stream()
-                    .filter(voter -> waitsForAll && !heard.contains(voter))
+                    .filter(voter -> waitsForAll && !responsive.contains(voter))
                     .toList();
-            links.inTerm(node.leadership().term());
-            links.look(others, silent, node.hasLedFor(SILENCE) ? heard : List.of());
+            links.updateTerm(node.leadership().term());
+            links.check(others, silent, node.hasLedFor(SILENCE) ? responsive : List.of());
         } catch (RuntimeException e) {
             LOG.atWarn().setCause(e).log("could not check the Raft connections to the other voters");
         }
     }
 
-    private static StalledLinks.Knock knock(RaftPeer voter) {
+    private static StalledLinks.ProbeResult probe(RaftPeer voter) {
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-            socket.connect(addressOf(voter), (int) KNOCK.toMillis());
-            return StalledLinks.Knock.ACCEPTED;
+            socket.connect(addressOf(voter), (int) PROBE_TIMEOUT.toMillis());
+            return StalledLinks.ProbeResult.ACCEPTED;
         } catch (ConnectException refused) {
-            return StalledLinks.Knock.REFUSED;
+            return StalledLinks.ProbeResult.REFUSED;
         } catch (IOException lost) {
-            return StalledLinks.Knock.LOST;
+            return StalledLinks.ProbeResult.LOST;
         }
     }
 
@@ -87,11 +87,11 @@ final class LinkWatch implements AutoCloseable {
      * Replaces the connections to the voter. The thread is interrupted first, because Ratis otherwise waits 3 s for the
      * old connections to close.
      */
-    private void connectAnew(RaftPeer voter) {
+    private void reconnect(RaftPeer voter) {
         LOG.atInfo().addKeyValue("voter", voter.getId()).log("a Raft voter is reachable again, reconnecting");
         Thread.currentThread().interrupt();
         try {
-            node.connectAnew(voter);
+            node.reconnect(voter);
         } finally {
             Thread.interrupted();
         }

@@ -29,7 +29,7 @@ final class LogListener implements AutoCloseable {
     private final Consumer<String> died;
     private final Thread thread = new Thread(this::run, "log-listener");
     private volatile boolean isClosed;
-    private @Nullable Leadership told;
+    private @Nullable Leadership lastReported;
 
     /**
      * Creates the listener without starting its thread.
@@ -49,7 +49,7 @@ final class LogListener implements AutoCloseable {
     }
 
     void start() {
-        told = leadership.get();
+        lastReported = leadership.get();
         thread.start();
     }
 
@@ -94,15 +94,15 @@ final class LogListener implements AutoCloseable {
             everyPoll.run();
             // Ratis does not notify a follower that has lost its leader.
             Leadership now = leadership.get();
-            if (hasChanged || !now.equals(told)) {
-                told = now;
+            if (hasChanged || !now.equals(lastReported)) {
+                lastReported = now;
                 AppliedState newest = applied.get();
-                subscribers.forEach(subscriber -> tell(subscriber, newest));
+                subscribers.forEach(subscriber -> notifySubscriber(subscriber, newest));
             }
         }
     }
 
-    private static void tell(Consumer<AppliedState> subscriber, AppliedState newest) {
+    private static void notifySubscriber(Consumer<AppliedState> subscriber, AppliedState newest) {
         try {
             subscriber.accept(newest);
         } catch (RuntimeException e) {

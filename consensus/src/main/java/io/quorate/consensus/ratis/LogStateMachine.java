@@ -65,7 +65,7 @@ final class LogStateMachine extends BaseStateMachine {
                                     .toPath());
                             storage.init(raftStorage);
                             load();
-                            OverdueSegments.remove(
+                            ObsoleteSegments.remove(
                                     raftStorage.getStorageDir().getCurrentDir().toPath(),
                                     getLastAppliedTermIndex().getIndex());
                         },
@@ -116,7 +116,7 @@ final class LogStateMachine extends BaseStateMachine {
     @Override
     public synchronized long takeSnapshot() throws IOException {
         TermIndex last = getLastAppliedTermIndex();
-        if (getLifeCycleState() != LifeCycle.State.RUNNING || !replica.isSound() || last.getIndex() < 0) {
+        if (getLifeCycleState() != LifeCycle.State.RUNNING || !replica.isValid() || last.getIndex() < 0) {
             return RaftLog.INVALID_LOG_INDEX;
         }
         File file = storage.getSnapshotFile(last.getTerm(), last.getIndex());
@@ -208,7 +208,7 @@ final class LogStateMachine extends BaseStateMachine {
         if (latest != null) {
             SnapshotFile.Content content = SnapshotFile.read(latest.getFile().getPath());
             replica.restore(content.applied());
-            format.stored(content.readers());
+            format.stored(content.requiredFormat());
             setLastAppliedTermIndex(latest.getTermIndex());
         }
     }

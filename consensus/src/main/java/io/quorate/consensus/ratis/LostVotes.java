@@ -25,7 +25,7 @@ final class LostVotes {
      * The number of terms to skip. It exceeds the number of elections that can take place before a rename reaches the
      * disk.
      */
-    private static final long PASSED_OVER = 1000;
+    private static final long TERMS_TO_SKIP = 1000;
 
     private LostVotes() {}
 
@@ -35,22 +35,22 @@ final class LostVotes {
      *
      * @param group the directory of the Raft group, which must exist
      */
-    static void passOver(Path group) throws IOException {
-        passOver(group, Files.readString(BOOT).strip());
+    static void skipTermsIfNeeded(Path group) throws IOException {
+        skipTermsIfNeeded(group, Files.readString(BOOT).strip());
     }
 
-    static void passOver(Path group, String boot) throws IOException {
+    static void skipTermsIfNeeded(Path group, String boot) throws IOException {
         String last = lastRun(group);
         if (last.equals(boot)) {
             return;
         }
         // Every Quorate version creates the Ratis lock file and removes it on a clean shutdown.
-        boolean hasLost = !last.equals(NEVER) && Files.exists(group.resolve(RaftDirectory.LOCK));
-        if (hasLost && Files.exists(group.resolve(RaftDirectory.LOG).resolve(RaftDirectory.METADATA))) {
+        boolean mayHaveLostVotes = !last.equals(NEVER) && Files.exists(group.resolve(RaftDirectory.LOCK));
+        if (mayHaveLostVotes && Files.exists(group.resolve(RaftDirectory.LOG).resolve(RaftDirectory.METADATA))) {
             try (RaftStorage storage = open(group, RaftStorage.StartupOption.RECOVER)) {
                 storage.initialize();
                 long term = storage.getMetadataFile().getMetadata().getTerm();
-                storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(term + PASSED_OVER, null));
+                storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(term + TERMS_TO_SKIP, null));
             }
             SnapshotFile.force(group.resolve(RaftDirectory.LOG));
         }
@@ -62,7 +62,7 @@ final class LostVotes {
      * Flushes the node's votes to disk and marks the shutdown as clean, so that the next run does not skip any terms.
      * Call this method only after the server has stopped voting.
      */
-    static void keep(Path group) throws IOException {
+    static void flushVotes(Path group) throws IOException {
         SnapshotFile.force(group.resolve(RaftDirectory.LOG));
         // Ratis deletes the lock file only at JVM exit, and the process may exit before that happens.
         Files.deleteIfExists(group.resolve(RaftDirectory.LOCK));

@@ -42,7 +42,7 @@ final class PeerServiceOnly implements GrpcServices.Customizer, ServerIntercepto
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         if (ALLOWED.equals(call.getMethodDescriptor().getServiceName())) {
-            return new MeantForSelf<>(call, next.startCall(call, headers));
+            return new AddresseeCheck<>(call, next.startCall(call, headers));
         }
         call.close(
                 Status.PERMISSION_DENIED.withDescription("this port serves only Raft requests between voters"), new Metadata());
@@ -65,11 +65,11 @@ final class PeerServiceOnly implements GrpcServices.Customizer, ServerIntercepto
     }
 
     /** Closes the call at the first request that is addressed to another Raft peer. */
-    private final class MeantForSelf<Q, A> extends SimpleForwardingServerCallListener<Q> {
+    private final class AddresseeCheck<Q, A> extends SimpleForwardingServerCallListener<Q> {
         private final ServerCall<Q, A> call;
         private boolean isRefused;
 
-        private MeantForSelf(ServerCall<Q, A> call, ServerCall.Listener<Q> delegate) {
+        private AddresseeCheck(ServerCall<Q, A> call, ServerCall.Listener<Q> delegate) {
             super(delegate);
             this.call = call;
         }

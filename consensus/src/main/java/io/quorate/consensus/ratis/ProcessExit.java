@@ -4,7 +4,7 @@ import org.apache.ratis.util.ExitUtils;
 
 /** Permanently prevents Ratis from terminating the process, because the agent must fence PostgreSQL before it exits. */
 final class ProcessExit {
-    private static boolean isTaken;
+    private static boolean isDisabled;
 
     private ProcessExit() {}
 
@@ -13,12 +13,12 @@ final class ProcessExit {
      * Ratis class that has this switch also replaces the agent's handler for uncaught exceptions, so this method
      * restores the handler.
      */
-    static synchronized void takeFromRatis() {
-        if (!isTaken) {
+    static synchronized void disableInRatis() {
+        if (!isDisabled) {
             Thread.UncaughtExceptionHandler handler = Thread.getDefaultUncaughtExceptionHandler();
             ExitUtils.disableSystemExit();
             Thread.setDefaultUncaughtExceptionHandler(handler);
-            isTaken = true;
+            isDisabled = true;
         }
     }
 }

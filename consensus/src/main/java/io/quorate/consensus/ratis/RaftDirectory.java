@@ -21,7 +21,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Inspects the files that Raft stores on disk, and is safe to use while the Raft log is running. Only {@link #begin},
+ * Inspects the files that Raft stores on disk, and is safe to use while the Raft log is running. Only {@link #initialize},
  * {@link #beforeRun} and {@link #retireOthers} modify anything.
  *
  * @param path the directory given by {@link RatisSettings#directory}
@@ -52,7 +52,7 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
      * @throws IOException if the directory could not be scanned, so that the result is unknown
      */
     public static boolean isEmpty(Path directory) throws IOException {
-        return anythingBut(Set.of(LOST_AND_FOUND), directory, unused -> false).isEmpty();
+        return findFileExcept(Set.of(LOST_AND_FOUND), directory, unused -> false).isEmpty();
     }
 
     /**
@@ -60,22 +60,22 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
      * that belongs to a recovered group.
      */
     public static boolean isEmptyAfterRecovery(Path directory) throws IOException {
-        return anythingAfterRecovery(directory).isEmpty();
+        return findFileAfterRecovery(directory).isEmpty();
     }
 
     /** Returns a file that makes {@link #isEmptyAfterRecovery} false, if there is one. */
-    public static Optional<Path> anythingAfterRecovery(Path directory) throws IOException {
-        return anythingBut(Set.of(LOST_AND_FOUND, RETIRED), directory, unused -> false);
+    public static Optional<Path> findFileAfterRecovery(Path directory) throws IOException {
+        return findFileExcept(Set.of(LOST_AND_FOUND, RETIRED), directory, unused -> false);
     }
 
     /**
-     * Returns true if the directory is empty, or contains only what {@link #begin} created for this group and the
+     * Returns true if the directory is empty, or contains only what {@link #initialize} created for this group and the
      * server has never run.
      *
      * @throws IOException if the directory could not be scanned, so that the result is unknown
      */
     public boolean isUnused() throws IOException {
-        return anythingBut(Set.of(LOST_AND_FOUND), path, this::isOwnBeginning).isEmpty();
+        return findFileExcept(Set.of(LOST_AND_FOUND), path, this::isOwnUnusedGroup).isEmpty();
     }
 
     /**
@@ -83,15 +83,15 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
      * a recovered group.
      */
     public boolean isUnusedAfterRecovery() throws IOException {
-        return anythingUsedAfterRecovery().isEmpty();
+        return findUsedFileAfterRecovery().isEmpty();
     }
 
     /** Returns a file that makes {@link #isUnusedAfterRecovery} false, if there is one. */
-    public Optional<Path> anythingUsedAfterRecovery() throws IOException {
-        return anythingBut(Set.of(LOST_AND_FOUND, RETIRED), path, this::isOwnBeginning);
+    public Optional<Path> findUsedFileAfterRecovery() throws IOException {
+        return findFileExcept(Set.of(LOST_AND_FOUND, RETIRED), path, this::isOwnUnusedGroup);
     }
 
-    private boolean isOwnBeginning(Path directory) throws IOException {
+    private boolean isOwnUnusedGroup(Path directory) throws IOException {
         return directory.equals(groupDirectory()) && hasNeverRun();
     }
 
@@ -109,15 +109,15 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
      * unknown.
      */
     public boolean hasNeverRun() throws IOException {
-        return new RaftBeginning(path, groupDirectory()).hasNeverRun();
+        return new RaftStorageInitializer(path, groupDirectory()).hasNeverRun();
     }
 
     /** Recognizes a group directory that was only initialized and therefore counts as empty. */
-    private interface Beginning {
-        boolean isIn(Path directory) throws IOException;
+    private interface UnusedGroupTest {
+        boolean matches(Path directory) throws IOException;
     }
 
-    private static Optional<Path> anythingBut(Set<String> passedOver, Path directory, Beginning beginning)
+    private static Optional<Path> findFileExcept(Set<String> skipped, Path directory, UnusedGroupTest unusedGroup)
             throws IOException {
         if (Files.notExists(directory)) {
             return Optional.empty();
@@ -127,9 +127,9 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
             @Override
             public FileVisitResult preVisitDirectory(Path visited, BasicFileAttributes attributes) throws IOException {
                 String name = String.valueOf(visited.getFileName());
-                boolean isPassedOver = (passedOver.contains(name) || name.equals(RaftBeginning.UNFINISHED))
+                boolean isSkipped = (skipped.contains(name) || name.equals(RaftStorageInitializer.UNFINISHED))
                         && !visited.equals(directory);
-                return isPassedOver || beginning.isIn(visited)
+                return isSkipped || unusedGroup.matches(visited)
                         ? FileVisitResult.SKIP_SUBTREE
                         : FileVisitResult.CONTINUE;
             }
@@ -178,7 +178,7 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
         try (FileChannel channel = FileChannel.open(lock, StandardOpenOption.READ);
                 FileLock held = channel.tryLock(0, Long.MAX_VALUE, true)) {
             return held == null;
-        } catch (OverlappingFileLockException ofThisProcess) {
+        } catch (OverlappingFileLockException heldByThisProcess) {
             return true;
         } catch (IOException e) {
             throw new LogStartException("could not determine whether an agent holds the lock file \"" + lock + "\": " + e, e);
@@ -192,10 +192,10 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
      *
      * @throws LogStartException if the directory cannot be initialized
      */
-    public void begin() throws LogStartException {
+    public void initialize() throws LogStartException {
         refuseOtherClusters();
         try {
-            new RaftBeginning(path, groupDirectory()).make();
+            new RaftStorageInitializer(path, groupDirectory()).create();
         } catch (IOException e) {
             throw new LogStartException("could not create Raft directory \"" + path + "\": " + e, e);
         }
@@ -211,7 +211,7 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
         check();
         try {
             SnapshotSwap.finish(groupDirectory());
-            LostVotes.passOver(groupDirectory());
+            LostVotes.skipTermsIfNeeded(groupDirectory());
         } catch (IOException e) {
             throw new LogStartException("could not prepare Raft directory \"" + path + "\": " + e, e);
         }
@@ -226,8 +226,8 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
     public void retireOthers() throws LogStartException {
         for (Path group : otherGroups()) {
             try {
-                Path over = Files.createDirectories(path.resolve(RETIRED));
-                Files.move(group, over.resolve(group.getFileName()), StandardCopyOption.ATOMIC_MOVE);
+                Path retired = Files.createDirectories(path.resolve(RETIRED));
+                Files.move(group, retired.resolve(group.getFileName()), StandardCopyOption.ATOMIC_MOVE);
             } catch (IOException e) {
                 throw new LogStartException("could not move the obsolete Raft log in \"" + group + "\": " + e, e);
             }

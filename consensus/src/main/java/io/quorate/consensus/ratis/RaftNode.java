@@ -80,7 +80,7 @@ final class RaftNode implements AutoCloseable {
     static RaftNode start(RatisSettings settings, StateMachine stateMachine, GrpcServices.Customizer network)
             throws LogStartException {
         settings.raftDirectory().beforeRun();
-        ProcessExit.takeFromRatis();
+        ProcessExit.disableInRatis();
         RaftGroupId group = RaftNames.group(settings.cluster(), settings.recovery());
         RaftServer server = null;
         try {
@@ -94,7 +94,7 @@ final class RaftNode implements AutoCloseable {
                     new InetSocketAddress(settings.listenHost(), settings.listenPort()));
         } catch (IOException | RuntimeException e) {
             if (server != null) {
-                RaftEnd.close(server);
+                RaftShutdown.close(server);
             }
             throw new LogStartException(
                     "could not start the Raft log in \"" + settings.directory() + "\" for node " + settings.self() + " on " + settings.listenHost() + ":" + settings.listenPort() + ": " + rootOf(e),
@@ -109,19 +109,19 @@ final class RaftNode implements AutoCloseable {
         RaftPeerId self = RaftNames.peerId(settings.self(), settings.incarnation());
         PeerServiceOnly peersOnly = new PeerServiceOnly(self);
         Parameters parameters = new Parameters();
-        GrpcServices.Customizer door = (builder, types) -> builder;
+        GrpcServices.Customizer portGate = (builder, types) -> builder;
         if (settings.tls().isPresent()) {
             PeerTls tls = settings.tls().get();
-            door = new RaftDoor(tls);
-            if (tls.dialsTls()) {
-                GrpcConfigKeys.Server.setTlsConf(parameters, RaftDoor.dialling(tls));
+            portGate = new RaftPortGate(tls);
+            if (tls.connectsWithTls()) {
+                GrpcConfigKeys.Server.setTlsConf(parameters, RaftPortGate.clientTlsConfig(tls));
             }
         }
-        GrpcServices.Customizer entrance = door;
+        GrpcServices.Customizer effectivePortGate = portGate;
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
                 (builder, types) ->
-                        network.customize(entrance.customize(peersOnly.customize(builder, types), types), types));
+                        network.customize(effectivePortGate.customize(peersOnly.customize(builder, types), types), types));
         return RaftServer.newBuilder()
                 .setServerId(self)
                 .setGroup(RaftGroup.valueOf(group, peers))
@@ -167,9 +167,9 @@ final class RaftNode implements AutoCloseable {
     }
 
     /** Returns the reason why the server has failed permanently, or empty while it works. */
-    Optional<String> whyDead() {
-        return whyDead("Raft server", server.getLifeCycleState())
-                .or(() -> whyDead("Raft group division", division.getInfo().getLifeCycleState()));
+    Optional<String> failureReason() {
+        return failureReason("Raft server", server.getLifeCycleState())
+                .or(() -> failureReason("Raft group division", division.getInfo().getLifeCycleState()));
     }
 
     /**
@@ -203,7 +203,7 @@ final class RaftNode implements AutoCloseable {
      * itself if it is one of them.
      */
     boolean reachesMajorityOf(Collection<RaftPeer> voters, Duration limit) {
-        long reached = heardAmong(voters, limit).size()
+        long reached = responsiveAmong(voters, limit).size()
                 + voters.stream().filter(this::isSelf).count();
         return 2 * reached > voters.size();
     }
@@ -212,16 +212,16 @@ final class RaftNode implements AutoCloseable {
      * Returns those of the given voters that have responded to this leader within the limit. The list is empty if this
      * node is not the leader.
      */
-    List<RaftPeer> heardAmong(Collection<RaftPeer> voters, Duration limit) {
+    List<RaftPeer> responsiveAmong(Collection<RaftPeer> voters, Duration limit) {
         if (!division.getInfo().isLeader()) {
             return List.of();
         }
-        Set<ByteString> heard = division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+        Set<ByteString> responsive = division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
                 .filter(follower -> follower.getLastRpcElapsedTimeMs() <= limit.toMillis())
                 .map(follower -> follower.getId().getId())
                 .collect(Collectors.toSet());
         return voters.stream()
-                .filter(voter -> !isSelf(voter) && heard.contains(voter.getId().toByteString()))
+                .filter(voter -> !isSelf(voter) && responsive.contains(voter.getId().toByteString()))
                 .toList();
     }
 
@@ -242,7 +242,7 @@ final class RaftNode implements AutoCloseable {
     }
 
     /** Closes the connections that this node has opened to the voter. The next message opens new connections. */
-    void connectAnew(RaftPeer voter) {
+    void reconnect(RaftPeer voter) {
         server.getServerRpc().handleException(voter.getId(), new IOException("resetting the connection after a network partition"), true);
     }
 
@@ -314,9 +314,9 @@ final class RaftNode implements AutoCloseable {
      * lasts until a leader is elected, which may be this node again.
      */
     private void leadOrStepDown() {
-        var unused = begun(() -> submit(CommandCodec.encode(new ClusterCommand.Observe())))
+        var unused = send(() -> submit(CommandCodec.encode(new ClusterCommand.Observe())))
                 .thenCompose(reply -> reply.getException() instanceof LeaderSteppingDownException
-                        ? begun(this::stepDown)
+                        ? send(this::stepDown)
                         : CompletableFuture.completedFuture(reply))
                 .whenComplete((reply, failure) -> {
                     if (failure != null) {
@@ -325,7 +325,7 @@ final class RaftNode implements AutoCloseable {
                 });
     }
 
-    private static CompletableFuture<RaftClientReply> begun(Request request) {
+    private static CompletableFuture<RaftClientReply> send(Request request) {
         try {
             return request.begin();
         } catch (IOException e) {
@@ -335,12 +335,12 @@ final class RaftNode implements AutoCloseable {
 
     @Override
     public void close() {
-        RaftEnd.closeUntil(server, listen, this::isClosed);
+        RaftShutdown.closeUntil(server, listen, this::isClosed);
         if (isClosed()) {
             // Ratis grants votes under this lock, and a vote that was requested at the last moment may still be being
             // written.
             synchronized (division) {
-                keepVotes();
+                flushVotes();
             }
         }
     }
@@ -349,9 +349,9 @@ final class RaftNode implements AutoCloseable {
         return division.getInfo().getLifeCycleState() == LifeCycle.State.CLOSED;
     }
 
-    private void keepVotes() {
+    private void flushVotes() {
         try {
-            LostVotes.keep(directory);
+            LostVotes.flushVotes(directory);
         } catch (IOException e) {
             LOG.atWarn().setCause(e).log("could not confirm that the last Raft vote was flushed to disk");
         }
@@ -368,7 +368,7 @@ final class RaftNode implements AutoCloseable {
         return info.isAlive() ? Optional.ofNullable(info.getLeaderId()).map(RaftNames::node) : Optional.empty();
     }
 
-    private static Optional<String> whyDead(String what, LifeCycle.State state) {
+    private static Optional<String> failureReason(String what, LifeCycle.State state) {
         boolean isDead = switch (state) {
             case NEW, STARTING, RUNNING, PAUSING, PAUSED -> false;
             case EXCEPTION, CLOSING, CLOSED -> true;

@@ -19,10 +19,10 @@ public record RaftTuning(
         int snapshotThreshold,
         int logSegmentBytes,
         Duration idleWriteInterval) {
-    private static final Duration LEAST_ELECTION_TIMEOUT = Duration.ofMillis(100);
-    private static final Duration LONGEST_ELECTION_TIMEOUT = Duration.ofMinutes(1);
-    private static final Duration LEAST_IDLE_WRITE_INTERVAL = Duration.ofMillis(100);
-    private static final int LEAST_LOG_SEGMENT_BYTES = 64 << 10;
+    private static final Duration MIN_ELECTION_TIMEOUT = Duration.ofMillis(100);
+    private static final Duration MAX_ELECTION_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration MIN_IDLE_WRITE_INTERVAL = Duration.ofMillis(100);
+    private static final int MIN_LOG_SEGMENT_BYTES = 64 << 10;
 
     /**
      * The default parameters. This field must be declared after the limits above, because the constructor checks
@@ -33,28 +33,28 @@ public record RaftTuning(
 
     public RaftTuning {
         require(
-                electionTimeoutMin.compareTo(LEAST_ELECTION_TIMEOUT) >= 0,
+                electionTimeoutMin.compareTo(MIN_ELECTION_TIMEOUT) >= 0,
                 "minimum election timeout",
                 text(electionTimeoutMin),
-                "at least " + text(LEAST_ELECTION_TIMEOUT));
+                "at least " + text(MIN_ELECTION_TIMEOUT));
         // Voters that time out simultaneously split the vote, so the timeout must be a range.
         require(
                 electionTimeoutMax.compareTo(electionTimeoutMin) > 0
-                        && electionTimeoutMax.compareTo(LONGEST_ELECTION_TIMEOUT) <= 0,
+                        && electionTimeoutMax.compareTo(MAX_ELECTION_TIMEOUT) <= 0,
                 "maximum election timeout",
                 text(electionTimeoutMax),
-                "more than " + text(electionTimeoutMin) + " and at most " + text(LONGEST_ELECTION_TIMEOUT));
+                "more than " + text(electionTimeoutMin) + " and at most " + text(MAX_ELECTION_TIMEOUT));
         require(snapshotThreshold >= 1, "snapshot threshold", snapshotThreshold, "at least 1");
         require(
-                logSegmentBytes >= LEAST_LOG_SEGMENT_BYTES,
+                logSegmentBytes >= MIN_LOG_SEGMENT_BYTES,
                 "Raft log segment size",
                 logSegmentBytes,
-                "at least " + LEAST_LOG_SEGMENT_BYTES + " bytes");
+                "at least " + MIN_LOG_SEGMENT_BYTES + " bytes");
         require(
-                idleWriteInterval.compareTo(LEAST_IDLE_WRITE_INTERVAL) >= 0,
+                idleWriteInterval.compareTo(MIN_IDLE_WRITE_INTERVAL) >= 0,
                 "idle write interval",
                 text(idleWriteInterval),
-                "at least " + text(LEAST_IDLE_WRITE_INTERVAL));
+                "at least " + text(MIN_IDLE_WRITE_INTERVAL));
     }
 
     public RaftTuning withElectionTimeouts(Duration min, Duration max) {

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 public final class RatisClusterLog implements ClusterLog, LogStorage {
     private static final Logger LOG = LoggerFactory.getLogger(RatisClusterLog.class);
 
-    private final AtomicReference<@Nullable String> death = new AtomicReference<>();
+    private final AtomicReference<@Nullable String> failureReason = new AtomicReference<>();
     private final AtomicBoolean isClosed = new AtomicBoolean();
     private final Submissions submissions = new Submissions();
     private final StallWatch stall = new StallWatch();
@@ -74,7 +74,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
     @Override
     public CompletableFuture<ProposalOutcome> propose(ClusterCommand command, Duration deadline) {
         byte[] bytes = CommandCodec.encode(command);
-        return submissions.ask(deadline, ProposalOutcome.Unknown::new, answer -> submit(bytes, answer));
+        return submissions.request(deadline, ProposalOutcome.Unknown::new, answer -> submit(bytes, answer));
     }
 
     @Override
@@ -94,7 +94,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
 
     @Override
     public CompletableFuture<Boolean> transferLeadership(NodeId to, Duration deadline) {
-        return submissions.ask(
+        return submissions.request(
                 deadline,
                 reason -> {
                     LOG.atInfo().addKeyValue("to", to).log("could not transfer Raft leadership: {}", reason);
@@ -115,12 +115,12 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
 
     @Override
     public void storeInFormat(int version) {
-        storedFormat.ask(version);
+        storedFormat.require(version);
     }
 
     @Override
     public LogHealth health() {
-        Optional<String> reason = Optional.ofNullable(death.get()).or(node::whyDead);
+        Optional<String> reason = Optional.ofNullable(failureReason.get()).or(node::failureReason);
         return reason.<LogHealth>map(LogHealth.Dead::new).orElseGet(LogHealth.Healthy::new);
     }
 
@@ -142,7 +142,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
         if (isClosed.getAndSet(true)) {
             return;
         }
-        death.compareAndSet(null, "the Raft log is closed");
+        failureReason.compareAndSet(null, "the Raft log is closed");
         submissions.close();
         links.close();
         listener.close();
@@ -185,7 +185,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
     }
 
     private void died(String reason) {
-        if (death.compareAndSet(null, reason)) {
+        if (failureReason.compareAndSet(null, reason)) {
             LOG.atError().log("the Raft log on this node has failed: {}", reason);
         }
         listener.changed();

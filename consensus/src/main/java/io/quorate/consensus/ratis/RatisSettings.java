@@ -93,10 +93,10 @@ public record RatisSettings(
         for (RaftVoter voter : voters) {
             require(names.add(voter.node()), "voters", voter.node() + " twice", "a list that contains each node only once");
         }
-        boolean standsAmongThem =
+        boolean includesSelf =
                 voters.stream().anyMatch(voter -> voter.node().equals(self) && voter.incarnation() == incarnation);
         require(
-                voters.isEmpty() || standsAmongThem,
+                voters.isEmpty() || includesSelf,
                 "voters",
                 voters,
                 "an empty list, or a list that contains " + self + " with incarnation " + incarnation);

@@ -22,7 +22,7 @@ final class Replica {
 
     private final LogEvents events;
     private volatile AppliedState applied = new AppliedState(0, ClusterState.EMPTY);
-    private volatile boolean isSound = true;
+    private volatile boolean isValid = true;
 
     Replica(LogEvents events) {
         this.events = events;
@@ -41,8 +41,8 @@ final class Replica {
      * Returns false after an invariant was violated. From then on no commands are applied, and the state must not be
      * written to a snapshot.
      */
-    boolean isSound() {
-        return isSound;
+    boolean isValid() {
+        return isValid;
     }
 
     /**
@@ -52,12 +52,12 @@ final class Replica {
      * @return the reply for the proposer; empty if this replica has stopped applying commands
      */
     byte[] apply(long index, byte[] command) {
-        if (!isSound) {
+        if (!isValid) {
             return NO_REPLY;
         }
         Transition transition = transition(applied.state(), command);
         if (transition.breaksInvariant()) {
-            isSound = false;
+            isValid = false;
             events.died("invariant violated: " + transition.rejection().orElseThrow().detail() + " (Raft log entry " + index + ")");
         } else {
             applied = new AppliedState(index, transition.state());

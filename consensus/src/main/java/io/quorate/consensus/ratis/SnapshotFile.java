@@ -32,10 +32,10 @@ final class SnapshotFile {
     /**
      * Writes a snapshot atomically and durably, and returns its checksum.
      *
-     * @param readers the format version that an agent must support to read the snapshot
+     * @param requiredFormat the format version that an agent must support to read the snapshot
      */
-    static MD5Hash write(Path file, AppliedState applied, int readers) throws IOException {
-        byte[] content = encode(applied, readers);
+    static MD5Hash write(Path file, AppliedState applied, int requiredFormat) throws IOException {
+        byte[] content = encode(applied, requiredFormat);
         Path directory = Objects.requireNonNull(file.getParent());
         Path unfinished = directory.resolve(file.getFileName() + UNFINISHED);
         writeDurably(unfinished, content);
@@ -50,9 +50,9 @@ final class SnapshotFile {
     /**
      * The content of a snapshot file.
      *
-     * @param readers the format version that an agent must support to read the snapshot
+     * @param requiredFormat the format version that an agent must support to read the snapshot
      */
-    record Content(AppliedState applied, int readers) {}
+    record Content(AppliedState applied, int requiredFormat) {}
 
     /**
      * Reads a snapshot and verifies its checksum.
@@ -74,8 +74,8 @@ final class SnapshotFile {
         }
     }
 
-    private static byte[] encode(AppliedState applied, int readers) {
-        byte[] state = StateCodec.encode(applied.state(), readers);
+    private static byte[] encode(AppliedState applied, int requiredFormat) {
+        byte[] state = StateCodec.encode(applied.state(), requiredFormat);
         return ByteBuffer.allocate(HEADER + state.length)
                 .putInt(MAGIC)
                 .putLong(applied.index())
@@ -92,14 +92,14 @@ final class SnapshotFile {
         byte[] state = new byte[buffer.remaining()];
         buffer.get(state);
         StateCodec.Stored stored = StateCodec.decodeStored(state);
-        return new Content(new AppliedState(index, stored.state()), stored.readers());
+        return new Content(new AppliedState(index, stored.state()), stored.requiredFormat());
     }
 
     /**
      * Returns the snapshots below the directory that were received completely, as shown by the presence of their
      * checksum files.
      */
-    static List<Path> wholeIn(Path directory) throws IOException {
+    static List<Path> findComplete(Path directory) throws IOException {
         if (Files.notExists(directory)) {
             return List.of();
         }

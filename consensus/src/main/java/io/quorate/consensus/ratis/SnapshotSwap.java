@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  */
 final class SnapshotSwap {
     /** The prefix of the name to which Ratis renames the old snapshot directory. A timestamp follows it. */
-    private static final String ASIDE = RaftDirectory.SNAPSHOTS + ".tmp";
+    private static final String OLD_PREFIX = RaftDirectory.SNAPSHOTS + ".tmp";
 
     private SnapshotSwap() {}
 
@@ -26,20 +26,20 @@ final class SnapshotSwap {
      */
     static void finish(Path group) throws IOException {
         Path snapshots = group.resolve(RaftDirectory.SNAPSHOTS);
-        for (Path aside : putAside(group)) {
+        for (Path old : oldDirectories(group)) {
             if (Files.exists(snapshots)) {
-                delete(aside);
+                delete(old);
             } else {
-                Files.move(aside, snapshots, StandardCopyOption.ATOMIC_MOVE);
+                Files.move(old, snapshots, StandardCopyOption.ATOMIC_MOVE);
                 SnapshotFile.force(group);
             }
         }
     }
 
     /** Returns the renamed old snapshot directories, newest first. */
-    private static List<Path> putAside(Path group) throws IOException {
+    private static List<Path> oldDirectories(Path group) throws IOException {
         try (Stream<Path> entries = Files.list(group)) {
-            return entries.filter(entry -> String.valueOf(entry.getFileName()).startsWith(ASIDE))
+            return entries.filter(entry -> String.valueOf(entry.getFileName()).startsWith(OLD_PREFIX))
                     .sorted(Comparator.reverseOrder())
                     .toList();
         }

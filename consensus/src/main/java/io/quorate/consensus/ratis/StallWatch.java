@@ -12,7 +12,7 @@ import java.util.Optional;
 final class StallWatch {
     static final Duration LIMIT = Duration.ofSeconds(10);
 
-    private static final Duration LONGEST_STEP = Duration.ofMillis(500);
+    private static final Duration MAX_STEP = Duration.ofMillis(500);
 
     private long lastNanos;
     private long lastApplied = Long.MIN_VALUE;
@@ -25,8 +25,8 @@ final class StallWatch {
      * @return the reason why the replica is considered stalled, or empty if it is not
      */
     synchronized Optional<String> observe(long nanos, boolean hasLeader, long committed, long applied) {
-        boolean stands = hasLeader && committed > applied && applied == lastApplied;
-        stalledNanos = stands ? stalledNanos + Math.min(nanos - lastNanos, LONGEST_STEP.toNanos()) : 0;
+        boolean isStuck = hasLeader && committed > applied && applied == lastApplied;
+        stalledNanos = isStuck ? stalledNanos + Math.min(nanos - lastNanos, MAX_STEP.toNanos()) : 0;
         lastNanos = nanos;
         lastApplied = applied;
         return stalledNanos > LIMIT.toNanos()

@@ -18,14 +18,14 @@ import java.util.function.Function;
  * @param <P> the type that represents a voter
  */
 final class StalledLinks<P> {
-    private final Function<P, Knock> knock;
-    private final Consumer<P> connectAnew;
+    private final Function<P, ProbeResult> probe;
+    private final Consumer<P> reconnect;
     private final Set<P> lost = new HashSet<>();
     private OptionalLong term = OptionalLong.empty();
     private boolean hasTermChanged;
 
     /** The result of an attempt to connect to a voter. */
-    enum Knock {
+    enum ProbeResult {
         ACCEPTED,
 
         /** The host is reachable, but no process listens on the port. */
@@ -34,9 +34,9 @@ final class StalledLinks<P> {
         LOST
     }
 
-    StalledLinks(Function<P, Knock> knock, Consumer<P> connectAnew) {
-        this.knock = knock;
-        this.connectAnew = connectAnew;
+    StalledLinks(Function<P, ProbeResult> probe, Consumer<P> reconnect) {
+        this.probe = probe;
+        this.reconnect = reconnect;
     }
 
     /**
@@ -45,7 +45,7 @@ final class StalledLinks<P> {
      *
      * @param now the current term of this node
      */
-    void inTerm(long now) {
+    void updateTerm(long now) {
         hasTermChanged |= term.isPresent() && term.getAsLong() != now;
         term = OptionalLong.of(now);
     }
@@ -55,22 +55,22 @@ final class StalledLinks<P> {
      *
      * @param voters all other voters
      * @param silent the voters from which this node is awaiting a response
-     * @param heard the voters whose connections are known to work
+     * @param responsive the voters whose connections are known to work
      */
-    void look(Collection<P> voters, Collection<P> silent, Collection<P> heard) {
+    void check(Collection<P> voters, Collection<P> silent, Collection<P> responsive) {
         lost.retainAll(voters);
-        lost.removeAll(heard);
+        lost.removeAll(responsive);
         // Also probe unreachable voters that this node is not sending to now, because it will contact them when it
         // becomes a candidate.
         Set<P> due = new LinkedHashSet<>(lost);
         due.addAll(hasTermChanged ? voters : silent);
         hasTermChanged = false;
         for (P voter : due) {
-            Knock answer = knock.apply(voter);
-            if (answer == Knock.LOST) {
+            ProbeResult answer = probe.apply(voter);
+            if (answer == ProbeResult.LOST) {
                 lost.add(voter);
-            } else if (answer == Knock.ACCEPTED && lost.remove(voter)) {
-                connectAnew.accept(voter);
+            } else if (answer == ProbeResult.ACCEPTED && lost.remove(voter)) {
+                reconnect.accept(voter);
             }
         }
     }

@@ -15,12 +15,12 @@ import org.slf4j.LoggerFactory;
 final class StoredFormat {
     private static final Logger LOG = LoggerFactory.getLogger(StoredFormat.class);
 
-    private final AtomicInteger asked = new AtomicInteger(ClusterState.FIRST_FORMAT_VERSION);
+    private final AtomicInteger required = new AtomicInteger(ClusterState.FIRST_FORMAT_VERSION);
     private volatile int stored = ClusterState.FIRST_FORMAT_VERSION;
 
     /** Requires every future snapshot to have at least the given format version. */
-    void ask(int version) {
-        asked.accumulateAndGet(version, Math::max);
+    void require(int version) {
+        required.accumulateAndGet(version, Math::max);
     }
 
     /** Returns the format version of the latest snapshot, or the first format version if there is no snapshot. */
@@ -30,7 +30,7 @@ final class StoredFormat {
 
     /** Returns the format version for the next snapshot. */
     int next(ClusterState state) {
-        return Math.max(asked.get(), state.formatVersion());
+        return Math.max(required.get(), state.formatVersion());
     }
 
     /**
@@ -43,7 +43,7 @@ final class StoredFormat {
 
     /** Records the format version of a new latest snapshot. */
     void stored(int version) {
-        ask(version);
+        require(version);
         stored = version;
     }
 
@@ -52,17 +52,17 @@ final class StoredFormat {
      * received snapshot must not lower the stored format.
      */
     void raise(Path arrived) throws IOException {
-        int least = asked.get();
-        for (Path file : SnapshotFile.wholeIn(arrived)) {
+        int minimum = required.get();
+        for (Path file : SnapshotFile.findComplete(arrived)) {
             SnapshotFile.Content content;
             try {
                 content = SnapshotFile.read(file);
-            } catch (IOException notForThisAgent) {
-                LOG.atWarn().log("{}; the Raft log will stop when it loads this snapshot", notForThisAgent.getMessage());
+            } catch (IOException unreadable) {
+                LOG.atWarn().log("{}; the Raft log will stop when it loads this snapshot", unreadable.getMessage());
                 continue;
             }
-            if (content.readers() < least) {
-                SnapshotFile.write(file, content.applied(), least);
+            if (content.requiredFormat() < minimum) {
+                SnapshotFile.write(file, content.applied(), minimum);
             }
         }
     }

@@ -25,7 +25,7 @@ final class StoredLogReader {
     private static final Pattern SNAPSHOT = Pattern.compile("snapshot\\.([0-9]+)_([0-9]+)");
     private static final SizeInBytes LARGEST_ENTRY = SizeInBytes.valueOf("64MB");
 
-    private final Replica replica = new Replica(new Nobody());
+    private final Replica replica = new Replica(new OfflineEvents());
     private long term;
     private long index;
     private long appliedIndex = RaftLog.INVALID_LOG_INDEX;
@@ -105,7 +105,7 @@ final class StoredLogReader {
     }
 
     /** Ignores state changes, because an offline read has no subscribers, and aborts the read if the replica fails. */
-    private static final class Nobody implements LogEvents {
+    private static final class OfflineEvents implements LogEvents {
         @Override
         public void changed() {}
 

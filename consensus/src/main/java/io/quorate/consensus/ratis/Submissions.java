@@ -29,7 +29,7 @@ final class Submissions implements AutoCloseable {
             1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_WAITING), daemon("log-proposer"));
     private final ScheduledThreadPoolExecutor outcomes = new ScheduledThreadPoolExecutor(1, daemon("log-outcomes"));
     /** Contains one action for each pending request, which abandons that request. */
-    private final Set<Runnable> open = ConcurrentHashMap.newKeySet();
+    private final Set<Runnable> pending = ConcurrentHashMap.newKeySet();
 
     Submissions() {
         outcomes.setRemoveOnCancelPolicy(true);
@@ -47,7 +47,7 @@ final class Submissions implements AutoCloseable {
      * @param submission submits the request and completes the given future; it is skipped if the deadline passes while
      *     it is queued
      */
-    <T> CompletableFuture<T> ask(
+    <T> CompletableFuture<T> request(
             Duration deadline, Function<String, T> unanswered, Consumer<CompletableFuture<T>> submission) {
         CompletableFuture<T> answer = new CompletableFuture<>();
         Future<?> timeout;
@@ -60,7 +60,7 @@ final class Submissions implements AutoCloseable {
             return CompletableFuture.completedFuture(unanswered.apply("the Raft log is closed"));
         }
         Runnable abandon = () -> answer.complete(unanswered.apply("the Raft log was closed while the request was pending"));
-        open.add(abandon);
+        pending.add(abandon);
         try {
             proposer.execute(() -> submit(answer, unanswered, submission));
         } catch (RejectedExecutionException e) {
@@ -68,7 +68,7 @@ final class Submissions implements AutoCloseable {
         }
         return answer.whenComplete((value, failure) -> {
             timeout.cancel(false);
-            open.remove(abandon);
+            pending.remove(abandon);
         });
     }
 
@@ -77,7 +77,7 @@ final class Submissions implements AutoCloseable {
     public void close() {
         proposer.shutdownNow();
         outcomes.shutdownNow();
-        open.forEach(Runnable::run);
+        pending.forEach(Runnable::run);
     }
 
     private <T> void submit(

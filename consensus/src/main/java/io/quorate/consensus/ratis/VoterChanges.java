@@ -33,9 +33,9 @@ final class VoterChanges {
     private static final Logger LOG = LoggerFactory.getLogger(VoterChanges.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(500);
-    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(3);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration PAUSE = Duration.ofMillis(100);
-    private static final Duration HAND_OVER = Duration.ofSeconds(3);
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(3);
     /**
      * The timeout for a change of the voters. It is longer than the time that {@link ServerProperties} gives a new
      * voter to catch up.
@@ -43,7 +43,7 @@ final class VoterChanges {
     private static final Duration DEADLINE = Duration.ofSeconds(40);
 
     private final RaftNode node;
-    private final AtomicBoolean isUnderWay = new AtomicBoolean();
+    private final AtomicBoolean isInProgress = new AtomicBoolean();
     private long lastNanos = System.nanoTime() - INTERVAL.toNanos();
 
     VoterChanges(RaftNode node) {
@@ -58,7 +58,7 @@ final class VoterChanges {
      *     all earlier committed entries
      */
     void poll(long nanos, Supplier<AppliedState> applied) {
-        if (nanos - lastNanos < INTERVAL.toNanos() || isUnderWay.get()) {
+        if (nanos - lastNanos < INTERVAL.toNanos() || isInProgress.get()) {
             return;
         }
         lastNanos = nanos;
@@ -72,10 +72,10 @@ final class VoterChanges {
                 .map(member ->
                         RaftNames.peerId(member.id(), member.raftIncarnation()).toString())
                 .collect(Collectors.toSet());
-        if (!recorded.isFounded() || voters.equals(members)) {
+        if (!recorded.isBootstrapped() || voters.equals(members)) {
             return;
         }
-        isUnderWay.set(true);
+        isInProgress.set(true);
         Thread change = new Thread(() -> change(recorded), "log-voters");
         change.setDaemon(true);
         change.start();
@@ -110,7 +110,7 @@ final class VoterChanges {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            isUnderWay.set(false);
+            isInProgress.set(false);
         }
     }
 
@@ -123,7 +123,7 @@ final class VoterChanges {
             throws IOException, ExecutionException, InterruptedException, TimeoutException {
         List<RaftPeer> others =
                 voters.stream().filter(voter -> !voter.equals(leaving)).toList();
-        if (!majorityAnswers(others)) {
+        if (!majorityResponds(others)) {
             throw new IOException("too few of the remaining voters " + others + " respond to continue without " + leaving);
         }
         if (node.isSelf(leaving)) {
@@ -138,16 +138,16 @@ final class VoterChanges {
      * Returns true if a majority of the given voters responds after this call has started. Earlier responses are
      * ignored, because a voter may have failed since.
      */
-    private boolean majorityAnswers(List<RaftPeer> others) throws InterruptedException {
-        long begun = System.nanoTime();
+    private boolean majorityResponds(List<RaftPeer> others) throws InterruptedException {
+        long startNanos = System.nanoTime();
         Duration since;
         do {
             Thread.sleep(PAUSE.toMillis());
-            since = Duration.ofNanos(System.nanoTime() - begun);
+            since = Duration.ofNanos(System.nanoTime() - startNanos);
             if (node.reachesMajorityOf(others, since)) {
                 return true;
             }
-        } while (since.compareTo(ANSWER_WITHIN) < 0);
+        } while (since.compareTo(RESPONSE_TIMEOUT) < 0);
         return false;
     }
 
@@ -155,7 +155,7 @@ final class VoterChanges {
     private void handOver(List<RaftPeer> others)
             throws IOException, ExecutionException, InterruptedException, TimeoutException {
         for (RaftPeer next : others) {
-            RaftClientReply reply = node.transferLeadership(RaftNames.node(next.getId()), HAND_OVER)
+            RaftClientReply reply = node.transferLeadership(RaftNames.node(next.getId()), TRANSFER_TIMEOUT)
                     .get(DEADLINE.toMillis(), TimeUnit.MILLISECONDS);
             if (reply.isSuccess()) {
                 return;

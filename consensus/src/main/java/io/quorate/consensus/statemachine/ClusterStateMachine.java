@@ -17,10 +17,10 @@ import java.util.Optional;
  *
  * <p>Every command except {@link ClusterCommand.FoundCluster}, {@link ClusterCommand.RecoverCluster} and
  * {@link ClusterCommand.Observe} requires that the cluster has been created (NOT_FOUNDED). The other preconditions are
- * documented with the transitions: {@link FoundingTransitions}, {@link RecoveryTransitions}, {@link GrantTransitions},
- * {@link LeaseTransitions}, {@link DoubtTransitions}, {@link PromotionTransitions}, {@link SyncTransitions},
+ * documented with the transitions: {@link BootstrapTransitions}, {@link RecoveryTransitions}, {@link GrantTransitions},
+ * {@link LeaseTransitions}, {@link SuspicionTransitions}, {@link PromotionTransitions}, {@link SyncTransitions},
  * {@link SwitchoverTransitions}, {@link PauseTransitions}, {@link DecisionTransitions}, {@link MemberTransitions},
- * {@link SettingsTransitions}, {@link FormatTransitions}, {@link ReplacementTransitions}, {@link ReleaseTransitions}.
+ * {@link SettingsTransitions}, {@link FormatTransitions}, {@link ReplacementTransitions}, {@link DetachTransitions}.
  * Once a detach has started, most commands are rejected (RELEASED).
  */
 public final class ClusterStateMachine {
@@ -37,9 +37,9 @@ public final class ClusterStateMachine {
                     Code.NOT_UNDERSTOOD,
                     "the command requires format version " + command.formatVersion() + ", but the cluster uses version " + state.formatVersion() + " until every member supports a later one");
         }
-        Optional<Rejection> end = ReleaseTransitions.isOver(state, command);
+        Optional<Rejection> end = DetachTransitions.rejectIfDetaching(state, command);
         if (end.isPresent()) {
-            return Guards.refused(state, end.get());
+            return CommandPreconditions.refused(state, end.get());
         }
         try {
             Transition transition = command.accept(new Dispatch(state));
@@ -54,7 +54,7 @@ public final class ClusterStateMachine {
     private record Dispatch(ClusterState state) implements CommandHandler<Transition> {
         @Override
         public Transition foundCluster(ClusterCommand.FoundCluster command) {
-            return FoundingTransitions.found(state, command);
+            return BootstrapTransitions.bootstrap(state, command);
         }
 
         @Override
@@ -64,132 +64,132 @@ public final class ClusterStateMachine {
 
         @Override
         public Transition grantLease(ClusterCommand.GrantLease command) {
-            return state.isFounded() ? GrantTransitions.grant(state, command) : notFounded();
+            return state.isBootstrapped() ? GrantTransitions.grant(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition renewLease(ClusterCommand.RenewLease command) {
-            return state.isFounded() ? LeaseTransitions.renew(state, command) : notFounded();
+            return state.isBootstrapped() ? LeaseTransitions.renew(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition renewLeaseFor(ClusterCommand.RenewLeaseFor command) {
-            return state.isFounded() ? LeaseTransitions.renewFor(state, command) : notFounded();
+            return state.isBootstrapped() ? LeaseTransitions.renewFor(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition releaseLease(ClusterCommand.ReleaseLease command) {
-            return state.isFounded() ? LeaseTransitions.release(state, command) : notFounded();
+            return state.isBootstrapped() ? LeaseTransitions.release(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition expireLease(ClusterCommand.ExpireLease command) {
-            return state.isFounded() ? LeaseTransitions.expire(state, command) : notFounded();
+            return state.isBootstrapped() ? LeaseTransitions.expire(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition doubtLease(DoubtLease command) {
-            return state.isFounded() ? DoubtTransitions.doubt(state, command) : notFounded();
+            return state.isBootstrapped() ? SuspicionTransitions.suspect(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition useEagerFailover(UseEagerFailover command) {
-            return state.isFounded() ? DoubtTransitions.use(state) : notFounded();
+            return state.isBootstrapped() ? SuspicionTransitions.enable(state) : notBootstrapped();
         }
 
         @Override
         public Transition reserveTimeline(ClusterCommand.ReserveTimeline command) {
-            return state.isFounded() ? PromotionTransitions.reserve(state, command) : notFounded();
+            return state.isBootstrapped() ? PromotionTransitions.reserve(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition reportPromoted(ClusterCommand.ReportPromoted command) {
-            return state.isFounded() ? PromotionTransitions.report(state, command) : notFounded();
+            return state.isBootstrapped() ? PromotionTransitions.report(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition recordSystemIdentifier(ClusterCommand.RecordSystemIdentifier command) {
-            return state.isFounded() ? FoundingTransitions.recordSystemIdentifier(state, command) : notFounded();
+            return state.isBootstrapped() ? BootstrapTransitions.recordSystemIdentifier(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition establishEpoch(ClusterCommand.EstablishEpoch command) {
-            return state.isFounded() ? SyncTransitions.establish(state, command) : notFounded();
+            return state.isBootstrapped() ? SyncTransitions.establish(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition recordSync(ClusterCommand.RecordSync command) {
-            return state.isFounded() ? SyncTransitions.record(state, command) : notFounded();
+            return state.isBootstrapped() ? SyncTransitions.record(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition beginSwitchover(ClusterCommand.BeginSwitchover command) {
-            return state.isFounded() ? SwitchoverTransitions.begin(state, command) : notFounded();
+            return state.isBootstrapped() ? SwitchoverTransitions.begin(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition endSwitchover(ClusterCommand.EndSwitchover command) {
-            return state.isFounded() ? SwitchoverTransitions.end(state, command) : notFounded();
+            return state.isBootstrapped() ? SwitchoverTransitions.end(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition pauseCluster(ClusterCommand.PauseCluster command) {
-            return state.isFounded() ? PauseTransitions.pause(state, command) : notFounded();
+            return state.isBootstrapped() ? PauseTransitions.pause(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition resumeCluster(ClusterCommand.ResumeCluster command) {
-            return state.isFounded() ? PauseTransitions.resume(state, command) : notFounded();
+            return state.isBootstrapped() ? PauseTransitions.resume(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition recordDecisions(ClusterCommand.RecordDecisions command) {
-            return state.isFounded() ? DecisionTransitions.record(state, command) : notFounded();
+            return state.isBootstrapped() ? DecisionTransitions.record(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition addMember(ClusterCommand.AddMember command) {
-            return state.isFounded() ? MemberTransitions.add(state, command) : notFounded();
+            return state.isBootstrapped() ? MemberTransitions.add(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition removeMember(ClusterCommand.RemoveMember command) {
-            return state.isFounded() ? MemberTransitions.remove(state, command) : notFounded();
+            return state.isBootstrapped() ? MemberTransitions.remove(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition changeMember(ClusterCommand.ChangeMember command) {
-            return state.isFounded() ? MemberTransitions.change(state, command) : notFounded();
+            return state.isBootstrapped() ? MemberTransitions.change(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition changeSettings(ClusterCommand.ChangeSettings command) {
-            return state.isFounded() ? SettingsTransitions.change(state, command) : notFounded();
+            return state.isBootstrapped() ? SettingsTransitions.change(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition useFormat(ClusterCommand.UseFormat command) {
-            return state.isFounded() ? FormatTransitions.use(state, command) : notFounded();
+            return state.isBootstrapped() ? FormatTransitions.use(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition releaseCluster(ClusterCommand.ReleaseCluster command) {
-            return state.isFounded() ? ReleaseTransitions.begin(state, command) : notFounded();
+            return state.isBootstrapped() ? DetachTransitions.begin(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition cancelClusterRelease(ClusterCommand.CancelClusterRelease command) {
-            return state.isFounded() ? ReleaseTransitions.cancel(state, command) : notFounded();
+            return state.isBootstrapped() ? DetachTransitions.cancel(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition finishClusterRelease(ClusterCommand.FinishClusterRelease command) {
-            return state.isFounded() ? ReleaseTransitions.finish(state, command) : notFounded();
+            return state.isBootstrapped() ? DetachTransitions.finish(state, command) : notBootstrapped();
         }
 
         @Override
         public Transition replaceDatabase(ClusterCommand.ReplaceDatabase command) {
-            return state.isFounded() ? ReplacementTransitions.replace(state, command.replacement()) : notFounded();
+            return state.isBootstrapped() ? ReplacementTransitions.replace(state, command.replacement()) : notBootstrapped();
         }
 
         @Override
@@ -197,7 +197,7 @@ public final class ClusterStateMachine {
             return Transition.applied(state);
         }
 
-        private Transition notFounded() {
+        private Transition notBootstrapped() {
             return Transition.rejected(state, Code.NOT_FOUNDED, "the cluster has not been created yet");
         }
     }

@@ -31,12 +31,12 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
      * is known to lack.
      */
     record Verdict(long possibleLossBytes, Optional<Rejection> refusal) {
-        static Verdict holds(long possibleLossBytes) {
+        static Verdict valid(long possibleLossBytes) {
             return new Verdict(possibleLossBytes, Optional.empty());
         }
 
         static Verdict refuse(Code code, String detail) {
-            return new Verdict(0, Guards.refuse(code, detail));
+            return new Verdict(0, CommandPreconditions.refuse(code, detail));
         }
     }
 
@@ -57,7 +57,7 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
             return Verdict.refuse(
                     Code.EVIDENCE_DOES_NOT_FIT, "a node other than " + grantee + " may already have been primary");
         }
-        return Verdict.holds(0);
+        return Verdict.valid(0);
     }
 
     /**
@@ -88,9 +88,9 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
         if (state.isInMaintenance(grantee)) {
             return Verdict.refuse(Code.EVIDENCE_DOES_NOT_FIT, grantee + " is in maintenance mode");
         }
-        Optional<String> misfit = misfit(evidence.promises());
-        if (misfit.isPresent()) {
-            return Verdict.refuse(Code.EVIDENCE_DOES_NOT_FIT, misfit.get());
+        Optional<String> findInvalidPromise = findInvalidPromise(evidence.promises());
+        if (findInvalidPromise.isPresent()) {
+            return Verdict.refuse(Code.EVIDENCE_DOES_NOT_FIT, findInvalidPromise.get());
         }
         WalPosition own = ownPosition(evidence.promises());
         WalHistory history = state.walHistory();
@@ -106,11 +106,11 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
         if (isFinal) {
             return againstFinalEnd(own, end.orElseThrow());
         }
-        if (state.isRecordLost()) {
-            return againstAll(evidence.promises(), own);
+        if (state.isSyncRecordLost()) {
+            return againstAllSurvivors(evidence.promises(), own);
         }
         return switch (state.settings().durability()) {
-            case ASYNC -> end.map(last -> againstLastPrimary(own, last)).orElse(Verdict.holds(0));
+            case ASYNC -> end.map(last -> againstLastPrimary(own, last)).orElse(Verdict.valid(0));
             case QUORUM, STRICT -> againstRecord(evidence.promises());
         };
     }
@@ -126,14 +126,14 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
             Optional<NodeId> last = state.vacancy().map(Vacancy::lastHolder);
             boolean isThere = last.isEmpty() || promised.contains(last.get());
             return isThere
-                    ? Verdict.holds(0)
+                    ? Verdict.valid(0)
                     : Verdict.refuse(
                             Code.TOO_FEW_PROMISES,
                             "no epoch has been established yet, so the election needs the promise of " + last.get());
         }
         SyncReplication recorded = state.sync().get();
-        return Promises.holdEverything(state, promises)
-                ? Verdict.holds(0)
+        return Promises.coverAllAcknowledgedWrites(state, promises)
+                ? Verdict.valid(0)
                 : Verdict.refuse(
                         Code.TOO_FEW_PROMISES,
                         "the promises of " + promised + " are not enough: the election needs promises from " + recorded.promises() + " of " + recorded.members() + ", or from " + recorded.holder() + " with incarnation " + recorded.incarnation() + ", or from the last lease holder with the incarnation that it was elected with");
@@ -143,11 +143,11 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
      * Requires a promise from every survivor. After a quorum recovery, the most advanced survivor is the best available
      * choice in any durability mode.
      */
-    private Verdict againstAll(List<Promise> promises, WalPosition own) {
+    private Verdict againstAllSurvivors(List<Promise> promises, WalPosition own) {
         Set<NodeId> missing = state.survivors();
         promises.forEach(promise -> missing.remove(promise.node()));
         return missing.isEmpty()
-                ? Verdict.holds(lackedOfLastPrimary(own))
+                ? Verdict.valid(bytesBehindLastPrimary(own))
                 : Verdict.refuse(
                         Code.TOO_FEW_PROMISES,
                         "after a quorum recovery, the election needs the promises of all surviving nodes; missing: " + missing);
@@ -157,18 +157,18 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
         return state.walHistory().compare(own, end) < 0
                 ? Verdict.refuse(
                         Code.BEHIND_EVIDENCE, grantee + " at " + own + " is behind the last primary's final WAL position " + end)
-                : Verdict.holds(0);
+                : Verdict.valid(0);
     }
 
     private Verdict againstLastPrimary(WalPosition own, WalPosition end) {
-        Optional<Long> lacks = state.walHistory().lackedBytes(own, end);
+        Optional<Long> lacks = state.walHistory().missingBytes(own, end);
         long allowed = state.settings().maxLagOnFailoverBytes();
         if (lacks.isEmpty() || lacks.get() > allowed) {
             return Verdict.refuse(
                     Code.BEHIND_EVIDENCE,
                     grantee + " at " + own + " lacks " + lacks.map(bytes -> bytes + " bytes").orElse("an unknown amount") + " of the last primary's WAL, which ended at or after " + end + "; max_lag_on_failover is " + allowed + " bytes");
         }
-        return Verdict.holds(lacks.get());
+        return Verdict.valid(lacks.get());
     }
 
     /**
@@ -188,9 +188,9 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
                     Code.EVIDENCE_DOES_NOT_FIT,
                     "no failover with ID " + evidence.switchoverId() + " to " + grantee + " is pending");
         }
-        Optional<String> misfit = misfit(evidence.promises());
-        if (misfit.isPresent()) {
-            return Verdict.refuse(Code.EVIDENCE_DOES_NOT_FIT, misfit.get());
+        Optional<String> findInvalidPromise = findInvalidPromise(evidence.promises());
+        if (findInvalidPromise.isPresent()) {
+            return Verdict.refuse(Code.EVIDENCE_DOES_NOT_FIT, findInvalidPromise.get());
         }
         Optional<NodeId> unfenced = holderThatSurvived()
                 .filter(holder -> evidence.promises().stream()
@@ -201,11 +201,11 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
                     unfenced.get() + " held the lease when the quorum was lost, and that lease never expired: the failover needs the promise of that node first");
         }
         WalPosition own = ownPosition(evidence.promises());
-        long loss = lackedOfLastPrimary(own);
+        long loss = bytesBehindLastPrimary(own);
         for (Promise other : evidence.promises()) {
-            loss = Math.max(loss, lackedAtLeast(own, other.position()));
+            loss = Math.max(loss, minimumBytesBehind(own, other.position()));
         }
-        return Verdict.holds(loss);
+        return Verdict.valid(loss);
     }
 
     private Optional<NodeId> holderThatSurvived() {
@@ -215,10 +215,10 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
                         state.hasJustBeenRecovered() && state.members().containsKey(holder));
     }
 
-    private Optional<String> misfit(List<Promise> promises) {
+    private Optional<String> findInvalidPromise(List<Promise> promises) {
         Set<NodeId> seen = new HashSet<>();
         for (Promise reported : promises) {
-            Optional<Rejection> notData = Guards.isDataMember(state, reported.node());
+            Optional<Rejection> notData = CommandPreconditions.isDataMember(state, reported.node());
             if (notData.isPresent()) {
                 return Optional.of(notData.get().detail());
             }
@@ -243,10 +243,10 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
                 .orElseThrow();
     }
 
-    private long lackedOfLastPrimary(WalPosition own) {
+    private long bytesBehindLastPrimary(WalPosition own) {
         return state.vacancy()
                 .flatMap(Vacancy::position)
-                .map(end -> lackedAtLeast(own, end))
+                .map(end -> minimumBytesBehind(own, end))
                 .orElse(0L);
     }
 
@@ -254,9 +254,9 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
      * Returns a lower bound for the amount of WAL that the grantee lacks. It is used where the grant is accepted
      * regardless of the loss.
      */
-    private long lackedAtLeast(WalPosition own, WalPosition end) {
+    private long minimumBytesBehind(WalPosition own, WalPosition end) {
         return state.walHistory()
-                .lackedBytes(own, end)
+                .missingBytes(own, end)
                 .orElseGet(() -> Math.max(1, end.lsn().bytesSince(own.lsn())));
     }
 }

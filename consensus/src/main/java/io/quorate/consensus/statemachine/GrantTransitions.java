@@ -23,22 +23,22 @@ final class GrantTransitions {
      * Grants a new lease with no renewals, and takes the grantee out of maintenance mode. No node may hold the lease
      * (LEASE_IS_HELD), the epoch must be the next one (STALE_EPOCH), the grantee must be a data member (UNKNOWN_MEMBER,
      * NOT_A_DATA_MEMBER), the cluster must not be paused (PAUSED), and the evidence must be valid
-     * ({@link GrantEvidence}). If the lease holder is suspected, {@link DoubtTransitions#grant} applies instead.
+     * ({@link GrantEvidence}). If the lease holder is suspected, {@link SuspicionTransitions#grant} applies instead.
      */
     static Transition grant(ClusterState state, GrantLease command) {
-        if (state.doubtedAt().isPresent()) {
-            return DoubtTransitions.grant(state, command);
+        if (state.suspectedAtRenewal().isPresent()) {
+            return SuspicionTransitions.grant(state, command);
         }
-        Optional<Rejection> refusal = isVacant(state)
+        Optional<Rejection> refusal = hasNoLeaseHolder(state)
                 .or(() -> isNextEpoch(state, command))
-                .or(() -> Guards.isDataMember(state, command.holder()))
-                .or(() -> Guards.isRunning(state));
+                .or(() -> CommandPreconditions.isDataMember(state, command.holder()))
+                .or(() -> CommandPreconditions.isRunning(state));
         if (refusal.isPresent()) {
-            return Guards.refused(state, refusal.get());
+            return CommandPreconditions.refused(state, refusal.get());
         }
         GrantEvidence.Verdict verdict = command.evidence().accept(new GrantEvidence(state, command.holder()));
         return verdict.refusal()
-                .map(reason -> Guards.refused(state, reason))
+                .map(reason -> CommandPreconditions.refused(state, reason))
                 .orElseGet(() -> granted(state, command, verdict.possibleLossBytes()));
     }
 
@@ -66,7 +66,7 @@ final class GrantTransitions {
 
     private static ClusterState withoutMaintenance(ClusterState state, NodeId holder) {
         Member member = Objects.requireNonNull(state.members().get(holder));
-        return member.isMaintenanceAsked()
+        return member.isMaintenanceRequested()
                 ? MemberTransitions.with(
                         state, Member.Change.of(holder).withMaintenance(false).appliedTo(member))
                 : state;
@@ -75,14 +75,14 @@ final class GrantTransitions {
     private static boolean showsCompleteness(ClusterState state, GrantLease command) {
         return command.evidence() instanceof Evidence.Promises
                 && state.settings().durability() != Durability.ASYNC
-                && !state.isRecordLost();
+                && !state.isSyncRecordLost();
     }
 
     private static Completeness completeness(Promise promise) {
         return new Completeness(promise.incarnation(), promise.position());
     }
 
-    private static Optional<Rejection> isVacant(ClusterState state) {
+    private static Optional<Rejection> hasNoLeaseHolder(ClusterState state) {
         return state.lease()
                 .map(lease -> new Rejection(
                         Code.LEASE_IS_HELD, lease.holder() + " holds the lease of epoch " + lease.epoch()));
@@ -91,7 +91,7 @@ final class GrantTransitions {
     private static Optional<Rejection> isNextEpoch(ClusterState state, GrantLease command) {
         return command.epoch().equals(state.lastEpoch().next())
                 ? Optional.empty()
-                : Guards.refuse(
+                : CommandPreconditions.refuse(
                         Code.STALE_EPOCH,
                         "the next epoch is " + state.lastEpoch().next() + ", not " + command.epoch());
     }

@@ -8,72 +8,72 @@ import java.util.List;
 final class HistoryInvariants {
     private HistoryInvariants() {}
 
-    static void check(ClusterState before, ClusterState after, Invariants.Violations found) {
+    static void check(ClusterState before, ClusterState after, Invariants.Violations violations) {
         List<Promotion> history = after.history();
-        found.unless(history.size() <= ClusterState.MAX_HISTORY, "the promotion history has too many entries: " + history.size());
+        violations.addUnless(history.size() <= ClusterState.MAX_HISTORY, "the promotion history has too many entries: " + history.size());
         if (history.equals(before.history())) {
             return;
         }
-        checkAppended(before.history(), history, found);
-        checkAll(history, found);
+        checkAppended(before.history(), history, violations);
+        checkAll(history, violations);
         if (!history.isEmpty()) {
-            checkLast(after, history.get(history.size() - 1), found);
+            checkLast(after, history.get(history.size() - 1), violations);
         }
     }
 
-    static void checkAll(List<Promotion> history, Invariants.Violations found) {
+    static void checkAll(List<Promotion> history, Invariants.Violations violations) {
         for (int i = 1; i < history.size(); i++) {
-            checkOrder(history.get(i - 1), history.get(i), found);
+            checkOrder(history.get(i - 1), history.get(i), violations);
         }
     }
 
     /**
      * Checks that exactly one entry was appended, and that the oldest entry was dropped only if the history was full.
      */
-    private static void checkAppended(List<Promotion> old, List<Promotion> now, Invariants.Violations found) {
+    private static void checkAppended(List<Promotion> old, List<Promotion> now, Invariants.Violations violations) {
         int dropped = old.size() + 1 - now.size();
         boolean fits = now.size() > 0
                 && (dropped == 0 || (dropped == 1 && old.size() == ClusterState.MAX_HISTORY))
                 && old.subList(dropped, old.size()).equals(now.subList(0, now.size() - 1));
-        found.unless(fits, "existing entries of the promotion history were changed");
+        violations.addUnless(fits, "existing entries of the promotion history were changed");
     }
 
-    private static void checkOrder(Promotion earlier, Promotion later, Invariants.Violations found) {
-        found.unless(
+    private static void checkOrder(Promotion earlier, Promotion later, Invariants.Violations violations) {
+        violations.addUnless(
                 later.timeline().isAfter(earlier.timeline()),
                 "timeline " + later.timeline() + " comes after timeline " + earlier.timeline() + " in the promotion history");
-        found.unless(
+        violations.addUnless(
                 later.timeline().isAfter(later.parentTimeline()),
                 "timeline " + later.timeline() + " is not newer than its parent timeline");
         if (later.epoch().equals(earlier.epoch())) {
-            found.unless(
+            violations.addUnless(
                     later.holder().equals(earlier.holder()),
                     "epoch " + later.epoch() + " has promotions of both " + earlier.holder() + " and " + later.holder());
-            found.unless(
+            violations.addUnless(
                     later.number() == earlier.number() + 1,
                     "the promotions of epoch " + later.epoch() + " are not numbered consecutively");
         } else {
-            found.unless(
+            violations.addUnless(
                     later.epoch().compareTo(earlier.epoch()) > 0,
                     "a promotion of epoch " + later.epoch() + " follows one of epoch " + earlier.epoch());
-            found.unless(
+            violations.addUnless(
                     later.number() == 1,
                     "the first promotion of epoch " + later.epoch() + " has number " + later.number());
         }
     }
 
-    private static void checkLast(ClusterState after, Promotion last, Invariants.Violations found) {
-        found.unless(
+    private static void checkLast(ClusterState after, Promotion last, Invariants.Violations violations) {
+        violations.addUnless(
                 after.lease()
                         .filter(lease -> lease.isHeldBy(last.holder(), last.epoch()))
                         .isPresent(),
                 last.holder() + " was promoted in epoch " + last.epoch() + " without holding its lease");
-        found.unless(
+        violations.addUnless(
                 after.lastTimeline()
                         .filter(reserved -> reserved.timeline().equals(last.timeline())
                                 && reserved.epoch().equals(last.epoch()))
                         .isPresent(),
                 "timeline " + last.timeline() + " was not reserved in epoch " + last.epoch());
-        found.unless(last.lostBytes() >= 0, "the promotion has a negative number of lost bytes: " + last.lostBytes());
+        violations.addUnless(last.lostBytes() >= 0, "the promotion has a negative number of lost bytes: " + last.lostBytes());
     }
 }

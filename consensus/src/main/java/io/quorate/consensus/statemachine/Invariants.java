@@ -26,46 +26,46 @@ public final class Invariants {
      * side effects.
      */
     public static List<String> violations(ClusterState before, ClusterState after) {
-        Violations found = new Violations();
-        checkFounding(before, after, found);
-        found.unless(
+        Violations violations = new Violations();
+        checkBootstrap(before, after, violations);
+        violations.addUnless(
                 after.formatVersion() >= before.formatVersion(),
                 "the format version decreased from " + before.formatVersion() + " to " + after.formatVersion());
-        if (!before.isFounded() && after.recovery() > 0) {
-            checkVacancy(after, found);
-            HistoryInvariants.checkAll(after.history(), found);
-            found.addAll(QuorumRecovery.violations(after));
-            return found.sentences();
+        if (!before.isBootstrapped() && after.recovery() > 0) {
+            checkVacancy(after, violations);
+            HistoryInvariants.checkAll(after.history(), violations);
+            violations.addAll(QuorumRecovery.violations(after));
+            return violations.messages();
         }
-        checkEpochs(before, after, found);
-        checkHolder(after, found);
-        checkSameLease(before, after, found);
-        checkDoubt(before, after, found);
-        checkVacancy(after, found);
-        checkPause(before, after, found);
-        checkSwitchovers(before, after, found);
-        checkTimelines(before, after, found);
-        checkSync(before, after, found);
-        checkSettings(before, after, found);
-        checkRelease(before, after, found);
-        HistoryInvariants.check(before, after, found);
-        return found.sentences();
+        checkEpochs(before, after, violations);
+        checkHolder(after, violations);
+        checkSameLease(before, after, violations);
+        checkSuspicion(before, after, violations);
+        checkVacancy(after, violations);
+        checkPause(before, after, violations);
+        checkSwitchovers(before, after, violations);
+        checkTimelines(before, after, violations);
+        checkSync(before, after, violations);
+        checkSettings(before, after, violations);
+        checkDetach(before, after, violations);
+        HistoryInvariants.check(before, after, violations);
+        return violations.messages();
     }
 
-    private static void checkFounding(ClusterState before, ClusterState after, Violations found) {
-        if (before.isFounded()) {
-            found.unless(after.cluster().equals(before.cluster()), "the cluster's name has changed");
-            checkMembers(before, after, found);
+    private static void checkBootstrap(ClusterState before, ClusterState after, Violations violations) {
+        if (before.isBootstrapped()) {
+            violations.addUnless(after.cluster().equals(before.cluster()), "the cluster's name has changed");
+            checkMembers(before, after, violations);
         }
-        if (after.isFounded()) {
-            found.unless(after.members().values().stream().anyMatch(Member::isData), "no member runs PostgreSQL");
+        if (after.isBootstrapped()) {
+            violations.addUnless(after.members().values().stream().anyMatch(Member::isData), "no member runs PostgreSQL");
         } else {
-            found.unless(
+            violations.addUnless(
                     after.lastEpoch().equals(ClusterState.EMPTY.lastEpoch()),
                     "a lease was granted before the cluster was created");
         }
         if (before.systemIdentifier().isPresent()) {
-            found.unless(
+            violations.addUnless(
                     after.systemIdentifier().equals(before.systemIdentifier()) || isReplaced(before, after),
                     "the system identifier has changed");
         }
@@ -90,18 +90,18 @@ public final class Invariants {
      * Checks that at most one member was added, removed or replaced, and that a new member has a Raft incarnation that
      * was never used before.
      */
-    private static void checkMembers(ClusterState before, ClusterState after, Violations found) {
-        Map<NodeId, Integer> come = raftIdentities(after);
-        come.entrySet().removeAll(raftIdentities(before).entrySet());
-        Map<NodeId, Integer> gone = raftIdentities(before);
-        gone.entrySet().removeAll(raftIdentities(after).entrySet());
-        found.unless(come.size() <= 1 && gone.size() <= 1, "several members have changed at once");
-        found.unless(
-                after.lastRaftIncarnation() == before.lastRaftIncarnation() + come.size()
-                        && come.values().stream().allMatch(number -> number == after.lastRaftIncarnation()),
+    private static void checkMembers(ClusterState before, ClusterState after, Violations violations) {
+        Map<NodeId, Integer> added = raftIdentities(after);
+        added.entrySet().removeAll(raftIdentities(before).entrySet());
+        Map<NodeId, Integer> removed = raftIdentities(before);
+        removed.entrySet().removeAll(raftIdentities(after).entrySet());
+        violations.addUnless(added.size() <= 1 && removed.size() <= 1, "several members have changed at once");
+        violations.addUnless(
+                after.lastRaftIncarnation() == before.lastRaftIncarnation() + added.size()
+                        && added.values().stream().allMatch(number -> number == after.lastRaftIncarnation()),
                 "a member does not have a new, unique Raft incarnation");
-        gone.keySet()
-                .forEach(node -> found.unless(
+        removed.keySet()
+                .forEach(node -> violations.addUnless(
                         after.sync()
                                 .filter(sync -> sync.holder().equals(node)
                                         || sync.members().containsKey(node))
@@ -115,48 +115,48 @@ public final class Invariants {
         return identities;
     }
 
-    private static void checkSettings(ClusterState before, ClusterState after, Violations found) {
+    private static void checkSettings(ClusterState before, ClusterState after, Violations violations) {
         long last = before.postgresSettings().number();
-        found.unless(
+        violations.addUnless(
                 after.postgresSettings().equals(before.postgresSettings())
                         || after.postgresSettings().number() == last + 1,
                 "the settings version changed from " + last + " to " + after.postgresSettings().number() + " instead of increasing by one");
     }
 
-    private static void checkEpochs(ClusterState before, ClusterState after, Violations found) {
+    private static void checkEpochs(ClusterState before, ClusterState after, Violations violations) {
         boolean isSame = after.lastEpoch().equals(before.lastEpoch());
         boolean isNext = after.lastEpoch().equals(before.lastEpoch().next());
-        found.unless(isSame || isNext, "the epoch changed from " + before.lastEpoch() + " to " + after.lastEpoch() + " instead of increasing by one");
+        violations.addUnless(isSame || isNext, "the epoch changed from " + before.lastEpoch() + " to " + after.lastEpoch() + " instead of increasing by one");
         if (isNext) {
-            found.unless(
-                    before.lease().isEmpty() || before.doubtedAt().isPresent(),
+            violations.addUnless(
+                    before.lease().isEmpty() || before.suspectedAtRenewal().isPresent(),
                     "a lease was granted while the previous lease was still held");
-            found.unless(before.pause().kind() == Kind.RUNNING, "a lease was granted while the cluster was paused");
-            found.unless(after.lease().isPresent(), "a new epoch started without a lease holder");
+            violations.addUnless(before.pause().kind() == Kind.RUNNING, "a lease was granted while the cluster was paused");
+            violations.addUnless(after.lease().isPresent(), "a new epoch started without a lease holder");
         }
         if (isSame && before.lease().isEmpty()) {
-            found.unless(after.lease().isEmpty(), "a lease that had ended is held again");
+            violations.addUnless(after.lease().isEmpty(), "a lease that had ended is held again");
         }
     }
 
-    private static void checkHolder(ClusterState after, Violations found) {
+    private static void checkHolder(ClusterState after, Violations violations) {
         if (after.lease().isEmpty()) {
             return;
         }
         Lease lease = after.lease().get();
         Member holder = after.members().get(lease.holder());
-        found.unless(holder != null && holder.isData(), "the lease holder " + lease.holder() + " is not a data member");
-        found.unless(
-                holder == null || !holder.isMaintenanceAsked(), "the lease holder " + lease.holder() + " is in maintenance mode");
-        found.unless(
+        violations.addUnless(holder != null && holder.isData(), "the lease holder " + lease.holder() + " is not a data member");
+        violations.addUnless(
+                holder == null || !holder.isMaintenanceRequested(), "the lease holder " + lease.holder() + " is in maintenance mode");
+        violations.addUnless(
                 lease.epoch().equals(after.lastEpoch()),
                 "the lease has epoch " + lease.epoch() + ", but the last epoch is " + after.lastEpoch());
-        found.unless(!lease.duration().isNegative() && !lease.duration().isZero(), "the lease duration is not positive");
-        found.unless(lease.renewals() >= 0, "the lease has a negative renewal count: " + lease.renewals());
-        found.unless(lease.possibleLossBytes() >= 0, "the possible WAL loss is negative: " + lease.possibleLossBytes() + " bytes");
+        violations.addUnless(!lease.duration().isNegative() && !lease.duration().isZero(), "the lease duration is not positive");
+        violations.addUnless(lease.renewals() >= 0, "the lease has a negative renewal count: " + lease.renewals());
+        violations.addUnless(lease.possibleLossBytes() >= 0, "the possible WAL loss is negative: " + lease.possibleLossBytes() + " bytes");
     }
 
-    private static void checkSameLease(ClusterState before, ClusterState after, Violations found) {
+    private static void checkSameLease(ClusterState before, ClusterState after, Violations violations) {
         if (before.lease().isEmpty() || after.lease().isEmpty()) {
             return;
         }
@@ -165,19 +165,19 @@ public final class Invariants {
         if (!old.epoch().equals(now.epoch())) {
             return;
         }
-        found.unless(
+        violations.addUnless(
                 now.holder().equals(old.holder()),
                 "epoch " + now.epoch() + " has two lease holders, " + old.holder() + " and " + now.holder());
-        found.unless(
+        violations.addUnless(
                 now.renewals() == old.renewals() || now.renewals() == old.renewals() + 1,
                 "the renewal count changed from " + old.renewals() + " to " + now.renewals() + " instead of increasing by one");
-        found.unless(
+        violations.addUnless(
                 now.duration().compareTo(old.duration()) >= 0
                         || (now.renewals() > old.renewals()
                                 && after.formatVersion() >= ClusterCommand.RENEWAL_FORMAT
                                 && now.duration().compareTo(after.settings().leaseDuration()) >= 0),
                 "the lease was shortened within its epoch");
-        found.unless(
+        violations.addUnless(
                 now.possibleLossBytes() == old.possibleLossBytes()
                         && (now.predecessor().equals(old.predecessor()) || isReplaced(before, after)),
                 "the possible WAL loss or the predecessor of the lease changed within its epoch");
@@ -187,125 +187,125 @@ public final class Invariants {
      * Checks the invariants of eager failover. A suspicion must end exactly when the lease is renewed, because standbys
      * use the renewal count as the only sign that it has ended.
      */
-    private static void checkDoubt(ClusterState before, ClusterState after, Violations found) {
-        found.unless(
+    private static void checkSuspicion(ClusterState before, ClusterState after, Violations violations) {
+        violations.addUnless(
                 !after.settings().eagerFailover() || after.formatVersion() >= EagerFormat.VERSION,
                 "eager failover is enabled in a format version that does not support it");
-        if (after.doubtedAt().isPresent()) {
-            found.unless(
+        if (after.suspectedAtRenewal().isPresent()) {
+            violations.addUnless(
                     after.settings().eagerFailover()
                             && after.established().isPresent()
                             && after.pause().kind() == Kind.RUNNING,
                     "the lease holder is suspected although eager failover is disabled, the epoch is not established, or the cluster is paused");
         }
-        if (before.doubtedAt().isPresent() && after.lastEpoch().equals(before.lastEpoch())) {
-            found.unless(
+        if (before.suspectedAtRenewal().isPresent() && after.lastEpoch().equals(before.lastEpoch())) {
+            violations.addUnless(
                     after.lease()
-                            .filter(lease -> lease.isDoubted()
-                                    == (lease.renewals() > before.doubtedAt().get()))
+                            .filter(lease -> lease.isSuspected()
+                                    == (lease.renewals() > before.suspectedAtRenewal().get()))
                             .isEmpty(),
                     "a suspicion of the lease holder ended without a lease renewal, or continued after one");
         }
     }
 
-    private static void checkVacancy(ClusterState after, Violations found) {
+    private static void checkVacancy(ClusterState after, Violations violations) {
         boolean wasGranted = after.lastEpoch().number() > 0;
-        found.unless(
+        violations.addUnless(
                 after.vacancy().isPresent() == (wasGranted && after.lease().isEmpty()),
                 "the record of the previous lease must exist exactly when a lease has ended and no node holds a new one");
         if (after.vacancy().isPresent()) {
             Vacancy vacancy = after.vacancy().get();
-            found.unless(
+            violations.addUnless(
                     vacancy.epoch().equals(after.lastEpoch()),
                     "the previous lease has epoch " + vacancy.epoch() + ", but the last epoch is " + after.lastEpoch());
-            found.unless(
+            violations.addUnless(
                     vacancy.position().isPresent() || !vacancy.positionIsFinal(),
                     "the WAL position of the previous lease is marked as final but is missing");
         }
     }
 
-    private static void checkPause(ClusterState before, ClusterState after, Violations found) {
-        found.unless(after.pause().resumeNumber() >= before.pause().resumeNumber(), "the resume number has decreased");
-        found.unless(
+    private static void checkPause(ClusterState before, ClusterState after, Violations violations) {
+        violations.addUnless(after.pause().resumeNumber() >= before.pause().resumeNumber(), "the resume number has decreased");
+        violations.addUnless(
                 after.pause().kind() != Kind.RESUMING || after.lease().isPresent(),
                 "the cluster is resuming, but there is no lease holder to complete the resume");
     }
 
-    private static void checkSwitchovers(ClusterState before, ClusterState after, Violations found) {
-        found.unless(after.lastSwitchoverId() >= before.lastSwitchoverId(), "the last switchover ID has decreased");
+    private static void checkSwitchovers(ClusterState before, ClusterState after, Violations violations) {
+        violations.addUnless(after.lastSwitchoverId() >= before.lastSwitchoverId(), "the last switchover ID has decreased");
         Optional<Switchover> pending = after.switchover();
-        found.unless(
+        violations.addUnless(
                 pending.isEmpty() || pending.get().id() == after.lastSwitchoverId(),
                 "the pending switchover does not have the latest ID");
-        found.unless(
+        violations.addUnless(
                 after.lastSwitchover().isEmpty()
                         || after.lastSwitchover().get().switchover().id() <= after.lastSwitchoverId(),
                 "a switchover finished that was never started");
-        found.unless(pending.isEmpty() || after.pause().kind() != Kind.PAUSED, "a switchover is pending while the cluster is paused");
+        violations.addUnless(pending.isEmpty() || after.pause().kind() != Kind.PAUSED, "a switchover is pending while the cluster is paused");
     }
 
     /**
      * Checks that the node being detached holds the lease until the detach has finished, that no node holds it
      * afterwards, and that a finished detach is never undone.
      */
-    private static void checkRelease(ClusterState before, ClusterState after, Violations found) {
-        found.unless(
-                !before.isReleased()
+    private static void checkDetach(ClusterState before, ClusterState after, Violations violations) {
+        violations.addUnless(
+                !before.isDetached()
                         || (after.release().equals(before.release())
                                 && after.lastEpoch().equals(before.lastEpoch())),
                 "the cluster state changed after the cluster was detached");
         after.release().ifPresent(release -> {
-            found.unless(
+            violations.addUnless(
                     release.isFinished()
                             ? after.lease().isEmpty()
                             : after.lease()
                                     .filter(lease -> lease.isHeldBy(release.holder(), release.epoch()))
                                     .isPresent(),
                     "the cluster is detached or being detached with the data of " + release.holder() + ", but the lease holder is " + after.lease().map(lease -> lease.holder().name()).orElse("none"));
-            found.unless(
+            violations.addUnless(
                     after.pause().kind() == Kind.RUNNING && after.switchover().isEmpty(),
                     "a cluster that is detached or being detached is paused or has a pending switchover");
         });
     }
 
-    private static void checkTimelines(ClusterState before, ClusterState after, Violations found) {
-        found.unless(
+    private static void checkTimelines(ClusterState before, ClusterState after, Violations violations) {
+        violations.addUnless(
                 after.unreported().size() <= ClusterState.MAX_HISTORY,
                 "too many unreported timeline reservations are retained: " + after.unreported().size());
         if (before.lastTimeline().isPresent()) {
             ReservedTimeline old = before.lastTimeline().get();
-            found.unless(
+            violations.addUnless(
                     after.lastTimeline()
                             .filter(now -> now.equals(old) || now.timeline().isAfter(old.timeline()))
                             .isPresent(),
                     "the last reserved timeline did not increase: it changed from " + before.lastTimeline() + " to " + after.lastTimeline());
         }
-        found.unless(
+        violations.addUnless(
                 after.lastTimeline()
                         .filter(now -> now.epoch().compareTo(after.lastEpoch()) > 0)
                         .isEmpty(),
                 "a timeline is reserved in an epoch that was not granted");
     }
 
-    private static void checkSync(ClusterState before, ClusterState after, Violations found) {
+    private static void checkSync(ClusterState before, ClusterState after, Violations violations) {
         if (after.sync().equals(before.sync())) {
             return;
         }
-        found.unless(after.sync().isPresent(), "the synchronous replication record of the last established epoch was removed");
-        found.unless(
+        violations.addUnless(after.sync().isPresent(), "the synchronous replication record of the last established epoch was removed");
+        violations.addUnless(
                 after.established().isPresent() && after.primary().isPresent(),
                 "the synchronous replication record was changed by a node other than the promoted lease holder");
         after.sync()
                 .ifPresent(sync -> sync.members().keySet().forEach(node -> {
                     Member member = after.members().get(node);
-                    found.unless(
+                    violations.addUnless(
                             member != null && member.isData(),
                             node + " is in the synchronous replication record but is not a data member");
                 }));
         if (before.sync().isPresent() && after.sync().isPresent()) {
             SyncReplication old = before.sync().get();
             SyncReplication now = after.sync().get();
-            found.unless(
+            violations.addUnless(
                     now.epoch().compareTo(old.epoch()) > 0
                             || (now.revision() == old.revision() + 1
                                     && now.epoch().equals(old.epoch())
@@ -317,20 +317,20 @@ public final class Invariants {
 
     /** Collects the descriptions of violated invariants. */
     static final class Violations {
-        private final List<String> sentences = new ArrayList<>();
+        private final List<String> messages = new ArrayList<>();
 
-        void unless(boolean holds, String sentence) {
+        void addUnless(boolean holds, String message) {
             if (!holds) {
-                sentences.add(sentence);
+                messages.add(message);
             }
         }
 
         void addAll(List<String> more) {
-            sentences.addAll(more);
+            messages.addAll(more);
         }
 
-        List<String> sentences() {
-            return List.copyOf(sentences);
+        List<String> messages() {
+            return List.copyOf(messages);
         }
     }
 }

@@ -29,13 +29,13 @@ final class LeaseTransitions {
      * one. A renewal that carries the current resume number completes the resume.
      */
     static Transition renew(ClusterState state, RenewLease command) {
-        Optional<Rejection> notHolder = Guards.holdsLease(state, command.holder(), command.epoch());
+        Optional<Rejection> notHolder = CommandPreconditions.holdsLease(state, command.holder(), command.epoch());
         if (notHolder.isPresent()) {
-            return Guards.refused(state, notHolder.get());
+            return CommandPreconditions.refused(state, notHolder.get());
         }
         Lease lease = state.lease().orElseThrow();
-        Duration wished = state.settings().leaseDuration();
-        Duration duration = wished.compareTo(lease.duration()) > 0 ? wished : lease.duration();
+        Duration configured = state.settings().leaseDuration();
+        Duration duration = configured.compareTo(lease.duration()) > 0 ? configured : lease.duration();
         boolean endsResume = state.pause().kind() == PauseState.Kind.RESUMING
                 && command.resumeNumber().equals(Optional.of(state.pause().resumeNumber()));
         return Transition.applied(state.change()
@@ -52,9 +52,9 @@ final class LeaseTransitions {
      */
     static Transition renewFor(ClusterState state, RenewLeaseFor command) {
         Optional<Rejection> refusal =
-                Guards.holdsLease(state, command.holder(), command.epoch()).or(() -> Guards.isRunning(state));
+                CommandPreconditions.holdsLease(state, command.holder(), command.epoch()).or(() -> CommandPreconditions.isRunning(state));
         if (refusal.isPresent()) {
-            return Guards.refused(state, refusal.get());
+            return CommandPreconditions.refused(state, refusal.get());
         }
         Lease lease = state.lease().orElseThrow();
         Duration usual = state.settings().leaseDuration();
@@ -63,7 +63,7 @@ final class LeaseTransitions {
                 ? wasNotRenewedSince(state, command.renewalsSeen())
                 : Optional.empty();
         return overtaken
-                .map(reason -> Guards.refused(state, reason))
+                .map(reason -> CommandPreconditions.refused(state, reason))
                 .orElseGet(() -> Transition.applied(state.change()
                         .lease(Optional.of(lease.renewed(command.position(), duration)))
                         .build()));
@@ -76,10 +76,10 @@ final class LeaseTransitions {
      * left to wait for.
      */
     static Transition release(ClusterState state, ReleaseLease command) {
-        Optional<Rejection> refusal = Guards.holdsLease(state, command.holder(), command.epoch())
+        Optional<Rejection> refusal = CommandPreconditions.holdsLease(state, command.holder(), command.epoch())
                 .or(() -> wasNotRenewedSince(state, command.renewalsSeen()));
         if (refusal.isPresent()) {
-            return Guards.refused(state, refusal.get());
+            return CommandPreconditions.refused(state, refusal.get());
         }
         Lease lease = state.lease().orElseThrow();
         WalEnd end = command.finalPosition()
@@ -111,20 +111,20 @@ final class LeaseTransitions {
      */
     static Transition expire(ClusterState state, ExpireLease command) {
         return isOfEpoch(state, command.epoch())
-                .or(() -> Guards.isRunning(state))
+                .or(() -> CommandPreconditions.isRunning(state))
                 .or(() -> wasNotRenewedSince(state, command.renewalsSeen()))
-                .map(reason -> Guards.refused(state, reason))
+                .map(reason -> CommandPreconditions.refused(state, reason))
                 .orElseGet(() -> Transition.applied(ended(state, "not renewed in time")));
     }
 
     static Optional<Rejection> isOfEpoch(ClusterState state, Epoch epoch) {
         if (state.lease().isEmpty()) {
-            return Guards.refuse(Code.NO_LEASE, "no node holds the lease; the last epoch was " + state.lastEpoch());
+            return CommandPreconditions.refuse(Code.NO_LEASE, "no node holds the lease; the last epoch was " + state.lastEpoch());
         }
         Epoch held = state.lease().get().epoch();
         return held.equals(epoch)
                 ? Optional.empty()
-                : Guards.refuse(Code.STALE_EPOCH, "the current lease has epoch " + held + ", not " + epoch);
+                : CommandPreconditions.refuse(Code.STALE_EPOCH, "the current lease has epoch " + held + ", not " + epoch);
     }
 
     /** Returns the state after the lease has ended without being released by its holder. */
@@ -150,7 +150,7 @@ final class LeaseTransitions {
         long renewals = state.lease().orElseThrow().renewals();
         return renewals == renewalsSeen
                 ? Optional.empty()
-                : Guards.refuse(
+                : CommandPreconditions.refuse(
                         Code.RENEWED_MEANWHILE,
                         "the lease has been renewed " + renewals + " times, but the command expected " + renewalsSeen + " renewals");
     }

@@ -43,7 +43,7 @@ final class MemberTransitions {
                 .or(() -> command.inPlaceOf().flatMap(node -> mayLeave(state, node)))
                 .or(() -> isNew(state, command));
         if (refusal.isPresent()) {
-            return Guards.refused(state, refusal.get());
+            return CommandPreconditions.refused(state, refusal.get());
         }
         List<Member> members = without(state, command.inPlaceOf());
         members.add(member);
@@ -62,7 +62,7 @@ final class MemberTransitions {
     static Transition remove(ClusterState state, RemoveMember command) {
         Optional<Rejection> refusal = mayLeave(state, command.node());
         if (refusal.isPresent()) {
-            return Guards.refused(state, refusal.get());
+            return CommandPreconditions.refused(state, refusal.get());
         }
         return Transition.applied(state.change()
                 .members(without(state, Optional.of(command.node())))
@@ -82,19 +82,19 @@ final class MemberTransitions {
      */
     static Transition change(ClusterState state, ChangeMember command) {
         Member.Change change = command.change();
-        Optional<Rejection> refusal = Guards.isDataMember(state, change.node())
+        Optional<Rejection> refusal = CommandPreconditions.isDataMember(state, change.node())
                 .or(() -> change.maintenance().orElse(false) ? isFree(state, change.node()) : Optional.empty())
                 .or(() -> change.priority().equals(Optional.of(0))
                         ? isInSwitchover(state, change.node())
                         : Optional.empty());
         if (refusal.isPresent()) {
-            return Guards.refused(state, refusal.get());
+            return CommandPreconditions.refused(state, refusal.get());
         }
         Member member = Objects.requireNonNull(state.members().get(change.node()));
         Member changed = change.appliedTo(member);
         ClusterState next = with(state, changed);
         return Transition.applied(
-                changed.isWaitedFor() == member.isWaitedFor()
+                changed.canBeSynchronous() == member.canBeSynchronous()
                         ? next
                         : next.change()
                                 .sync(state.established()
@@ -125,13 +125,13 @@ final class MemberTransitions {
     private static Optional<Rejection> hasPrimary(ClusterState state) {
         return state.lease().isPresent() && state.systemIdentifier().isPresent()
                 ? Optional.empty()
-                : Guards.refuse(Code.NO_LEASE, "there is no primary from which a new node could be cloned");
+                : CommandPreconditions.refuse(Code.NO_LEASE, "there is no primary from which a new node could be cloned");
     }
 
     private static Optional<Rejection> mayLeave(ClusterState state, NodeId node) {
         Member member = state.members().get(node);
         if (member == null) {
-            return Guards.refuse(
+            return CommandPreconditions.refuse(
                     Code.UNKNOWN_MEMBER,
                     node + " is not a cluster member; the members are " + state.members().keySet());
         }
@@ -143,7 +143,7 @@ final class MemberTransitions {
 
     private static Optional<Rejection> isFree(ClusterState state, NodeId node) {
         if (state.lease().map(Lease::holder).equals(Optional.of(node))) {
-            return Guards.refuse(Code.LEASE_IS_HELD, node + " is the primary: switch over to another node first");
+            return CommandPreconditions.refuse(Code.LEASE_IS_HELD, node + " is the primary: switch over to another node first");
         }
         return isInSwitchover(state, node);
     }
@@ -158,12 +158,12 @@ final class MemberTransitions {
 
     private static Optional<Rejection> isNotNeeded(ClusterState state, NodeId node) {
         if (state.established().isEmpty()) {
-            return Guards.refuse(
+            return CommandPreconditions.refuse(
                     Code.NOT_ESTABLISHED,
                     "no primary is established in epoch " + state.lastEpoch() + ": the next election may need " + node);
         }
         return state.established().get().members().containsKey(node)
-                ? Guards.refuse(
+                ? CommandPreconditions.refuse(
                         Code.QUORUM_NOT_SAFE,
                         node + " is a synchronous standby: stop its agent and its PostgreSQL server, and the primary will stop waiting for it within seconds")
                 : Optional.empty();
@@ -172,13 +172,13 @@ final class MemberTransitions {
     private static Optional<Rejection> isNew(ClusterState state, AddMember command) {
         Member member = command.member();
         if (member.raftIncarnation() != state.lastRaftIncarnation() + 1) {
-            return Guards.refuse(
+            return CommandPreconditions.refuse(
                     Code.MEMBER_EXISTS,
                     "Raft incarnation " + member.raftIncarnation() + " of " + member.id()
                             + " is not the next one after " + state.lastRaftIncarnation());
         }
         if (!Member.isAddress(member.raftAddress()) || !Member.isAddress(member.apiAddress())) {
-            return Guards.refuse(
+            return CommandPreconditions.refuse(
                     Code.TOPOLOGY_NOT_VALID,
                     "invalid value \"" + addresses(member).toList() + "\" for the addresses of " + member.id() + ": expected the form host:port");
         }
@@ -188,19 +188,19 @@ final class MemberTransitions {
                         !addresses(each).toList().equals(addresses(member).toList()))
                 .findAny();
         if (before.isPresent()) {
-            return Guards.refuse(
+            return CommandPreconditions.refuse(
                     Code.MEMBER_EXISTS,
                     "the name " + member.id() + " was used by a member with the addresses " + addresses(before.get()).toList() + ": choose another name for a different machine");
         }
         for (Member other : without(state, command.inPlaceOf())) {
             if (other.id().equals(member.id())) {
-                return Guards.refuse(Code.MEMBER_EXISTS, member.id() + " is already a cluster member");
+                return CommandPreconditions.refuse(Code.MEMBER_EXISTS, member.id() + " is already a cluster member");
             }
             Optional<String> shared = addresses(member)
                     .filter(addresses(other).toList()::contains)
                     .findFirst();
             if (shared.isPresent()) {
-                return Guards.refuse(Code.MEMBER_EXISTS, "address " + shared.get() + " is already used by " + other.id());
+                return CommandPreconditions.refuse(Code.MEMBER_EXISTS, "address " + shared.get() + " is already used by " + other.id());
             }
         }
         return Optional.empty();

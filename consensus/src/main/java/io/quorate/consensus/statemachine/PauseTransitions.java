@@ -30,7 +30,7 @@ final class PauseTransitions {
                     Code.SWITCHOVER_PENDING,
                     "switchover " + state.switchover().get().id() + " is pending");
         }
-        if (state.doubtedAt().isPresent()) {
+        if (state.suspectedAtRenewal().isPresent()) {
             return Transition.rejected(
                     state,
                     Code.LEASE_IS_DOUBTED,

@@ -31,9 +31,9 @@ final class PromotionTransitions {
      * is rejected, because its timeline may already have been used.
      */
     static Transition reserve(ClusterState state, ReserveTimeline command) {
-        Optional<Rejection> notHolder = Guards.holdsLease(state, command.holder(), command.epoch());
+        Optional<Rejection> notHolder = CommandPreconditions.holdsLease(state, command.holder(), command.epoch());
         if (notHolder.isPresent()) {
-            return Guards.refused(state, notHolder.get());
+            return CommandPreconditions.refused(state, notHolder.get());
         }
         if (!state.lease().orElseThrow().isRenewed()) {
             return Transition.rejected(
@@ -65,16 +65,16 @@ final class PromotionTransitions {
      * first time in an epoch.
      */
     static Transition report(ClusterState state, ReportPromoted command) {
-        Optional<Rejection> notHolder = Guards.holdsLease(state, command.holder(), command.epoch());
+        Optional<Rejection> notHolder = CommandPreconditions.holdsLease(state, command.holder(), command.epoch());
         if (notHolder.isPresent()) {
-            return Guards.refused(state, notHolder.get());
+            return CommandPreconditions.refused(state, notHolder.get());
         }
         if (repeatsLast(state, command)) {
             return Transition.applied(state);
         }
         Optional<Rejection> refusal = isReserved(state, command).or(() -> fitsHistory(state, command));
         if (refusal.isPresent()) {
-            return Guards.refused(state, refusal.get());
+            return CommandPreconditions.refused(state, refusal.get());
         }
         Promotion promotion = promotion(state, command);
         WalPosition fork = new WalPosition(command.timeline(), command.forkLsn());
@@ -90,7 +90,7 @@ final class PromotionTransitions {
         ReservedTimeline claimed = new ReservedTimeline(command.epoch(), command.timeline());
         return state.lastTimeline().filter(claimed::equals).isPresent()
                 ? Optional.empty()
-                : Guards.refuse(
+                : CommandPreconditions.refuse(
                         Code.TIMELINE_NOT_RESERVED,
                         "timeline " + command.timeline() + " is not the last one reserved in epoch " + command.epoch());
     }
@@ -98,13 +98,13 @@ final class PromotionTransitions {
     private static Optional<Rejection> fitsHistory(ClusterState state, ReportPromoted command) {
         Optional<Promotion> last = last(state.history());
         if (last.isPresent() && !command.timeline().isAfter(last.get().timeline())) {
-            return Guards.refuse(
+            return CommandPreconditions.refuse(
                     Code.TIMELINE_IN_USE,
                     "a promotion to timeline " + command.timeline() + " has already been reported, from timeline " + last.get().parentTimeline() + " at " + last.get().forkLsn());
         }
         return command.timeline().isAfter(command.parentTimeline())
                 ? Optional.empty()
-                : Guards.refuse(
+                : CommandPreconditions.refuse(
                         Code.EVIDENCE_DOES_NOT_FIT,
                         "timeline " + command.timeline() + " cannot branch off from timeline " + command.parentTimeline() + ", which is not older");
     }

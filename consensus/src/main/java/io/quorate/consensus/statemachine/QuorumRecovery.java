@@ -43,7 +43,7 @@ public final class QuorumRecovery {
      * @throws IllegalArgumentException with the reason, if the state cannot be recovered or {@code lost} is invalid
      */
     public static ClusterState recovered(ClusterState last, Set<NodeId> lost, String requestedBy) {
-        requireToGoOn(last);
+        requireRecoverable(last);
         lost.forEach(node -> require(
                 last.members().containsKey(node),
                 node + " is not a cluster member; the members are " + last.members().keySet()));
@@ -79,8 +79,8 @@ public final class QuorumRecovery {
                 .build();
     }
 
-    private static void requireToGoOn(ClusterState last) {
-        require(last.isFounded(), "this node's Raft log does not contain a cluster");
+    private static void requireRecoverable(ClusterState last) {
+        require(last.isBootstrapped(), "this node's Raft log does not contain a cluster");
         require(
                 last.systemIdentifier().isPresent() && last.lastTimeline().isPresent(),
                 "this node's Raft log does not record any primary, so the cluster's data cannot be identified");
@@ -92,25 +92,25 @@ public final class QuorumRecovery {
 
     /** Checks the invariants of a recovered state, and returns a description of each violation. */
     static List<String> violations(ClusterState recovered) {
-        Invariants.Violations found = new Invariants.Violations();
-        found.unless(recovered.isFounded(), "the cluster has no name");
-        found.unless(recovered.recovery() > 0, "epoch " + recovered.lastEpoch() + " does not belong to a quorum recovery");
-        found.unless(recovered.systemIdentifier().isPresent(), "the system identifier is missing");
-        found.unless(recovered.lease().isEmpty(), "the recovered state has a lease holder");
-        found.unless(recovered.sync().isEmpty(), "the recovered state has a synchronous replication record, so an election would not need all survivors");
-        found.unless(recovered.release().isEmpty(), "the cluster was detached");
-        found.unless(recovered.switchover().isEmpty(), "a switchover is pending");
-        found.unless(recovered.pause().kind() == PauseState.Kind.RUNNING, "the cluster is paused");
-        found.unless(
+        Invariants.Violations violations = new Invariants.Violations();
+        violations.addUnless(recovered.isBootstrapped(), "the cluster has no name");
+        violations.addUnless(recovered.recovery() > 0, "epoch " + recovered.lastEpoch() + " does not belong to a quorum recovery");
+        violations.addUnless(recovered.systemIdentifier().isPresent(), "the system identifier is missing");
+        violations.addUnless(recovered.lease().isEmpty(), "the recovered state has a lease holder");
+        violations.addUnless(recovered.sync().isEmpty(), "the recovered state has a synchronous replication record, so an election would not need all survivors");
+        violations.addUnless(recovered.release().isEmpty(), "the cluster was detached");
+        violations.addUnless(recovered.switchover().isEmpty(), "a switchover is pending");
+        violations.addUnless(recovered.pause().kind() == PauseState.Kind.RUNNING, "the cluster is paused");
+        violations.addUnless(
                 recovered
                         .lastTimeline()
                         .filter(last -> last.epoch().equals(recovered.lastEpoch()))
                         .isPresent(),
                 "the timelines that the lost majority may have used are not reserved");
-        found.unless(
+        violations.addUnless(
                 recovered.unreported().stream().allMatch(each -> each.epoch().compareTo(recovered.lastEpoch()) < 0),
                 "a timeline of the lost majority has an epoch that is not older than this recovery");
-        return found.sentences();
+        return violations.messages();
     }
 
     /**

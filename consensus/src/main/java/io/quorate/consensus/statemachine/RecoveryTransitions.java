@@ -15,7 +15,7 @@ final class RecoveryTransitions {
      * identical command), and the recovered state must be valid (RECOVERY_NOT_VALID).
      */
     static Transition recover(ClusterState state, RecoverCluster command) {
-        if (state.isFounded()) {
+        if (state.isBootstrapped()) {
             return Transition.rejected(
                     state, Code.ALREADY_FOUNDED, "the cluster has already been created with the name \"" + state.cluster() + "\"");
         }

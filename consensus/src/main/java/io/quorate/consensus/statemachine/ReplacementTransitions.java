@@ -32,9 +32,9 @@ final class ReplacementTransitions {
         if (state.lastReplacement().equals(Optional.of(replacement))) {
             return Transition.applied(state);
         }
-        Optional<Rejection> notHolder = Guards.holdsLease(state, replacement.holder(), replacement.epoch());
+        Optional<Rejection> notHolder = CommandPreconditions.holdsLease(state, replacement.holder(), replacement.epoch());
         if (notHolder.isPresent()) {
-            return Guards.refused(state, notHolder.get());
+            return CommandPreconditions.refused(state, notHolder.get());
         }
         if (state.established().isEmpty() || state.primary().isEmpty()) {
             return Transition.rejected(

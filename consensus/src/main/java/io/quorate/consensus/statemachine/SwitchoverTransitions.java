@@ -27,13 +27,13 @@ final class SwitchoverTransitions {
      */
     static Transition begin(ClusterState state, BeginSwitchover command) {
         Optional<Rejection> refusal = isNext(state, command)
-                .or(() -> Guards.isRunning(state))
-                .or(() -> Guards.isDataMember(state, command.to()))
+                .or(() -> CommandPreconditions.isRunning(state))
+                .or(() -> CommandPreconditions.isDataMember(state, command.to()))
                 .or(() -> handsOver(state, command))
                 .or(() -> changesHolder(state, command))
-                .or(() -> isLookedAfter(state, command.to()));
+                .or(() -> isNotInMaintenance(state, command.to()));
         if (refusal.isPresent()) {
-            return Guards.refused(state, refusal.get());
+            return CommandPreconditions.refused(state, refusal.get());
         }
         Switchover pending =
                 new Switchover(command.id(), command.kind(), command.from(), command.to(), command.requestedBy());
@@ -63,13 +63,13 @@ final class SwitchoverTransitions {
     private static Optional<Rejection> isNext(ClusterState state, BeginSwitchover command) {
         if (state.switchover().isPresent()) {
             Switchover pending = state.switchover().get();
-            return Guards.refuse(
+            return CommandPreconditions.refuse(
                     Code.SWITCHOVER_PENDING, "switchover " + pending.id() + " to " + pending.to() + " is pending");
         }
         long next = state.lastSwitchoverId() + 1;
         return command.id() == next
                 ? Optional.empty()
-                : Guards.refuse(
+                : CommandPreconditions.refuse(
                         Code.NO_SUCH_SWITCHOVER, "the next switchover must have ID " + next + ", not " + command.id());
     }
 
@@ -82,20 +82,20 @@ final class SwitchoverTransitions {
             return Optional.empty();
         }
         if (state.lease().isEmpty()) {
-            return Guards.refuse(Code.NO_LEASE, "no node holds the lease, so there is no primary to switch over from");
+            return CommandPreconditions.refuse(Code.NO_LEASE, "no node holds the lease, so there is no primary to switch over from");
         }
         NodeId holder = state.lease().get().holder();
         return command.from().equals(Optional.of(holder))
                 ? Optional.empty()
-                : Guards.refuse(
+                : CommandPreconditions.refuse(
                         Code.NOT_THE_HOLDER,
                         holder + " holds the lease, not "
                                 + command.from().map(NodeId::name).orElse("(no node given)"));
     }
 
-    private static Optional<Rejection> isLookedAfter(ClusterState state, NodeId to) {
-        return Objects.requireNonNull(state.members().get(to)).isMaintenanceAsked()
-                ? Guards.refuse(Code.EVIDENCE_DOES_NOT_FIT, to + " is in maintenance mode")
+    private static Optional<Rejection> isNotInMaintenance(ClusterState state, NodeId to) {
+        return Objects.requireNonNull(state.members().get(to)).isMaintenanceRequested()
+                ? CommandPreconditions.refuse(Code.EVIDENCE_DOES_NOT_FIT, to + " is in maintenance mode")
                 : Optional.empty();
     }
 
@@ -103,7 +103,7 @@ final class SwitchoverTransitions {
         boolean holdsAlready =
                 state.lease().map(Lease::holder).filter(command.to()::equals).isPresent();
         return holdsAlready
-                ? Guards.refuse(Code.EVIDENCE_DOES_NOT_FIT, command.to() + " already holds the lease")
+                ? CommandPreconditions.refuse(Code.EVIDENCE_DOES_NOT_FIT, command.to() + " already holds the lease")
                 : Optional.empty();
     }
 }

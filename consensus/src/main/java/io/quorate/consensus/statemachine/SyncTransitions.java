@@ -36,12 +36,12 @@ final class SyncTransitions {
      * rejected (NOT_ESTABLISHED).
      */
     static Transition establish(ClusterState state, EstablishEpoch command) {
-        Optional<Rejection> refusal = Guards.holdsLease(state, command.holder(), command.epoch())
+        Optional<Rejection> refusal = CommandPreconditions.holdsLease(state, command.holder(), command.epoch())
                 .or(() -> isPromoted(state, command.epoch()))
                 .or(() -> areOtherDataMembers(state, command.holder(), command.standbys()))
                 .or(() -> isEnough(state, command));
         if (refusal.isPresent()) {
-            return Guards.refused(state, refusal.get());
+            return CommandPreconditions.refused(state, refusal.get());
         }
         SyncReplication next = SyncReplication.established(
                 command.epoch(),
@@ -51,9 +51,9 @@ final class SyncTransitions {
                 command.acknowledgements());
         if (state.established().isEmpty()) {
             Optional<Rejection> unwanted =
-                    areWaitedFor(state, command.standbys().keySet());
+                    canAllBeSynchronous(state, command.standbys().keySet());
             if (unwanted.isPresent()) {
-                return Guards.refused(state, unwanted.get());
+                return CommandPreconditions.refused(state, unwanted.get());
             }
             return Transition.applied(state.change()
                     .sync(Optional.of(next))
@@ -76,14 +76,14 @@ final class SyncTransitions {
      * waits for do not intersect both the current and the new election quorum.
      */
     static Transition record(ClusterState state, RecordSync command) {
-        Optional<Rejection> refusal = Guards.holdsLease(state, command.holder(), command.epoch())
+        Optional<Rejection> refusal = CommandPreconditions.holdsLease(state, command.holder(), command.epoch())
                 .or(() -> isEstablished(state, command.epoch()))
                 .or(() -> isLatest(state, command.revision()))
                 .or(() -> areOtherDataMembers(state, command.holder(), command.members()))
-                .or(() -> areWaitedFor(state, newcomers(state, command.members().keySet())))
-                .or(() -> meets(state, command));
+                .or(() -> canAllBeSynchronous(state, addedMembers(state, command.members().keySet())))
+                .or(() -> quorumsIntersect(state, command));
         if (refusal.isPresent()) {
-            return Guards.refused(state, refusal.get());
+            return CommandPreconditions.refused(state, refusal.get());
         }
         return Transition.applied(state.change()
                 .sync(Optional.of(state.established().orElseThrow().changed(command.members(), command.promises())))
@@ -103,47 +103,47 @@ final class SyncTransitions {
     private static Optional<Rejection> isPromoted(ClusterState state, Epoch epoch) {
         return state.primary().isPresent()
                 ? Optional.empty()
-                : Guards.refuse(Code.NOT_ESTABLISHED, "no promotion of epoch " + epoch + " is recorded");
+                : CommandPreconditions.refuse(Code.NOT_ESTABLISHED, "no promotion of epoch " + epoch + " is recorded");
     }
 
     private static Optional<Rejection> isEstablished(ClusterState state, Epoch epoch) {
         return state.established().isPresent()
                 ? Optional.empty()
-                : Guards.refuse(Code.NOT_ESTABLISHED, "epoch " + epoch + " is not established");
+                : CommandPreconditions.refuse(Code.NOT_ESTABLISHED, "epoch " + epoch + " is not established");
     }
 
     private static Optional<Rejection> isLatest(ClusterState state, long revision) {
         long latest = state.established().orElseThrow().revision();
         return revision == latest
                 ? Optional.empty()
-                : Guards.refuse(
+                : CommandPreconditions.refuse(
                         Code.RECORDED_MEANWHILE, "the synchronous replication record has revision " + latest + ", but the command expected " + revision);
     }
 
     private static Optional<Rejection> areOtherDataMembers(
             ClusterState state, NodeId holder, Map<NodeId, Incarnation> standbys) {
         if (standbys.containsKey(holder)) {
-            return Guards.refuse(Code.QUORUM_NOT_SAFE, holder + " cannot be its own standby");
+            return CommandPreconditions.refuse(Code.QUORUM_NOT_SAFE, holder + " cannot be its own standby");
         }
         return standbys.keySet().stream()
-                .flatMap(node -> Guards.isDataMember(state, node).stream())
+                .flatMap(node -> CommandPreconditions.isDataMember(state, node).stream())
                 .findFirst();
     }
 
-    private static Set<NodeId> newcomers(ClusterState state, Set<NodeId> members) {
-        Set<NodeId> newcomers = new TreeSet<>(members);
-        newcomers.removeAll(state.established().orElseThrow().members().keySet());
-        return newcomers;
+    private static Set<NodeId> addedMembers(ClusterState state, Set<NodeId> members) {
+        Set<NodeId> addedMembers = new TreeSet<>(members);
+        addedMembers.removeAll(state.established().orElseThrow().members().keySet());
+        return addedMembers;
     }
 
     /**
      * Checks that all given standbys are eligible as synchronous standbys. An operator must be able to trust a report
      * that the cluster does not rely on a node.
      */
-    private static Optional<Rejection> areWaitedFor(ClusterState state, Set<NodeId> standbys) {
+    private static Optional<Rejection> canAllBeSynchronous(ClusterState state, Set<NodeId> standbys) {
         return standbys.stream()
                 .filter(node ->
-                        !Objects.requireNonNull(state.members().get(node)).isWaitedFor())
+                        !Objects.requireNonNull(state.members().get(node)).canBeSynchronous())
                 .findFirst()
                 .map(node -> new Rejection(Code.QUORUM_NOT_SAFE, node + " is not eligible as a synchronous standby"));
     }
@@ -154,45 +154,45 @@ final class SyncTransitions {
      */
     private static Optional<Rejection> isEnough(ClusterState state, EstablishEpoch command) {
         Durability durability = state.settings().durability();
-        int asked = state.settings().acknowledgements();
-        int there = command.standbys().size();
+        int configured = state.settings().acknowledgements();
+        int available = command.standbys().size();
         int expected = switch (durability) {
             case ASYNC -> 0;
-            case QUORUM -> Math.min(asked, there);
-            case STRICT -> asked;
+            case QUORUM -> Math.min(configured, available);
+            case STRICT -> configured;
         };
-        boolean isFit = command.acknowledgements() == expected && expected <= there && (expected > 0 || there == 0);
+        boolean isFit = command.acknowledgements() == expected && expected <= available && (expected > 0 || available == 0);
         return isFit
                 ? Optional.empty()
-                : Guards.refuse(
+                : CommandPreconditions.refuse(
                         Code.QUORUM_NOT_SAFE,
-                        command.acknowledgements() + " acknowledgements from " + command.standbys().keySet() + " do not satisfy durability " + durability + " with " + asked + " configured acknowledgements");
+                        command.acknowledgements() + " acknowledgements from " + command.standbys().keySet() + " do not satisfy durability " + durability + " with " + configured + " configured acknowledgements");
     }
 
-    private static Optional<Rejection> meets(ClusterState state, RecordSync command) {
+    private static Optional<Rejection> quorumsIntersect(ClusterState state, RecordSync command) {
         int size = command.members().size();
         boolean isQuorum = size == 0 ? command.promises() == 0 : command.promises() >= 1 && command.promises() <= size;
         if (!isQuorum) {
-            return Guards.refuse(
+            return CommandPreconditions.refuse(
                     Code.QUORUM_NOT_SAFE, "invalid election quorum: " + command.promises() + " promises from " + size + " members");
         }
         SyncReplication recorded = state.established().orElseThrow();
         for (Map.Entry<NodeId, Incarnation> member : command.members().entrySet()) {
             Incarnation before = recorded.members().get(member.getKey());
             if (before != null && !before.equals(member.getValue())) {
-                return Guards.refuse(
+                return CommandPreconditions.refuse(
                         Code.QUORUM_NOT_SAFE,
                         member.getKey() + " is recorded with incarnation " + before + " and must be removed from the synchronous replication record before it is added with incarnation " + member.getValue());
             }
         }
-        return isSafe(recorded, recorded.changed(command.members(), command.promises()), command.inForce());
+        return isSafe(recorded, recorded.changed(command.members(), command.promises()), command.inEffect());
     }
 
-    private static Optional<Rejection> isSafe(SyncReplication recorded, SyncReplication next, SyncSet inForce) {
-        return recorded.isSafeWith(inForce) && next.isSafeWith(inForce)
+    private static Optional<Rejection> isSafe(SyncReplication recorded, SyncReplication next, SyncSet inEffect) {
+        return recorded.isSafeWith(inEffect) && next.isSafeWith(inEffect)
                 ? Optional.empty()
-                : Guards.refuse(
+                : CommandPreconditions.refuse(
                         Code.QUORUM_NOT_SAFE,
-                        "the commit quorum (" + inForce + ") does not intersect both the new election quorum (" + next.promises() + " of " + next.members().keySet() + ") and the recorded one (" + recorded.promises() + " of " + recorded.members().keySet() + ")");
+                        "the commit quorum (" + inEffect + ") does not intersect both the new election quorum (" + next.promises() + " of " + next.members().keySet() + ") and the recorded one (" + recorded.promises() + " of " + recorded.members().keySet() + ")");
     }
 }

@@ -38,13 +38,13 @@ class ArchitectureRulesTest {
     }
 
     @Test
-    void a_class_outside_of_the_adapter_that_names_ratis_is_refused() {
+    void rejects_a_use_of_ratis_outside_the_adapter() {
         assertThat(violations(ArchitectureTest.ratisOnlyIn("elsewhere"), "NamesRatis"))
                 .isNotEmpty();
     }
 
     @Test
-    void a_class_outside_of_the_codec_that_names_protobuf_is_refused() {
+    void rejects_a_use_of_protobuf_outside_the_codec() {
         assertThat(violations(ArchitectureTest.protobufOnlyIn("elsewhere"), "NamesProtobuf"))
                 .isNotEmpty();
     }

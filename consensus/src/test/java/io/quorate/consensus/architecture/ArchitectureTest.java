@@ -20,10 +20,10 @@ class ArchitectureTest {
             List.of());
 
     @ArchTest
-    static final ArchRule only_the_ratis_package_names_ratis = ratisOnlyIn("io.quorate.consensus.ratis..");
+    static final ArchRule only_the_ratis_package_uses_ratis = ratisOnlyIn("io.quorate.consensus.ratis..");
 
     @ArchTest
-    static final ArchRule only_the_codec_names_protobuf = protobufOnlyIn("io.quorate.consensus.codec..");
+    static final ArchRule only_the_codec_uses_protobuf = protobufOnlyIn("io.quorate.consensus.codec..");
 
     @ArchTest
     static final ArchRule the_port_does_not_know_its_adapter = noClasses()
@@ -47,10 +47,10 @@ class ArchitectureTest {
                 .because("Raft is behind the port in the log package");
     }
 
-    static ArchRule protobufOnlyIn(String border) {
+    static ArchRule protobufOnlyIn(String codecPackage) {
         return noClasses()
                 .that()
-                .resideOutsideOfPackage(border)
+                .resideOutsideOfPackage(codecPackage)
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.quorate.proto..", "com.google.protobuf..")

@@ -38,7 +38,7 @@ class GoldenBytesTest {
     }
 
     @Test
-    void bytes_of_earlier_versions_are_read_as_what_they_meant() throws CodecException {
+    void decodes_the_bytes_of_earlier_versions() throws CodecException {
         Map<String, String> golden = read();
         for (var sample : CommandSamples.all().entrySet()) {
             byte[] bytes = HEX.parseHex(requireNonNull(golden.get(sample.getKey())));

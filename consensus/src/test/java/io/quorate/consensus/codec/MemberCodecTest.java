@@ -26,7 +26,7 @@ class MemberCodecTest {
     }
 
     @Test
-    void all_that_can_be_changed_has_a_sample() {
+    void every_changeable_attribute_has_a_sample() {
         assertThat(commands().stream().flatMap(command -> named(command.change())))
                 .containsAll(Stream.of(Member.Change.class.getRecordComponents())
                         .filter(part -> part.getType() == Optional.class)
@@ -36,7 +36,7 @@ class MemberCodecTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void a_client_can_ask_for_all_that_the_log_can_change(ChangeMember command) {
+    void a_client_can_request_every_change_that_the_log_supports(ChangeMember command) {
         Descriptor request = ChangeMemberRequest.getDescriptor();
         ChangeMemberRequest.Builder asked = ChangeMemberRequest.newBuilder();
         MemberCodec.toProto(command)
@@ -48,7 +48,7 @@ class MemberCodecTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void all_that_is_named_is_changed_and_told_and_nothing_else(ChangeMember command) {
+    void exactly_the_requested_attributes_are_changed_and_described(ChangeMember command) {
         Member.Change change = command.change();
         Member before = data(change.node());
         Member after = change.appliedTo(before);
@@ -56,7 +56,7 @@ class MemberCodecTest {
         assertThat(Stream.of(Member.class.getRecordComponents())
                         .filter(part -> !value(part, before).equals(value(part, after))))
                 .hasSameSizeAs(named(change).toList());
-        assertThat(Stream.of(change.words().split(", ", -1)).filter(words -> !words.isEmpty()))
+        assertThat(Stream.of(change.describe().split(", ", -1)).filter(words -> !words.isEmpty()))
                 .hasSameSizeAs(named(change).toList());
     }
 

@@ -66,7 +66,7 @@ class RoundTripTest {
     }
 
     @Test
-    void an_application_is_read_as_it_was_written() throws CodecException {
+    void an_applied_outcome_is_read_as_it_was_written() throws CodecException {
         var outcome = new ProposalOutcome.Applied(7);
         assertThat(ReplyCodec.decode(ReplyCodec.encode(outcome))).isEqualTo(outcome);
     }

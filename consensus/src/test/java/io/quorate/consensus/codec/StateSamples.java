@@ -51,7 +51,7 @@ final class StateSamples {
                 .build();
         Map<String, ClusterState> samples = new LinkedHashMap<>();
         samples.put("state-empty", ClusterState.EMPTY);
-        samples.put("state-founded", ClusterStates.founded());
+        samples.put("state-founded", ClusterStates.bootstrapped());
         samples.put("state-full", full);
         samples.put("state-released", released());
         samples.put("state-quorum", quorum(healthy()));
@@ -66,13 +66,13 @@ final class StateSamples {
         samples.put(
                 "state-many-epochs", healthy().change().lastEpoch(EPOCH.next()).build());
         samples.put("state-format-2", healthy().change().formatVersion(2).build());
-        samples.put("state-ending", ending(false));
-        samples.put("state-ended", ending(true));
-        samples.put("state-doubted", ClusterStates.doubted());
+        samples.put("state-ending", detaching(false));
+        samples.put("state-ended", detaching(true));
+        samples.put("state-doubted", ClusterStates.suspected());
         return samples;
     }
 
-    private static ClusterState ending(boolean isFinished) {
+    private static ClusterState detaching(boolean isFinished) {
         return (isFinished ? released() : healthy())
                 .change()
                 .formatVersion(3)

@@ -65,7 +65,7 @@ class UnreadableContentTest {
     }
 
     @Test
-    void a_name_that_no_node_can_have_is_refused() {
+    void an_invalid_node_name_is_refused() {
         refusedCommand(
                 ClusterCommand.newBuilder()
                         .setRenewLease(RenewLease.newBuilder().setHolder("Node A")),
@@ -124,7 +124,7 @@ class UnreadableContentTest {
     }
 
     @Test
-    void a_member_that_stands_twice_is_refused() {
+    void a_duplicate_member_is_refused() {
         refusedState(state().addMembers(MemberCodec.toProto(data(NODE_A))), "node-a", "twice");
     }
 
@@ -185,7 +185,7 @@ class UnreadableContentTest {
     }
 
     @Test
-    void damaged_bytes_are_refused_or_read_but_nothing_else() {
+    void corrupt_bytes_are_either_decoded_or_rejected_with_a_codec_exception() {
         Random random = new Random(7);
         List<byte[]> originals =
                 CommandSamples.all().values().stream().map(CommandCodec::encode).toList();

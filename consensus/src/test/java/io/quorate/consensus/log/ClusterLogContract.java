@@ -36,7 +36,7 @@ public abstract class ClusterLogContract {
 
     private static final Duration DEADLINE = Duration.ofSeconds(5);
     private static final Duration SHORT_DEADLINE = Duration.ofSeconds(1);
-    private static final ClusterCommand FOUND = new ClusterCommand.FoundCluster(
+    private static final ClusterCommand BOOTSTRAP = new ClusterCommand.FoundCluster(
             "orders", List.of(data(NODE_A), data(NODE_B), data(NODE_C)), ClusterSettings.DEFAULT);
     private static final ClusterCommand RENEW =
             new ClusterCommand.RenewLease(NODE_A, new Epoch(1), Optional.empty(), Optional.empty());
@@ -59,7 +59,7 @@ public abstract class ClusterLogContract {
 
     @Test
     void an_applied_command_is_seen_on_every_node() {
-        long index = apply(FOUND);
+        long index = apply(BOOTSTRAP);
         for (NodeId node : NODES) {
             awaitIndex(node, index);
             assertThat(cluster.log(node).applied().state().cluster()).isEqualTo("orders");
@@ -69,14 +69,14 @@ public abstract class ClusterLogContract {
     @Test
     void a_new_log_has_applied_nothing() {
         for (NodeId node : NODES) {
-            assertThat(cluster.log(node).applied().state().isFounded()).isFalse();
+            assertThat(cluster.log(node).applied().state().isBootstrapped()).isFalse();
             assertThat(cluster.log(node).health()).isInstanceOf(LogHealth.Healthy.class);
         }
     }
 
     @Test
     void a_refused_command_says_why_and_changes_nothing() throws Exception {
-        awaitAll(apply(FOUND));
+        awaitAll(apply(BOOTSTRAP));
         AppliedState before = cluster.log(cluster.leader()).applied();
 
         ProposalOutcome outcome =
@@ -95,8 +95,8 @@ public abstract class ClusterLogContract {
     }
 
     @Test
-    void a_command_that_is_proposed_twice_is_judged_by_its_guard() throws Exception {
-        ProposalOutcome again = decided(FOUND, FOUND);
+    void a_repeated_command_is_checked_against_its_precondition() throws Exception {
+        ProposalOutcome again = decided(BOOTSTRAP, BOOTSTRAP);
         assertThat(again)
                 .isInstanceOfSatisfying(
                         ProposalOutcome.Rejected.class,
@@ -119,7 +119,7 @@ public abstract class ClusterLogContract {
 
     @Test
     void the_applied_index_grows_and_every_node_comes_to_the_same_state() {
-        long last = apply(FOUND);
+        long last = apply(BOOTSTRAP);
         apply(new ClusterCommand.GrantLease(NODE_A, new Epoch(1), new Evidence.FirstPrimary(), "first primary"));
         for (int i = 0; i < 10; i++) {
             long index = apply(RENEW);
@@ -132,30 +132,30 @@ public abstract class ClusterLogContract {
     }
 
     @Test
-    void whoever_was_told_that_a_command_is_applied_finds_it_applied() throws Exception {
+    void a_command_reported_as_applied_is_visible_to_the_proposer() throws Exception {
         NodeId leader = cluster.leader();
-        ProposalOutcome outcome = propose(leader, FOUND, DEADLINE);
+        ProposalOutcome outcome = propose(leader, BOOTSTRAP, DEADLINE);
         if (outcome instanceof ProposalOutcome.Applied applied) {
             assertThat(cluster.log(leader).applied().index()).isGreaterThanOrEqualTo(applied.index());
-            assertThat(cluster.log(leader).applied().state().isFounded()).isTrue();
+            assertThat(cluster.log(leader).applied().state().isBootstrapped()).isTrue();
         }
         assertThat(outcome).as(cluster.describe()).isNotInstanceOf(ProposalOutcome.Rejected.class);
     }
 
     @Test
-    void a_listener_is_told_what_was_applied_on_a_thread_that_is_not_the_proposers() {
-        BlockingQueue<AppliedState> told = new LinkedBlockingQueue<>();
+    void listeners_are_notified_on_a_thread_other_than_the_proposers() {
+        BlockingQueue<AppliedState> notified = new LinkedBlockingQueue<>();
         BlockingQueue<Thread> threads = new LinkedBlockingQueue<>();
         for (NodeId node : NODES) {
             cluster.log(node).subscribe(applied -> {
-                if (applied.state().isFounded()) {
-                    told.add(applied);
+                if (applied.state().isBootstrapped()) {
+                    notified.add(applied);
                     threads.add(Thread.currentThread());
                 }
             });
         }
-        long index = apply(FOUND);
-        soon().untilAsserted(() -> assertThat(told.stream()
+        long index = apply(BOOTSTRAP);
+        soon().untilAsserted(() -> assertThat(notified.stream()
                         .filter(applied -> applied.index() >= index)
                         .count())
                 .as(() -> cluster.describe())
@@ -165,15 +165,15 @@ public abstract class ClusterLogContract {
 
     @Test
     void a_listener_that_fails_stops_neither_the_log_nor_other_listeners() {
-        BlockingQueue<Long> told = new LinkedBlockingQueue<>();
+        BlockingQueue<Long> notified = new LinkedBlockingQueue<>();
         NodeId leader = cluster.leader();
         cluster.log(leader).subscribe(applied -> {
             throw new IllegalStateException("a listener's fault");
         });
-        cluster.log(leader).subscribe(applied -> told.add(applied.index()));
-        apply(FOUND);
+        cluster.log(leader).subscribe(applied -> notified.add(applied.index()));
+        apply(BOOTSTRAP);
         long index = apply(new ClusterCommand.Observe());
-        soon().untilAsserted(() -> assertThat(told).as(() -> cluster.describe()).anyMatch(each -> each >= index));
+        soon().untilAsserted(() -> assertThat(notified).as(() -> cluster.describe()).anyMatch(each -> each >= index));
     }
 
     @Test
@@ -189,14 +189,14 @@ public abstract class ClusterLogContract {
     }
 
     @Test
-    void leadership_is_moved_by_the_leader_and_a_listener_is_told() {
-        apply(FOUND);
+    void the_leader_transfers_leadership_and_listeners_are_notified() {
+        apply(BOOTSTRAP);
         NodeId from = cluster.leader();
         NodeId to = allBut(from).get(0);
         long term = cluster.log(from).leadership().term();
-        BlockingQueue<NodeId> told = new LinkedBlockingQueue<>();
+        BlockingQueue<NodeId> notified = new LinkedBlockingQueue<>();
         cluster.log(to)
-                .subscribe(applied -> cluster.log(to).leadership().leader().ifPresent(told::add));
+                .subscribe(applied -> cluster.log(to).leadership().leader().ifPresent(notified::add));
 
         soon().untilAsserted(() ->
                 assertThat(transfer(from, to)).as(cluster.describe()).isTrue());
@@ -208,7 +208,7 @@ public abstract class ClusterLogContract {
             assertThat(cluster.log(from).leadership().isSelfReady())
                     .as(cluster.describe())
                     .isFalse();
-            assertThat(told).as(cluster.describe()).contains(to);
+            assertThat(notified).as(cluster.describe()).contains(to);
         });
         assertThat(cluster.log(to).leadership().term()).isGreaterThan(term);
         apply(new ClusterCommand.Observe());
@@ -223,48 +223,48 @@ public abstract class ClusterLogContract {
     }
 
     @Test
-    void a_proposal_without_a_majority_is_never_said_to_be_applied() throws Exception {
-        awaitAll(apply(FOUND));
-        NodeId cutOff = cluster.leader();
-        cluster.isolate(cutOff);
+    void a_proposal_without_a_majority_is_never_reported_as_applied() throws Exception {
+        awaitAll(apply(BOOTSTRAP));
+        NodeId isolated = cluster.leader();
+        cluster.isolate(isolated);
 
         List<CompletableFuture<ProposalOutcome>> answers = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
-            answers.add(cluster.log(cutOff).propose(new ClusterCommand.PauseCluster("ops"), SHORT_DEADLINE));
+            answers.add(cluster.log(isolated).propose(new ClusterCommand.PauseCluster("ops"), SHORT_DEADLINE));
         }
         for (CompletableFuture<ProposalOutcome> answer : answers) {
             // The extra time only allows for a slow machine. The log must complete the future by itself.
-            assertThat(get(answer, SHORT_DEADLINE.plus(cluster.patience())))
+            assertThat(get(answer, SHORT_DEADLINE.plus(cluster.timeout())))
                     .isInstanceOfAny(ProposalOutcome.Unknown.class, ProposalOutcome.NotLeader.class);
         }
-        assertThat(cluster.log(cutOff).applied().state().pause().requestedBy()).isEmpty();
+        assertThat(cluster.log(isolated).applied().state().pause().requestedBy()).isEmpty();
     }
 
     @Test
-    void the_majority_goes_on_and_after_healing_all_come_to_the_same_state() {
-        awaitAll(apply(FOUND));
-        NodeId cutOff = cluster.leader();
-        cluster.isolate(cutOff);
+    void the_majority_continues_and_all_nodes_converge_after_a_partition() {
+        awaitAll(apply(BOOTSTRAP));
+        NodeId isolated = cluster.leader();
+        cluster.isolate(isolated);
         CompletableFuture<ProposalOutcome> lost =
-                cluster.log(cutOff).propose(new ClusterCommand.PauseCluster("cut off"), SHORT_DEADLINE);
+                cluster.log(isolated).propose(new ClusterCommand.PauseCluster("cut off"), SHORT_DEADLINE);
 
-        List<NodeId> majority = allBut(cutOff);
+        List<NodeId> majority = allBut(isolated);
         NodeId next = cluster.leaderAmong(majority);
         long index = apply(majority, new ClusterCommand.PauseCluster("majority"));
         assertThat(cluster.log(next).applied().state().pause().requestedBy()).isEqualTo("majority");
-        assertThat(cluster.log(cutOff).applied().index()).isLessThan(index);
+        assertThat(cluster.log(isolated).applied().index()).isLessThan(index);
 
         cluster.heal();
         awaitAll(index);
         assertThat(states()).hasSize(1);
-        assertThat(cluster.log(cutOff).applied().state().pause().requestedBy()).isEqualTo("majority");
+        assertThat(cluster.log(isolated).applied().state().pause().requestedBy()).isEqualTo("majority");
         assertThat(lost.getNow(new ProposalOutcome.Unknown("not answered yet")).isApplied())
                 .isFalse();
     }
 
     @Test
-    void a_node_that_was_restarted_comes_back_with_what_it_had_and_learns_the_rest() {
-        long before = apply(FOUND);
+    void a_restarted_node_keeps_its_log_and_catches_up() {
+        long before = apply(BOOTSTRAP);
         awaitAll(before);
         for (NodeId node : NODES) {
             cluster.restart(node);
@@ -278,20 +278,20 @@ public abstract class ClusterLogContract {
     }
 
     @Test
-    void a_closed_log_takes_nothing_and_can_be_closed_again() throws Exception {
+    void a_closed_log_accepts_nothing_and_can_be_closed_again() throws Exception {
         ClusterLog log = cluster.log(cluster.leader());
         log.close();
         log.close();
-        assertThat(get(log.propose(FOUND, DEADLINE), cluster.patience()))
+        assertThat(get(log.propose(BOOTSTRAP, DEADLINE), cluster.timeout()))
                 .isInstanceOfAny(ProposalOutcome.NotLeader.class, ProposalOutcome.Unknown.class);
-        assertThat(get(log.transferLeadership(NODE_A, DEADLINE), cluster.patience()))
+        assertThat(get(log.transferLeadership(NODE_A, DEADLINE), cluster.timeout()))
                 .isFalse();
         assertThat(log.leadership().isSelfReady()).isFalse();
     }
 
     /** Returns a wait that polls immediately and often, so that in-memory logs pass without delay. */
     private ConditionFactory soon() {
-        return await().atMost(cluster.patience()).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20));
+        return await().atMost(cluster.timeout()).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20));
     }
 
     /** Applies the first command, then proposes the second until it is decided, and returns the second outcome. */
@@ -354,7 +354,7 @@ public abstract class ClusterLogContract {
 
     private ProposalOutcome propose(NodeId node, ClusterCommand command, Duration deadline) throws Exception {
         proposers.add(Thread.currentThread());
-        return get(cluster.log(node).propose(command, deadline), deadline.plus(cluster.patience()));
+        return get(cluster.log(node).propose(command, deadline), deadline.plus(cluster.timeout()));
     }
 
     private boolean transfer(NodeId from, NodeId to) throws Exception {
@@ -362,12 +362,12 @@ public abstract class ClusterLogContract {
     }
 
     private boolean transferOnce(NodeId from, NodeId to) throws Exception {
-        return get(cluster.log(from).transferLeadership(to, DEADLINE), DEADLINE.plus(cluster.patience()));
+        return get(cluster.log(from).transferLeadership(to, DEADLINE), DEADLINE.plus(cluster.timeout()));
     }
 
-    private static <T> T get(CompletableFuture<T> future, Duration patience)
+    private static <T> T get(CompletableFuture<T> future, Duration timeout)
             throws InterruptedException, ExecutionException, TimeoutException {
-        return future.get(patience.toMillis(), TimeUnit.MILLISECONDS);
+        return future.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void awaitAll(long index) {

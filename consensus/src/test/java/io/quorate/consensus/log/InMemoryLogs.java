@@ -104,7 +104,7 @@ public final class InMemoryLogs implements AutoCloseable {
     /** Makes an isolated node forget its leader, as Raft does after a timeout. */
     public void stepDown(NodeId node) {
         complete(() -> {
-            peer(node).sees(new Leadership(term, Optional.empty(), false));
+            peer(node).updateLeadership(new Leadership(term, Optional.empty(), false));
             if (leader.filter(node::equals).isPresent()) {
                 leader = Optional.empty();
             }
@@ -266,7 +266,7 @@ public final class InMemoryLogs implements AutoCloseable {
         for (InMemoryPeer peer : peers.values()) {
             if (peer.isReachable()) {
                 peer.catchUp(committed);
-                peer.sees(new Leadership(
+                peer.updateLeadership(new Leadership(
                         term, leader, leader.filter(peer.id()::equals).isPresent()));
             }
         }

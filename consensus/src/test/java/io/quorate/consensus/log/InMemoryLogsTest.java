@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class InMemoryLogsTest {
     private static final Duration DEADLINE = Duration.ofSeconds(5);
     private static final ProposalOutcome NOT_YET = new ProposalOutcome.Unknown("not yet");
-    private static final ClusterCommand FOUND = new ClusterCommand.FoundCluster(
+    private static final ClusterCommand BOOTSTRAP = new ClusterCommand.FoundCluster(
             "orders", List.of(data(NODE_A), data(NODE_B), data(NODE_C)), ClusterSettings.DEFAULT);
 
     /** The scheduled tasks, in order. Time passes only when a test runs one of them. */
@@ -36,15 +36,15 @@ class InMemoryLogsTest {
     }
 
     private CompletableFuture<ProposalOutcome> propose(NodeId node) {
-        return logs.log(node).propose(FOUND, DEADLINE);
+        return logs.log(node).propose(BOOTSTRAP, DEADLINE);
     }
 
-    private boolean isFounded(NodeId node) {
-        return logs.log(node).applied().state().isFounded();
+    private boolean isBootstrapped(NodeId node) {
+        return logs.log(node).applied().state().isBootstrapped();
     }
 
     @Test
-    void nobody_leads_before_somebody_is_elected() {
+    void there_is_no_leader_before_an_election() {
         assertThat(propose(NODE_A)).isCompletedWithValueMatching(ProposalOutcome.NotLeader.class::isInstance);
         assertThat(logs.leader()).isEmpty();
     }
@@ -53,7 +53,7 @@ class InMemoryLogsTest {
     void a_command_is_applied_everywhere_before_propose_returns() {
         logs.elect(NODE_A);
         assertThat(propose(NODE_A)).isCompletedWithValue(new ProposalOutcome.Applied(1));
-        assertThat(List.of(NODE_A, NODE_B, NODE_C)).allMatch(this::isFounded);
+        assertThat(List.of(NODE_A, NODE_B, NODE_C)).allMatch(this::isBootstrapped);
         assertThat(later).isEmpty();
     }
 
@@ -62,7 +62,7 @@ class InMemoryLogsTest {
         logs.elect(NODE_A);
         logs.loseOutcomes();
         assertThat(propose(NODE_A)).isCompletedWithValueMatching(ProposalOutcome.Unknown.class::isInstance);
-        assertThat(isFounded(NODE_B)).isTrue();
+        assertThat(isBootstrapped(NODE_B)).isTrue();
         logs.deliverOutcomes();
         assertThat(propose(NODE_A)).isCompletedWithValueMatching(ProposalOutcome.Rejected.class::isInstance);
     }
@@ -73,7 +73,7 @@ class InMemoryLogsTest {
         logs.delay(Duration.ofSeconds(1));
         CompletableFuture<ProposalOutcome> outcome = propose(NODE_A);
         assertThat(outcome).isNotDone();
-        assertThat(isFounded(NODE_A)).isFalse();
+        assertThat(isBootstrapped(NODE_A)).isFalse();
         later.remove().run();
         assertThat(outcome).isCompletedWithValue(new ProposalOutcome.Applied(1));
     }
@@ -85,13 +85,13 @@ class InMemoryLogsTest {
         CompletableFuture<ProposalOutcome> outcome = propose(NODE_A);
         later.remove().run();
         assertThat(outcome).isCompletedWithValueMatching(ProposalOutcome.Unknown.class::isInstance);
-        assertThat(isFounded(NODE_A)).isFalse();
+        assertThat(isBootstrapped(NODE_A)).isFalse();
         logs.heal();
-        assertThat(List.of(NODE_A, NODE_B, NODE_C)).allMatch(this::isFounded);
+        assertThat(List.of(NODE_A, NODE_B, NODE_C)).allMatch(this::isBootstrapped);
     }
 
     @Test
-    void what_an_isolated_leader_was_proposed_comes_to_nothing_once_another_is_elected() {
+    void an_isolated_leaders_proposal_is_discarded_when_another_leader_is_elected() {
         logs.elect(NODE_A);
         logs.isolate(NODE_A);
         CompletableFuture<ProposalOutcome> outcome = propose(NODE_A);
@@ -102,11 +102,11 @@ class InMemoryLogsTest {
                 .isTrue();
         logs.heal();
         assertThat(logs.log(NODE_A).leadership()).isEqualTo(new Leadership(2, logs.leader(), false));
-        assertThat(isFounded(NODE_A)).isFalse();
+        assertThat(isBootstrapped(NODE_A)).isFalse();
     }
 
     @Test
-    void an_isolated_node_steps_down_when_told_to() {
+    void an_isolated_node_steps_down_on_request() {
         logs.elect(NODE_A);
         logs.isolate(NODE_A);
         logs.stepDown(NODE_A);
@@ -114,7 +114,7 @@ class InMemoryLogsTest {
     }
 
     @Test
-    void a_leader_that_reaches_nobody_applies_nothing() {
+    void a_leader_without_a_majority_applies_nothing() {
         logs.elect(NODE_A);
         logs.isolate(NODE_B);
         logs.crash(NODE_C);
@@ -125,7 +125,7 @@ class InMemoryLogsTest {
     }
 
     @Test
-    void who_reaches_no_majority_is_not_elected() {
+    void a_node_without_a_majority_is_not_elected() {
         logs.isolate(NODE_A);
         assertThatThrownBy(() -> logs.elect(NODE_A)).isInstanceOf(IllegalStateException.class);
         logs.crash(NODE_B);
@@ -135,13 +135,13 @@ class InMemoryLogsTest {
     }
 
     @Test
-    void a_crashed_log_is_dead_for_good_and_a_restarted_node_has_another() {
+    void a_crashed_log_stays_dead_and_a_restarted_node_gets_a_new_one() {
         logs.elect(NODE_A);
         assertThat(propose(NODE_A)).isCompletedWithValue(new ProposalOutcome.Applied(1));
         ClusterLog crashed = logs.log(NODE_A);
         logs.crash(NODE_A);
         assertThat(crashed.health()).isInstanceOf(LogHealth.Dead.class);
-        assertThat(crashed.propose(FOUND, DEADLINE))
+        assertThat(crashed.propose(BOOTSTRAP, DEADLINE))
                 .isCompletedWithValueMatching(ProposalOutcome.NotLeader.class::isInstance);
         assertThat(logs.leader()).isEmpty();
         assertThat(logs.log(NODE_B).leadership().leader()).isEmpty();
@@ -150,11 +150,11 @@ class InMemoryLogsTest {
         logs.elect(NODE_B);
         assertThat(crashed.health()).isInstanceOf(LogHealth.Dead.class);
         assertThat(logs.log(NODE_A).health()).isInstanceOf(LogHealth.Healthy.class);
-        assertThat(isFounded(NODE_A)).isTrue();
+        assertThat(isBootstrapped(NODE_A)).isTrue();
     }
 
     @Test
-    void nobody_leads_after_the_leader_was_lost() {
+    void there_is_no_leader_after_the_leader_was_lost() {
         logs.elect(NODE_A);
         logs.noLeader();
         assertThat(propose(NODE_A)).isCompletedWithValueMatching(ProposalOutcome.NotLeader.class::isInstance);
@@ -162,7 +162,7 @@ class InMemoryLogsTest {
     }
 
     @Test
-    void a_node_that_was_not_named_has_no_log() {
+    void an_unknown_node_has_no_log() {
         assertThatThrownBy(() -> logs.log(new NodeId("node-x")))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("node-x");

@@ -57,7 +57,7 @@ final class InMemoryLogsUnderTest implements LogsUnderTest {
     }
 
     @Override
-    public Duration patience() {
+    public Duration timeout() {
         return Duration.ofSeconds(20);
     }
 

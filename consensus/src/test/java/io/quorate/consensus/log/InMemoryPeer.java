@@ -103,14 +103,14 @@ final class InMemoryPeer implements ClusterLog {
         if (!isDead()) {
             health = new LogHealth.Dead(reason);
             leadership = new Leadership(leadership.term(), Optional.empty(), false);
-            tellListeners();
+            notifyListeners();
         }
     }
 
-    void sees(Leadership next) {
+    void updateLeadership(Leadership next) {
         if (!isDead() && !next.equals(leadership)) {
             leadership = next;
-            tellListeners();
+            notifyListeners();
         }
     }
 
@@ -132,12 +132,12 @@ final class InMemoryPeer implements ClusterLog {
             if (transition.breaksInvariant()) {
                 die("entry " + index + " breaks an invariant: " + transition.rejection());
             }
-            tellListeners();
+            notifyListeners();
         }
     }
 
-    private void tellListeners() {
-        listeners.forEach(listener -> listenerThread.tell(listener, this));
+    private void notifyListeners() {
+        listeners.forEach(listener -> listenerThread.schedule(listener, this));
     }
 
     @Override

@@ -23,14 +23,14 @@ final class ListenerThread implements AutoCloseable {
     private final Set<Call> due = new HashSet<>();
     private boolean isClosed;
 
-    synchronized void tell(Consumer<AppliedState> listener, InMemoryPeer peer) {
+    synchronized void schedule(Consumer<AppliedState> listener, InMemoryPeer peer) {
         Call call = new Call(listener, peer);
         if (!isClosed && due.add(call)) {
-            thread.execute(() -> make(call));
+            thread.execute(() -> deliver(call));
         }
     }
 
-    private void make(Call call) {
+    private void deliver(Call call) {
         synchronized (this) {
             due.remove(call);
         }

@@ -34,7 +34,7 @@ public interface LogsUnderTest extends AutoCloseable {
     void restart(NodeId node);
 
     /** Returns how long an expected event may take on a busy machine. */
-    Duration patience();
+    Duration timeout();
 
     /** Describes the state of every node, for the message of a failed wait. */
     String describe();

@@ -26,7 +26,7 @@ public final class ClusterStates {
             Duration.ofSeconds(6), Duration.ofSeconds(1), Duration.ofSeconds(1), Durability.ASYNC, 1, 16L << 20);
 
     /** Returns a new asynchronous cluster with three data members, in which no lease was ever granted. */
-    public static ClusterState founded() {
+    public static ClusterState bootstrapped() {
         return ClusterState.EMPTY
                 .change()
                 .cluster("orders")
@@ -43,7 +43,7 @@ public final class ClusterStates {
         Promotion promotion = new Promotion(EPOCH, 1, NODE_A, TIMELINE, new Timeline(1), FORK, "first primary", 0);
         Lease lease = new Lease(
                 NODE_A, EPOCH, Duration.ofSeconds(6), 5, "first primary", Optional.of(position("0/3000000")), 0);
-        return founded()
+        return bootstrapped()
                 .change()
                 .systemIdentifier(Optional.of(SYSTEM_IDENTIFIER))
                 .lease(Optional.of(lease))
@@ -76,8 +76,8 @@ public final class ClusterStates {
     }
 
     /** Returns {@link #eager} with the lease holder suspected after five renewals. */
-    public static ClusterState doubted() {
-        return eager().change().lease(healthy().lease().map(Lease::doubted)).build();
+    public static ClusterState suspected() {
+        return eager().change().lease(healthy().lease().map(Lease::suspected)).build();
     }
 
     /** Returns the synchronous replication state that node-a established in epoch 1. */

@@ -23,7 +23,7 @@ class ValuesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "0", "0/", "/0", "0/0/0", "G/0", "100000000/0", " 0/0", "-1/0"})
-    void what_is_no_lsn_is_refused_by_name(String text) {
+    void an_invalid_lsn_is_refused_and_quoted(String text) {
         assertThatThrownBy(() -> Lsn.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("'" + text + "'");
@@ -78,9 +78,9 @@ class ValuesTest {
     }
 
     @Test
-    void a_margin_that_does_not_pay_for_drift_and_the_guards_stop_time_is_refused() {
-        assertThat(LeaseArithmetic.leastMargin(Duration.ofSeconds(6))).isEqualTo(Duration.ofMillis(512));
-        assertThat(LeaseArithmetic.leastMargin(Duration.ofSeconds(6), Duration.ofMillis(800)))
+    void a_margin_that_does_not_cover_drift_and_the_guards_stop_time_is_refused() {
+        assertThat(LeaseArithmetic.minimumMargin(Duration.ofSeconds(6))).isEqualTo(Duration.ofMillis(512));
+        assertThat(LeaseArithmetic.minimumMargin(Duration.ofSeconds(6), Duration.ofMillis(800)))
                 .isEqualTo(Duration.ofMillis(812));
         LeaseArithmetic.check(Duration.ofSeconds(6), Duration.ofMillis(512), Duration.ofSeconds(1));
         assertThatThrownBy(() ->
@@ -130,11 +130,11 @@ class ValuesTest {
     }
 
     @Test
-    void limits_that_decide_what_an_entry_of_the_log_does_never_change() {
+    void limits_that_affect_how_log_entries_are_applied_never_change() {
         assertThat(Map.of(
-                        "characters of settings", PostgresSettings.MOST_CHARACTERS,
-                        "characters of a decision's text", LoggedDecision.LONGEST_TEXT,
-                        "facts of a decision", LoggedDecision.MOST_FACTS,
+                        "characters of settings", PostgresSettings.MAX_CHARACTERS,
+                        "characters of a decision's text", LoggedDecision.MAX_TEXT_LENGTH,
+                        "facts of a decision", LoggedDecision.MAX_FACTS,
                         "decisions", DecisionLog.CAPACITY,
                         "promotions", ClusterState.MAX_HISTORY,
                         "departed nodes", ClusterState.MAX_DEPARTED,

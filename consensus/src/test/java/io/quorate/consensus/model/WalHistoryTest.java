@@ -48,12 +48,12 @@ class WalHistoryTest {
     }
 
     @Test
-    void a_timeline_that_nobody_reserved_was_opened_by_hand_unless_it_stood_before_the_records() {
-        assertThat(HISTORY.isOpenedByHand(new Timeline(9))).isTrue();
-        assertThat(HISTORY.isOpenedByHand(new Timeline(4))).isTrue();
-        assertThat(HISTORY.isOpenedByHand(new Timeline(6))).as("reserved").isFalse();
-        assertThat(HISTORY.isOpenedByHand(new Timeline(5))).as("reported").isFalse();
-        assertThat(HISTORY.isOpenedByHand(new Timeline(1)))
+    void an_unreserved_timeline_was_created_manually_unless_it_predates_the_records() {
+        assertThat(HISTORY.isFromManualPromotion(new Timeline(9))).isTrue();
+        assertThat(HISTORY.isFromManualPromotion(new Timeline(4))).isTrue();
+        assertThat(HISTORY.isFromManualPromotion(new Timeline(6))).as("reserved").isFalse();
+        assertThat(HISTORY.isFromManualPromotion(new Timeline(5))).as("reported").isFalse();
+        assertThat(HISTORY.isFromManualPromotion(new Timeline(1)))
                 .as("before the records")
                 .isFalse();
     }
@@ -83,12 +83,12 @@ class WalHistoryTest {
     }
 
     @Test
-    void a_branch_that_came_to_nothing_has_diverged() {
+    void an_abandoned_branch_has_diverged() {
         assertThat(HISTORY.relationTo(TIP, position(4, "0/3500000"))).isEqualTo(Relation.DIVERGED);
     }
 
     @Test
-    void what_is_older_than_the_records_is_not_judged() {
+    void a_position_older_than_the_records_is_not_classified() {
         WalHistory trimmed = new WalHistory(
                 List.of(promotion(3, NODE_A, 5, 3, "0/4000000")),
                 Optional.of(new ReservedTimeline(new Epoch(3), new Timeline(5))),
@@ -97,14 +97,14 @@ class WalHistoryTest {
     }
 
     @Test
-    void a_timeline_that_is_newer_than_the_records_has_not_been_told_of_yet() {
+    void a_timeline_newer_than_the_records_counts_as_not_reported_yet() {
         assertThat(HISTORY.relationTo(TIP, position(9, "0/4500000"))).isEqualTo(Relation.NOT_TOLD);
         assertThat(new WalHistory(List.of(), Optional.empty(), List.of()).relationTo(TIP, position(2, "0/1000000")))
                 .isEqualTo(Relation.NOT_TOLD);
     }
 
     @Test
-    void what_two_lines_share_ends_at_the_fork() {
+    void the_shared_wal_of_two_histories_ends_at_the_fork() {
         WalPosition end = position(5, "0/9000000");
         assertThat(HISTORY.sharedWith(end, position(5, "0/8000000"))).contains(Lsn.parse("0/8000000"));
         assertThat(HISTORY.sharedWith(end, position(3, "0/3500000"))).contains(Lsn.parse("0/3500000"));
@@ -113,7 +113,7 @@ class WalHistoryTest {
     }
 
     @Test
-    void an_end_whose_promotion_was_not_reported_continues_the_newest_line() {
+    void a_position_after_an_unreported_promotion_continues_the_newest_history() {
         assertThat(HISTORY.sharedWith(position(6, "0/9000000"), position(5, "0/8000000")))
                 .contains(Lsn.parse("0/8000000"));
         WalHistory nothing = new WalHistory(List.of(), Optional.empty(), List.of());

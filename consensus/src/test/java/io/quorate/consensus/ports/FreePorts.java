@@ -31,7 +31,7 @@ public final class FreePorts {
 
     private static final int HIGH = LOW + PART;
 
-    private static final Set<Integer> GIVEN = new HashSet<>();
+    private static final Set<Integer> ALLOCATED = new HashSet<>();
 
     private FreePorts() {}
 
@@ -48,7 +48,7 @@ public final class FreePorts {
             int[] ports =
                     Arrays.stream(distances).map(distance -> base + distance).toArray();
             if (IntStream.of(ports).allMatch(FreePorts::isFree)) {
-                IntStream.of(ports).forEach(GIVEN::add);
+                IntStream.of(ports).forEach(ALLOCATED::add);
                 return base;
             }
         }
@@ -56,7 +56,7 @@ public final class FreePorts {
     }
 
     private static boolean isFree(int port) {
-        if (GIVEN.contains(port)) {
+        if (ALLOCATED.contains(port)) {
             return false;
         }
         try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {

@@ -57,7 +57,7 @@ record Counterexample(List<State> states) {
     }
 
     /** Returns one line per step, with its number, the action of the model and a description. */
-    String story() {
+    String describe() {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < states.size(); i++) {
             State state = states.get(i);

@@ -62,32 +62,32 @@ class EagerModelIT {
 
     @ParameterizedTest
     @MethodSource("configurations")
-    void eager_failover_keeps_its_promises(String config) throws IOException, InterruptedException {
+    void eager_failover_keeps_its_invariants(String config) throws IOException, InterruptedException {
         Verdict verdict = check("eager/" + config, ModelChecker.WORKERS);
-        assertThat(verdict.violated()).as(verdict.trace().story()).isEmpty();
-        assertThat(verdict.isWhole()).as(String.join("\n", verdict.output())).isTrue();
+        assertThat(verdict.violated()).as(verdict.trace().describe()).isEmpty();
+        assertThat(verdict.isComplete()).as(String.join("\n", verdict.output())).isTrue();
         assertThat(verdict.reached()).containsAll(CONFIGURATIONS.get(config));
     }
 
     @ParameterizedTest
     @MethodSource("variants")
-    void without_one_of_its_parts_it_is_convicted(String variant) throws IOException, InterruptedException {
+    void a_variant_that_lacks_one_part_is_detected(String variant) throws IOException, InterruptedException {
         String config = "eager/broken/" + variant + ".cfg";
         Verdict verdict = check(config, 1);
         String invariant = requireNonNull(BROKEN.get(variant));
         assertThat(verdict.violated()).as(String.join("\n", verdict.output())).contains(invariant);
 
-        String story = ProtocolModelIT.lacking(MODEL.resolve(config)) + "\n" + invariant + " is violated:\n\n"
-                + verdict.trace().story();
+        String trace = ProtocolModelIT.lacking(MODEL.resolve(config)) + "\n" + invariant + " is violated:\n\n"
+                + verdict.trace().describe();
         Path golden = EAGER.resolve("traces").resolve(variant + ".txt");
         if (Boolean.getBoolean("model.traces.rewrite")) {
-            Files.writeString(golden, story);
+            Files.writeString(golden, trace);
         }
-        assertThat(golden).content().isEqualTo(story);
+        assertThat(golden).content().isEqualTo(trace);
     }
 
     @Test
-    void every_file_is_tried_and_a_broken_variant_lacks_one_part_alone() throws IOException {
+    void every_file_is_checked_and_each_broken_variant_lacks_exactly_one_part() throws IOException {
         try (Stream<Path> files = Files.walk(EAGER)) {
             assertThat(files.map(file -> EAGER.relativize(file).toString()).filter(name -> name.endsWith(".cfg")))
                     .containsExactlyInAnyOrderElementsOf(

@@ -18,10 +18,10 @@ import java.util.stream.Stream;
  * is unchanged, TLC would give the same results and need not run.
  *
  * @param model the directory of {@code Quorate.tla}
- * @param judges the directory of the classes that run TLC and define the expected results
+ * @param testSources the directory of the classes that run TLC and define the expected results
  * @param checker the TLC jar
  */
-record ModelRecord(Path model, Path judges, Path checker) {
+record ModelRecord(Path model, Path testSources, Path checker) {
     private static final String CHECKSUM = "inputs: ";
 
     Path file() {
@@ -32,7 +32,7 @@ record ModelRecord(Path model, Path judges, Path checker) {
      * Returns true if a verdict is recorded for exactly the current inputs. A corrupt file, or a merge of two records,
      * does not match.
      */
-    boolean fits() throws IOException {
+    boolean isCurrent() throws IOException {
         return Files.exists(file())
                 && Files.readAllLines(file()).stream()
                         .filter(line -> line.startsWith(CHECKSUM))
@@ -56,7 +56,7 @@ record ModelRecord(Path model, Path judges, Path checker) {
      */
     static String text(String inputs, Map<String, String> verdicts) {
         StringBuilder text = new StringBuilder(CHECKSUM + inputs + "\n");
-        new TreeMap<>(verdicts).forEach((question, answer) -> text.append(question + ": " + answer + "\n"));
+        new TreeMap<>(verdicts).forEach((config, result) -> text.append(config + ": " + result + "\n"));
         return text.toString();
     }
 
@@ -66,7 +66,7 @@ record ModelRecord(Path model, Path judges, Path checker) {
      */
     String inputs() throws IOException {
         MessageDigest digest = sha256();
-        for (Path directory : List.of(model, judges)) {
+        for (Path directory : List.of(model, testSources)) {
             try (Stream<Path> files = Files.walk(directory)) {
                 for (Path input : files.filter(ModelRecord::isInput)
                         .sorted(byName(directory))

@@ -26,19 +26,19 @@ class ModelRecordTest {
         Files.copy(real.checker(), checker);
         copy = new ModelRecord(
                 copied(real.model(), folder.resolve("model")),
-                copied(real.judges(), folder.resolve("judges")),
+                copied(real.testSources(), folder.resolve("judges")),
                 checker);
         copy.write(copy.inputs(), Map.of("Small.cfg", "holds"));
     }
 
     @Test
-    void the_same_inputs_need_no_second_run_wherever_they_lie() throws IOException {
-        assertThat(copy.fits()).isTrue();
+    void the_same_inputs_need_no_second_run_in_any_directory() throws IOException {
+        assertThat(copy.isCurrent()).isTrue();
         assertThat(copy.inputs()).isEqualTo(ProtocolModelIT.RECORD.inputs());
     }
 
     @Test
-    void one_byte_of_any_input_makes_the_models_run() throws IOException {
+    void changing_one_byte_of_any_input_requires_a_new_run() throws IOException {
         List<Path> inputs = inputs();
         assertThat(inputs.stream().map(file -> folder.relativize(file).toString()))
                 .contains(
@@ -52,34 +52,34 @@ class ModelRecordTest {
             byte[] content = Files.readAllBytes(input);
             content[content.length / 2] ^= 1;
             Files.write(input, content);
-            assertThat(copy.fits()).as(input.toString()).isFalse();
+            assertThat(copy.isCurrent()).as(input.toString()).isFalse();
             content[content.length / 2] ^= 1;
             Files.write(input, content);
         }
-        assertThat(copy.fits()).isTrue();
+        assertThat(copy.isCurrent()).isTrue();
     }
 
     @Test
-    void an_input_that_comes_goes_or_has_another_name_makes_the_models_run() throws IOException {
+    void adding_removing_or_renaming_an_input_requires_a_new_run() throws IOException {
         Path known = copy.model().resolve("broken/no-fence.cfg");
         Path other = copy.model().resolve("broken/no-gate.cfg");
         Files.copy(known, other);
-        assertThat(copy.fits()).isFalse();
+        assertThat(copy.isCurrent()).isFalse();
         Files.delete(known);
-        assertThat(copy.fits()).isFalse();
+        assertThat(copy.isCurrent()).isFalse();
         Files.move(other, known);
-        assertThat(copy.fits()).isTrue();
+        assertThat(copy.isCurrent()).isTrue();
     }
 
     @Test
-    void without_a_record_with_a_damaged_one_and_with_two_at_once_the_models_run() throws IOException {
+    void a_missing_corrupt_or_merged_record_requires_a_new_run() throws IOException {
         String record = Files.readString(copy.file());
         Files.writeString(copy.file(), record + "inputs: " + "0".repeat(64) + "\n");
-        assertThat(copy.fits()).isFalse();
+        assertThat(copy.isCurrent()).isFalse();
         Files.writeString(copy.file(), record.substring(0, 40));
-        assertThat(copy.fits()).isFalse();
+        assertThat(copy.isCurrent()).isFalse();
         Files.delete(copy.file());
-        assertThat(copy.fits()).isFalse();
+        assertThat(copy.isCurrent()).isFalse();
     }
 
     @Test
@@ -90,7 +90,7 @@ class ModelRecordTest {
             }
         }
         Files.writeString(copy.file(), Files.readString(copy.file()).replace("\n", "\r\n"));
-        assertThat(copy.fits()).isTrue();
+        assertThat(copy.isCurrent()).isTrue();
     }
 
     private List<Path> inputs() throws IOException {

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 class ProtocolModelIT {
     private static final Logger log = LoggerFactory.getLogger(ProtocolModelIT.class);
     private static final Path MODEL = Path.of("model");
-    private static final Optional<String> ASKED = Optional.ofNullable(System.getProperty("model.config"));
+    private static final Optional<String> REQUESTED_CONFIG = Optional.ofNullable(System.getProperty("model.config"));
     private static final Duration LIMIT = Duration.ofMinutes(Integer.getInteger("model.minutes", 10));
     private static final boolean REWRITES_TRACES = Boolean.getBoolean("model.traces.rewrite");
     private static final boolean REWRITES_VERDICT = Boolean.getBoolean("model.verdict.rewrite");
@@ -100,8 +100,8 @@ class ProtocolModelIT {
     private final boolean isKnown = System.getProperty("it.test") == null
             && !REWRITES_VERDICT
             && !REWRITES_TRACES
-            && ASKED.isEmpty()
-            && RECORD.fits();
+            && REQUESTED_CONFIG.isEmpty()
+            && RECORD.isCurrent();
 
     private final Map<String, String> asExpected = new TreeMap<>();
 
@@ -111,28 +111,28 @@ class ProtocolModelIT {
     ProtocolModelIT() throws IOException {}
 
     @AfterAll
-    void keep_the_verdict() throws IOException {
-        boolean isWhole = asExpected.size() == SMALL.size() + BROKEN.size() + ALSO_VIOLATED.size();
+    void record_the_verdict() throws IOException {
+        boolean isComplete = asExpected.size() == SMALL.size() + BROKEN.size() + ALSO_VIOLATED.size();
         if (REWRITES_VERDICT) {
-            assertThat(isWhole)
+            assertThat(isComplete)
                     .as("a verdict is recorded if each run of TLC was as expected")
                     .isTrue();
             assertThat(RECORD.inputs())
                     .as("a verdict is recorded if no input has changed while TLC ran, also not by model.traces.rewrite")
                     .isEqualTo(inputs);
             RECORD.write(inputs, asExpected);
-        } else if (isWhole && RECORD.fits()) {
+        } else if (isComplete && RECORD.isCurrent()) {
             assertThat(RECORD.file())
                     .as("TLC is deterministic, so this record cannot have come from a TLC run")
                     .content()
                     .isEqualToNormalizingNewlines(ModelRecord.text(inputs, asExpected));
-        } else if (isWhole) {
+        } else if (isComplete) {
             log.warn("this verdict is not recorded, so every build runs TLC again: see consensus/model/README.md");
         }
     }
 
     static Stream<String> configurations() {
-        return ASKED.map(Stream::of).orElseGet(() -> SMALL.keySet().stream().sorted());
+        return REQUESTED_CONFIG.map(Stream::of).orElseGet(() -> SMALL.keySet().stream().sorted());
     }
 
     static Stream<String> variants() {
@@ -145,34 +145,34 @@ class ProtocolModelIT {
 
     @ParameterizedTest
     @MethodSource("configurations")
-    void the_protocol_keeps_its_promises(String config) throws IOException, InterruptedException {
+    void the_protocol_keeps_its_invariants(String config) throws IOException, InterruptedException {
         Verdict verdict = check(config, ModelChecker.WORKERS);
-        assertThat(verdict.violated()).as(verdict.trace().story()).isEmpty();
-        assertThat(verdict.isWhole()).as(String.join("\n", verdict.output())).isTrue();
+        assertThat(verdict.violated()).as(verdict.trace().describe()).isEmpty();
+        assertThat(verdict.isComplete()).as(String.join("\n", verdict.output())).isTrue();
         assertThat(verdict.reached()).containsAll(SMALL.getOrDefault(config, Set.of()));
-        asExpected.put(config, verdict.figures());
+        asExpected.put(config, verdict.summary());
     }
 
     @ParameterizedTest
     @MethodSource("variants")
-    void a_protocol_that_lacks_a_part_is_convicted(String variant) throws IOException, InterruptedException {
+    void a_variant_that_lacks_one_part_is_detected(String variant) throws IOException, InterruptedException {
         Verdict verdict = check("broken/" + variant + ".cfg", 1);
         String invariant = requireNonNull(BROKEN.get(variant));
         assertThat(verdict.violated()).as(String.join("\n", verdict.output())).contains(invariant);
 
-        String story = lacking(MODEL.resolve("broken/" + variant + ".cfg")) + "\n" + invariant + " is violated:\n\n"
-                + verdict.trace().story();
+        String trace = lacking(MODEL.resolve("broken/" + variant + ".cfg")) + "\n" + invariant + " is violated:\n\n"
+                + verdict.trace().describe();
         Path golden = MODEL.resolve("traces").resolve(variant + ".txt");
         if (REWRITES_TRACES) {
-            Files.writeString(golden, story);
+            Files.writeString(golden, trace);
         }
-        assertThat(golden).content().isEqualTo(story);
-        asExpected.put(variant, verdict.figures());
+        assertThat(golden).content().isEqualTo(trace);
+        asExpected.put(variant, verdict.summary());
     }
 
     @ParameterizedTest
     @MethodSource("otherInvariants")
-    void an_invariant_that_convicts_nobody_first_can_be_violated(String invariant)
+    void each_remaining_invariant_can_be_violated(String invariant)
             throws IOException, InterruptedException {
         String variant = requireNonNull(ALSO_VIOLATED.get(invariant));
         Path config = scratch.resolve(variant + "-" + invariant + ".cfg");
@@ -180,7 +180,7 @@ class ProtocolModelIT {
         Files.writeString(config, broken.replaceFirst("INVARIANT \\w+", "INVARIANT " + invariant));
         Verdict verdict = check(config.toAbsolutePath().toString(), 1);
         assertThat(verdict.violated()).as(String.join("\n", verdict.output())).contains(invariant);
-        asExpected.put(variant + ", asked for " + invariant, verdict.figures());
+        asExpected.put(variant + ", asked for " + invariant, verdict.summary());
     }
 
     @Test
@@ -200,7 +200,7 @@ class ProtocolModelIT {
     }
 
     @Test
-    void every_broken_variant_is_tried_and_lacks_one_part_alone() throws IOException {
+    void every_broken_variant_is_checked_and_lacks_exactly_one_part() throws IOException {
         try (Stream<Path> files = Files.list(MODEL.resolve("broken"))) {
             assertThat(files.map(file -> file.getFileName().toString().replace(".cfg", "")))
                     .containsExactlyInAnyOrderElementsOf(BROKEN.keySet());

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 /**
  * The result of TLC for one configuration.
  *
- * @param isWhole whether every state was explored without a violation
+ * @param isComplete whether every state was explored without a violation
  * @param violated the invariant that does not hold
  * @param generated the number of generated states, including duplicates
  * @param distinct the number of distinct states; states that differ only in node names count as one
@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
  */
 record Verdict(
         String config,
-        boolean isWhole,
+        boolean isComplete,
         Optional<String> violated,
         long generated,
         long distinct,
@@ -33,7 +33,7 @@ record Verdict(
         Set<String> reached,
         Counterexample trace,
         List<String> output) {
-    private static final String WHOLE = "Model checking completed. No error has been found.";
+    private static final String COMPLETED = "Model checking completed. No error has been found.";
     private static final Pattern VIOLATED = Pattern.compile("Error: Invariant (\\w+) is violated.*");
     private static final Pattern STATES =
             Pattern.compile("(\\d+) states generated, (\\d+) distinct states found, \\d+ states left on queue\\.");
@@ -47,7 +47,7 @@ record Verdict(
         Optional<Matcher> states = last(STATES, output);
         return new Verdict(
                 config,
-                output.contains(WHOLE),
+                output.contains(COMPLETED),
                 last(VIOLATED, output).map(found -> found.group(1)),
                 states.map(found -> Long.parseLong(found.group(1))).orElse(0L),
                 states.map(found -> Long.parseLong(found.group(2))).orElse(0L),
@@ -60,15 +60,15 @@ record Verdict(
 
     @Override
     public String toString() {
-        return config + ": " + figures() + ", " + time;
+        return config + ": " + summary() + ", " + time;
     }
 
     /** Returns the deterministic part of the result. */
-    String figures() {
+    String summary() {
         return String.format(
                 Locale.ROOT,
                 "%s; %,d states generated, %,d distinct, depth %d",
-                violated.map(invariant -> invariant + " is violated").orElse(isWhole ? "holds" : "no verdict"),
+                violated.map(invariant -> invariant + " is violated").orElse(isComplete ? "holds" : "no verdict"),
                 generated,
                 distinct,
                 depth);

@@ -44,14 +44,14 @@ class InstalledSnapshotIT {
                     "orders", List.of(data(NODE_A), data(NODE_B), data(NODE_C)), ClusterSettings.DEFAULT)));
             NodeId node = nodes.other(nodes.awaitLeader());
             nodes.stop(node);
-            disk.take(nodes.settings(node).directory());
+            disk.moveOntoDisk(nodes.settings(node).directory());
             nodes.writeBeyondSnapshots();
             nodes.start(node);
             nodes.awaitEqualStates(nodes.apply(new ClusterCommand.Observe()));
 
             disk.losePower();
             nodes.stop(node);
-            disk.getPowerBack();
+            disk.restorePower();
             nodes.start(node);
 
             nodes.awaitEqualStates(nodes.apply(new ClusterCommand.Observe()));

@@ -23,7 +23,7 @@ class LogListenerTest {
             new AtomicReference<>(new AppliedState(1, ClusterState.EMPTY));
     private final AtomicReference<Leadership> leadership = new AtomicReference<>(LED);
     private final List<String> deaths = new CopyOnWriteArrayList<>();
-    private final List<Long> told = new CopyOnWriteArrayList<>();
+    private final List<Long> notified = new CopyOnWriteArrayList<>();
     private final LogListener listener = new LogListener(applied::get, leadership::get, () -> {}, deaths::add);
 
     @BeforeEach
@@ -37,27 +37,27 @@ class LogListenerTest {
     }
 
     @Test
-    void an_application_is_told_on_the_listeners_own_thread() {
+    void an_applied_entry_is_reported_on_the_listener_thread() {
         List<String> threads = new CopyOnWriteArrayList<>();
         listener.subscribe(state -> {
             threads.add(Thread.currentThread().getName());
-            told.add(state.index());
+            notified.add(state.index());
         });
 
         applied.set(new AppliedState(2, ClusterState.EMPTY));
         listener.changed();
 
-        await().untilAsserted(() -> assertThat(told).containsExactly(2L));
+        await().untilAsserted(() -> assertThat(notified).containsExactly(2L));
         assertThat(threads).containsExactly("log-listener");
     }
 
     @Test
-    void a_leader_that_is_lost_without_a_word_from_ratis_is_told() {
-        listener.subscribe(state -> told.add(state.index()));
+    void a_lost_leader_is_reported_even_without_a_ratis_event() {
+        listener.subscribe(state -> notified.add(state.index()));
 
         leadership.set(WITHOUT_LEADER);
 
-        await().untilAsserted(() -> assertThat(told).hasSize(1));
+        await().untilAsserted(() -> assertThat(notified).hasSize(1));
     }
 
     @Test
@@ -65,18 +65,18 @@ class LogListenerTest {
         listener.subscribe(state -> {
             throw new IllegalStateException("a listener's fault");
         });
-        listener.subscribe(state -> told.add(state.index()));
+        listener.subscribe(state -> notified.add(state.index()));
 
         listener.changed();
-        await().untilAsserted(() -> assertThat(told).hasSize(1));
+        await().untilAsserted(() -> assertThat(notified).hasSize(1));
         listener.changed();
 
-        await().untilAsserted(() -> assertThat(told).hasSize(2));
+        await().untilAsserted(() -> assertThat(notified).hasSize(2));
         assertThat(deaths).isEmpty();
     }
 
     @Test
-    void a_watch_that_fails_ends_the_log_instead_of_going_on_blindly() {
+    void a_failing_watch_marks_the_log_as_dead() {
         LogListener blind = new LogListener(
                 applied::get,
                 leadership::get,

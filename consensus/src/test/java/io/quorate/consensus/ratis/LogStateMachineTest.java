@@ -30,7 +30,7 @@ class LogStateMachineTest {
 
     /** Ratis can do both concurrently: one on the apply thread, and one on the thread of the leader's call. */
     @Test
-    void a_snapshot_that_replaces_one_of_a_later_format_is_of_that_format_however_close_they_come() throws Exception {
+    void a_snapshot_that_concurrently_replaces_one_of_a_later_format_has_that_format() throws Exception {
         for (int i = 0; i < ATTEMPTS; i++) {
             StoredFormat format = new StoredFormat();
             try (RaftStorage storage = storage(directory.resolve("attempt-" + i))) {
@@ -40,13 +40,13 @@ class LogStateMachineTest {
                 SnapshotFile.write(arrived, new AppliedState(20, APPLIED.state()), FIRST);
 
                 CompletableFuture<Void> taken = CompletableFuture.runAsync(() -> {
-                    format.ask(LATEST);
+                    format.require(LATEST);
                     take(machine);
                 });
                 machine.pause();
                 taken.join();
 
-                assertThat(SnapshotFile.read(arrived).readers())
+                assertThat(SnapshotFile.read(arrived).requiredFormat())
                         .as("attempt " + i)
                         .isGreaterThanOrEqualTo(format.stored());
             }
@@ -64,7 +64,7 @@ class LogStateMachineTest {
     }
 
     private static LogStateMachine started(StoredFormat format, RaftStorage storage) throws IOException {
-        LogEvents nobody = new LogEvents() {
+        LogEvents noEvents = new LogEvents() {
             @Override
             public void changed() {}
 
@@ -73,8 +73,8 @@ class LogStateMachineTest {
                 throw new IllegalStateException(reason);
             }
         };
-        Replica replica = new Replica(nobody);
-        LogStateMachine machine = new LogStateMachine(replica, format, nobody);
+        Replica replica = new Replica(noEvents);
+        LogStateMachine machine = new LogStateMachine(replica, format, noEvents);
         machine.initialize(named(), RaftGroupId.randomId(), storage);
         replica.restore(APPLIED);
         machine.notifyTermIndexUpdated(1, APPLIED.index());

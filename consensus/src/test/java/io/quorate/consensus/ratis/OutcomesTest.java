@@ -47,7 +47,7 @@ class OutcomesTest {
     }
 
     @Test
-    void a_failure_is_never_read_as_an_answer_and_says_its_reason() {
+    void a_failure_has_an_unknown_outcome_with_its_reason() {
         Throwable failure = new CompletionException(new TimeoutException("too late"));
 
         assertThat(Outcomes.of(null, failure)).isEqualTo(new ProposalOutcome.Unknown("TimeoutException: too late"));

@@ -23,17 +23,17 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  * silently before its receiver sees it. A stream that has lost a message is aborted once the link works again.
  */
 final class PeerNetwork {
-    private final Set<Line> cut = ConcurrentHashMap.newKeySet();
+    private final Set<Link> partitioned = ConcurrentHashMap.newKeySet();
     private final Map<NodeId, Duration> delays = new ConcurrentHashMap<>();
 
     /** Partitions the two nodes from each other, in both directions. */
-    void cut(NodeId one, NodeId other) {
-        cut.add(new Line(one, other));
-        cut.add(new Line(other, one));
+    void partition(NodeId one, NodeId other) {
+        partitioned.add(new Link(one, other));
+        partitioned.add(new Link(other, one));
     }
 
     void heal() {
-        cut.clear();
+        partitioned.clear();
         delays.clear();
     }
 
@@ -47,7 +47,7 @@ final class PeerNetwork {
         return (builder, types) -> builder.intercept(new ReceivingEnd(receiver));
     }
 
-    private record Line(NodeId from, NodeId to) {}
+    private record Link(NodeId from, NodeId to) {}
 
     private final class ReceivingEnd implements ServerInterceptor {
         private final NodeId receiver;
@@ -77,7 +77,7 @@ final class PeerNetwork {
         @Override
         public void onMessage(Q message) {
             LockSupport.parkNanos(delays.getOrDefault(receiver, Duration.ZERO).toNanos());
-            if (cut.contains(new Line(sender(message), receiver))) {
+            if (partitioned.contains(new Link(sender(message), receiver))) {
                 hasLost = true;
                 call.request(1);
             } else if (hasLost) {

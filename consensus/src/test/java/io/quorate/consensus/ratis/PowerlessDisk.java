@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * and loop devices.
  */
 final class PowerlessDisk implements AutoCloseable {
-    private static final Duration LONGEST_COMMAND = Duration.ofSeconds(30);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(30);
 
     private final Path image;
     private final Path mount;
@@ -50,7 +50,7 @@ final class PowerlessDisk implements AutoCloseable {
     }
 
     /** Moves a directory onto this disk, and leaves a symbolic link at its old path. */
-    void take(Path directory) throws IOException {
+    void moveOntoDisk(Path directory) throws IOException {
         Path here = mount.resolve(directory.getFileName());
         require("cp", "-a", directory.toString(), here.toString());
         require("sync", "-f", here.toString());
@@ -66,7 +66,7 @@ final class PowerlessDisk implements AutoCloseable {
     }
 
     /** Remounts the disk, as after a reboot. All files must be closed already, or be closed soon. */
-    void getPowerBack() {
+    void restorePower() {
         unmount();
         mount();
     }
@@ -76,7 +76,7 @@ final class PowerlessDisk implements AutoCloseable {
     }
 
     private void unmount() {
-        await().atMost(LONGEST_COMMAND)
+        await().atMost(COMMAND_TIMEOUT)
                 .untilAsserted(() -> assertThat(
                                 run(List.of("umount", mount.toString())).output())
                         .isEmpty());
@@ -87,27 +87,27 @@ final class PowerlessDisk implements AutoCloseable {
         unmount();
     }
 
-    private record Ended(boolean isDone, String output) {}
+    private record CommandResult(boolean isDone, String output) {}
 
     private static void require(String... command) {
-        Ended ended = run(List.of(command));
-        assertThat(ended.isDone())
-                .as("%s: %s", List.of(command), ended.output())
+        CommandResult result = run(List.of(command));
+        assertThat(result.isDone())
+                .as("%s: %s", List.of(command), result.output())
                 .isTrue();
     }
 
-    private static Ended run(List<String> command) {
+    private static CommandResult run(List<String> command) {
         try {
             Process process =
                     new ProcessBuilder(command).redirectErrorStream(true).start();
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            boolean isOver = process.waitFor(LONGEST_COMMAND.toSeconds(), TimeUnit.SECONDS);
-            return new Ended(isOver && process.exitValue() == 0, output);
+            boolean isOver = process.waitFor(COMMAND_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            return new CommandResult(isOver && process.exitValue() == 0, output);
         } catch (IOException e) {
-            return new Ended(false, String.valueOf(e.getMessage()));
+            return new CommandResult(false, String.valueOf(e.getMessage()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return new Ended(false, "interrupted");
+            return new CommandResult(false, "interrupted");
         }
     }
 }

@@ -27,10 +27,10 @@ class RaftDirectoryTest {
     }
 
     @Test
-    void a_missing_directory_is_empty_and_a_server_runs_only_after_its_beginning() throws Exception {
+    void a_missing_directory_is_empty_and_must_be_initialised_before_a_server_runs() throws Exception {
         assertThat(RaftDirectory.isEmpty(directory.path())).isTrue();
         assertThatThrownBy(directory::check).hasMessageContaining("no log");
-        directory.begin();
+        directory.initialize();
         assertThatCode(directory::check).doesNotThrowAnyException();
     }
 
@@ -51,7 +51,7 @@ class RaftDirectoryTest {
     }
 
     @Test
-    void what_a_file_system_has_lost_and_found_is_no_log() throws Exception {
+    void a_lost_and_found_directory_is_not_a_log() throws Exception {
         Path lost = Files.createDirectories(directory.path().resolve("lost+found"));
         Files.createFile(lost.resolve("#1"));
 
@@ -59,7 +59,7 @@ class RaftDirectoryTest {
     }
 
     @Test
-    void logs_that_a_recovery_has_put_aside_count_for_a_founding_and_not_for_a_recovered_group() throws Exception {
+    void logs_retired_by_a_recovery_count_for_a_bootstrap_but_not_for_a_recovered_group() throws Exception {
         writeMetadata("term=7\nvotedFor=node-a.1\n");
         assertThat(RaftDirectory.isEmptyAfterRecovery(directory.path())).isFalse();
 
@@ -108,7 +108,7 @@ class RaftDirectoryTest {
     }
 
     @Test
-    void a_file_in_its_place_is_explained() throws Exception {
+    void a_file_at_the_directory_path_is_reported() throws Exception {
         Files.writeString(directory.path(), "");
 
         assertThatThrownBy(directory::check)
@@ -117,9 +117,9 @@ class RaftDirectoryTest {
     }
 
     @Test
-    void what_a_first_start_begins_with_is_no_log_of_a_node_that_has_run() throws Exception {
-        directory.begin();
-        directory.begin();
+    void the_initial_directory_does_not_count_as_a_used_log() throws Exception {
+        directory.initialize();
+        directory.initialize();
 
         assertThat(directory.isUnused()).isTrue();
         assertThat(directory.hasNeverRun()).isTrue();
@@ -130,18 +130,18 @@ class RaftDirectoryTest {
         assertThat(metadata()).as("nothing can have been lost").contains("term=0");
         assertThat(directory.isUnused()).isFalse();
         assertThat(directory.hasNeverRun()).isFalse();
-        directory.begin();
+        directory.initialize();
         assertThat(directory.hasNeverRun()).as("an existing log is kept").isFalse();
     }
 
     @Test
-    void a_log_that_was_moved_away_in_place_is_lost_and_nothing_begins_in_its_stead() throws Exception {
-        directory.begin();
+    void a_renamed_log_counts_as_lost_and_is_not_recreated() throws Exception {
+        directory.initialize();
         directory.beforeRun();
         assertThat(directory.isLost()).isFalse();
 
-        Path aside = directory.path().resolve("moved-away");
-        Files.move(directory.groupDirectory(), aside);
+        Path movedAway = directory.path().resolve("moved-away");
+        Files.move(directory.groupDirectory(), movedAway);
 
         assertThat(directory.isLost()).isTrue();
         assertThatThrownBy(directory::beforeRun).hasMessageContaining("no log in " + directory.groupDirectory());
@@ -150,8 +150,8 @@ class RaftDirectoryTest {
 
     /** Ratis leaves this state if it is killed between two renames. */
     @Test
-    void a_snapshot_that_was_put_aside_for_another_one_is_put_back() throws Exception {
-        directory.begin();
+    void a_snapshot_renamed_by_an_interrupted_install_is_restored() throws Exception {
+        directory.initialize();
         Path group = directory.groupDirectory();
         Path own = Files.createDirectories(group.resolve("sm")).resolve("snapshot.1_9");
         Files.writeString(own, "state");
@@ -169,48 +169,48 @@ class RaftDirectoryTest {
 
     /** The creation was interrupted, either in this class or in Ratis under an older version. */
     @Test
-    void a_beginning_that_was_broken_off_is_made_again() throws Exception {
+    void an_interrupted_initialisation_is_repeated() throws Exception {
         Path unfinished = Files.createDirectories(directory.path().resolve("beginning/current"));
         Files.createFile(unfinished.resolve("raft-meta.tmp"));
         Files.createDirectories(directory.groupDirectory().resolve("current"));
         Files.createFile(directory.groupDirectory().resolve("in_use.lock"));
         assertThat(RaftDirectory.isEmpty(directory.path())).isTrue();
 
-        directory.begin();
+        directory.initialize();
 
         assertThat(metadata()).contains("term=0");
         assertThat(unfinished).doesNotExist();
     }
 
     @Test
-    void nothing_is_begun_in_the_place_of_a_log() throws Exception {
+    void initialisation_never_overwrites_a_log() throws Exception {
         Path log = Files.createDirectories(directory.groupDirectory().resolve("current"));
         Files.writeString(log.resolve("log_inprogress_0"), "entries");
 
-        assertThatThrownBy(directory::begin).hasMessageContaining("log_inprogress_0");
+        assertThatThrownBy(directory::initialize).hasMessageContaining("log_inprogress_0");
 
         assertThat(log.resolve("log_inprogress_0")).hasContent("entries");
     }
 
     /** After a power loss, the metadata may be older than the node's last vote. */
     @Test
-    void a_server_whose_machine_was_lost_under_it_comes_back_in_a_term_in_which_it_cannot_have_voted()
+    void after_a_machine_crash_the_server_restarts_in_a_term_in_which_it_cannot_have_voted()
             throws Exception {
         Path group = directory.groupDirectory();
         writeMetadata("term=7\nvotedFor=node-a.1\n");
-        LostVotes.passOver(group, "boot-1");
+        LostVotes.skipTermsIfNeeded(group, "boot-1");
         assertThat(metadata()).as("an older version shut down cleanly").contains("term=7");
 
         Files.createFile(group.resolve("in_use.lock"));
-        LostVotes.passOver(group, "boot-1");
+        LostVotes.skipTermsIfNeeded(group, "boot-1");
         assertThat(metadata()).as("killed, and nothing is lost").contains("term=7");
-        LostVotes.passOver(group, "boot-2");
+        LostVotes.skipTermsIfNeeded(group, "boot-2");
         assertThat(metadata()).contains("term=1007").contains("votedFor=\n");
-        LostVotes.passOver(group, "boot-2");
+        LostVotes.skipTermsIfNeeded(group, "boot-2");
         assertThat(metadata()).contains("term=1007");
 
-        LostVotes.keep(group);
-        LostVotes.passOver(group, "boot-3");
+        LostVotes.flushVotes(group);
+        LostVotes.skipTermsIfNeeded(group, "boot-3");
         assertThat(metadata()).as("shut down cleanly").contains("term=1007");
     }
 
@@ -224,7 +224,7 @@ class RaftDirectoryTest {
     }
 
     @Test
-    void whether_a_server_uses_it_is_told_also_where_nobody_can_write() throws Exception {
+    void use_by_a_server_is_detected_without_write_access() throws Exception {
         Path lock = Files.createDirectories(directory.groupDirectory()).resolve("in_use.lock");
         Files.copy(Path.of("/bin/sleep"), lock);
         // A running executable cannot be opened for writing.

@@ -4,7 +4,7 @@ import static io.quorate.consensus.model.ClusterStates.NODE_A;
 import static io.quorate.consensus.model.ClusterStates.NODE_B;
 import static io.quorate.consensus.ratis.RatisNodes.DEADLINE;
 import static io.quorate.consensus.ratis.RatisNodes.NODES;
-import static io.quorate.consensus.ratis.RatisNodes.PATIENCE;
+import static io.quorate.consensus.ratis.RatisNodes.TIMEOUT;
 import static io.quorate.consensus.ratis.RatisNodes.RENEWAL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -48,7 +48,7 @@ class RatisClusterLogIT {
 
     @BeforeEach
     void startNodes() throws LogStartException {
-        nodes = RatisNodes.founded(root, RatisNodes.TUNING);
+        nodes = RatisNodes.bootstrapped(root, RatisNodes.TUNING);
     }
 
     @AfterAll
@@ -62,7 +62,7 @@ class RatisClusterLogIT {
     }
 
     @Test
-    void a_cluster_that_was_stopped_whole_comes_back_with_the_same_state() throws Exception {
+    void a_fully_stopped_cluster_restarts_with_the_same_state() throws Exception {
         AppliedState before = nodes.log(NODE_A).applied();
 
         nodes.stopAll();
@@ -78,9 +78,9 @@ class RatisClusterLogIT {
 
     @Test
     void the_longest_decisions_fit_into_an_entry() {
-        String text = "€".repeat(LoggedDecision.LONGEST_TEXT);
+        String text = "€".repeat(LoggedDecision.MAX_TEXT_LENGTH);
         LoggedDecision longest = new LoggedDecision(
-                NODE_A, new Epoch(1), text, text, Collections.nCopies(LoggedDecision.MOST_FACTS, text), text, 1);
+                NODE_A, new Epoch(1), text, text, Collections.nCopies(LoggedDecision.MAX_FACTS, text), text, 1);
 
         nodes.apply(new RecordDecisions(0, DecisionBatch.fitting(Collections.nCopies(100, longest))));
 
@@ -95,7 +95,7 @@ class RatisClusterLogIT {
         ClusterCommand large = new ClusterCommand.PauseCluster("x".repeat(ServerProperties.LARGEST_ENTRY_BYTES));
 
         ProposalOutcome outcome =
-                nodes.log(leader).propose(large, DEADLINE).get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+                nodes.log(leader).propose(large, DEADLINE).get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
 
         assertThat(outcome.toString()).contains("allowed are up to " + ServerProperties.LARGEST_COMMAND_BYTES);
         nodes.apply(RENEWAL);
@@ -114,7 +114,7 @@ class RatisClusterLogIT {
         NodeId two = nodes.other(leader, one);
         nodes.stop(one);
         nodes.stop(two);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() ->
                         assertThat(nodes.log(leader).leadership().isSelfReady()).isFalse());
         nodes.start(one);
@@ -136,7 +136,7 @@ class RatisClusterLogIT {
     }
 
     @Test
-    void a_leader_goes_on_when_the_node_that_was_to_lead_next_has_gone() throws Exception {
+    void a_leader_continues_when_the_transfer_target_is_down() throws Exception {
         NodeId gone = nodes.other(nodes.awaitLeader());
         nodes.stop(gone);
 
@@ -144,14 +144,14 @@ class RatisClusterLogIT {
         for (int attempt = 0; attempt < 20; attempt++) {
             assertThat(nodes.log(nodes.awaitLeader())
                             .transferLeadership(gone, Duration.ofMillis(10))
-                            .get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS))
+                            .get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
                     .isFalse();
             nodes.apply(RENEWAL);
         }
     }
 
     @Test
-    void what_is_refused_while_leadership_moves_is_known_not_to_be_in_the_log() throws Exception {
+    void a_command_refused_during_a_leadership_transfer_is_not_in_the_log() throws Exception {
         NodeId first = nodes.awaitLeader();
         NodeId next = nodes.other(first);
         nodes.isolate(next);
@@ -162,48 +162,48 @@ class RatisClusterLogIT {
 
         ProposalOutcome outcome = nodes.log(leader)
                 .propose(new ClusterCommand.PauseCluster("anna"), DEADLINE)
-                .get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+                .get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
 
         assertThat(outcome).isInstanceOf(ProposalOutcome.NotLeader.class);
-        assertThat(move.get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)).isFalse();
+        assertThat(move.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isFalse();
         nodes.heal();
         nodes.awaitEqualStates(nodes.apply(RENEWAL));
-        assertThat(nodes.log(leader).applied().state().pause().holdsDecisions()).isFalse();
+        assertThat(nodes.log(leader).applied().state().pause().blocksLeaseChanges()).isFalse();
     }
 
     @Test
-    void a_leader_that_is_cut_off_is_answered_nothing_and_stops_believing_that_it_leads() throws Exception {
-        NodeId cutOff = nodes.awaitLeader();
-        NodeId one = nodes.other(cutOff);
-        NodeId two = nodes.other(cutOff, one);
-        nodes.isolate(cutOff);
+    void a_partitioned_leader_applies_nothing_and_steps_down() throws Exception {
+        NodeId partitioned = nodes.awaitLeader();
+        NodeId one = nodes.other(partitioned);
+        NodeId two = nodes.other(partitioned, one);
+        nodes.isolate(partitioned);
         List<CompletableFuture<ProposalOutcome>> proposals = new ArrayList<>();
-        proposals.add(nodes.log(cutOff).propose(RENEWAL, DEADLINE));
+        proposals.add(nodes.log(partitioned).propose(RENEWAL, DEADLINE));
 
-        await().atMost(PATIENCE).untilAsserted(() -> {
-            proposals.add(nodes.log(cutOff).propose(RENEWAL, DEADLINE));
-            assertThat(nodes.log(cutOff).leadership().isSelfReady())
+        await().atMost(TIMEOUT).untilAsserted(() -> {
+            proposals.add(nodes.log(partitioned).propose(RENEWAL, DEADLINE));
+            assertThat(nodes.log(partitioned).leadership().isSelfReady())
                     .as(nodes::describe)
                     .isFalse();
         });
         nodes.leaderAmong(List.of(one, two));
         ProposalOutcome elsewhere = nodes.propose(nodes.leaderAmong(List.of(one, two)), RENEWAL);
         assertThat(elsewhere).isInstanceOf(ProposalOutcome.Applied.class);
-        proposals.add(nodes.log(cutOff).propose(RENEWAL, DEADLINE));
+        proposals.add(nodes.log(partitioned).propose(RENEWAL, DEADLINE));
 
         assertThat(proposals)
                 .allSatisfy(proposal -> assertThat(proposal.get(2 * DEADLINE.toSeconds(), TimeUnit.SECONDS)
                                 .isApplied())
                         .isFalse());
         assertThat(proposals.get(proposals.size() - 1).get()).isInstanceOf(ProposalOutcome.NotLeader.class);
-        assertThat(nodes.log(cutOff).leadership().leader()).isEmpty();
-        assertThat(nodes.log(cutOff).health()).isEqualTo(new LogHealth.Healthy());
+        assertThat(nodes.log(partitioned).leadership().leader()).isEmpty();
+        assertThat(nodes.log(partitioned).health()).isEqualTo(new LogHealth.Healthy());
         nodes.heal();
         nodes.awaitEqualStates(nodes.apply(RENEWAL));
     }
 
     @Test
-    void a_slow_follower_holds_nobody_up_and_catches_up() throws Exception {
+    void a_slow_follower_blocks_no_proposal_and_catches_up() throws Exception {
         NodeId leader = nodes.awaitLeader();
         NodeId slow = nodes.other(leader);
         nodes.network().slowDown(slow, Duration.ofMillis(200));
@@ -237,14 +237,14 @@ class RatisClusterLogIT {
     }
 
     @Test
-    void strangers_may_not_use_the_services_that_change_or_delete_the_group() {
+    void rejects_calls_to_the_admin_services_that_change_or_delete_the_group() {
         ManagedChannel channel = NettyChannelBuilder.forAddress(
                         "127.0.0.1", nodes.settings(NODE_A).listenPort())
                 .usePlaintext()
                 .build();
         try {
             var admin = AdminProtocolServiceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
 
             assertThatThrownBy(() -> admin.groupList(RaftProtos.GroupListRequestProto.getDefaultInstance()))
                     .isInstanceOfSatisfying(
@@ -257,7 +257,7 @@ class RatisClusterLogIT {
     }
 
     @Test
-    void a_log_is_empty_only_before_anybody_has_led() throws Exception {
+    void a_log_is_empty_only_before_the_first_leader() throws Exception {
         NodeId late = new NodeId("node-d");
         String unused = nodes.startNew(late, 1);
         assertThat(nodes.log(late).isEmpty()).isTrue();

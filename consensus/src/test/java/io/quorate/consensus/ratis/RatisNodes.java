@@ -38,7 +38,7 @@ import org.awaitility.core.ConditionFactory;
  */
 public final class RatisNodes implements LogsUnderTest {
     /** The timeout for any expected event. It is generous, because the machine may be busy. */
-    static final Duration PATIENCE = Duration.ofSeconds(40);
+    static final Duration TIMEOUT = Duration.ofSeconds(40);
 
     /** The deadline of one proposal. */
     static final Duration DEADLINE = Duration.ofSeconds(5);
@@ -56,11 +56,11 @@ public final class RatisNodes implements LogsUnderTest {
 
     static final List<NodeId> NODES = List.of(NODE_A, NODE_B, NODE_C);
 
-    /** A renewal of the lease that node-a holds in a cluster from {@link #founded}. */
+    /** A renewal of the lease that node-a holds in a cluster from {@link #bootstrapped}. */
     static final ClusterCommand RENEWAL =
             new ClusterCommand.RenewLease(NODE_A, new Epoch(1), Optional.empty(), Optional.empty());
 
-    static final ClusterCommand FOUNDING = new ClusterCommand.FoundCluster(
+    static final ClusterCommand BOOTSTRAP = new ClusterCommand.FoundCluster(
             "orders", List.of(data(NODE_A), data(NODE_B), data(NODE_C)), ClusterSettings.DEFAULT);
 
     private static final int ATTEMPTS_TO_BIND = 5;
@@ -86,9 +86,9 @@ public final class RatisNodes implements LogsUnderTest {
     }
 
     /** Returns the running {@link #NODES} with a bootstrapped cluster in which node-a holds the lease. */
-    static RatisNodes founded(Path root, RaftTuning tuning) throws LogStartException {
+    static RatisNodes bootstrapped(Path root, RaftTuning tuning) throws LogStartException {
         RatisNodes nodes = new RatisNodes(root, tuning).startAll(NODES);
-        nodes.apply(FOUNDING);
+        nodes.apply(BOOTSTRAP);
         nodes.apply(new ClusterCommand.GrantLease(NODE_A, new Epoch(1), new Evidence.FirstPrimary(), "first primary"));
         nodes.awaitEqualStates(nodes.apply(RENEWAL));
         return nodes;
@@ -136,7 +136,7 @@ public final class RatisNodes implements LogsUnderTest {
     void start(NodeId node) throws LogStartException {
         RaftDirectory directory = settings(node).raftDirectory();
         if (Files.notExists(directory.path())) {
-            directory.begin();
+            directory.initialize();
         }
         running.put(node, RatisClusterLog.open(settings(node), network.at(node)));
     }
@@ -164,7 +164,7 @@ public final class RatisNodes implements LogsUnderTest {
 
     @Override
     public void isolate(NodeId node) {
-        settings.keySet().stream().filter(other -> !other.equals(node)).forEach(other -> network.cut(node, other));
+        settings.keySet().stream().filter(other -> !other.equals(node)).forEach(other -> network.partition(node, other));
     }
 
     @Override
@@ -263,8 +263,8 @@ public final class RatisNodes implements LogsUnderTest {
     }
 
     @Override
-    public Duration patience() {
-        return PATIENCE;
+    public Duration timeout() {
+        return TIMEOUT;
     }
 
     @Override
@@ -309,7 +309,7 @@ public final class RatisNodes implements LogsUnderTest {
 
     /** Returns a poller without an initial delay, so that a condition that already holds costs no time. */
     private static ConditionFactory soon() {
-        return await().pollDelay(Duration.ZERO).pollInterval(POLL).atMost(PATIENCE);
+        return await().pollDelay(Duration.ZERO).pollInterval(POLL).atMost(TIMEOUT);
     }
 
     private Optional<NodeId> ready(Collection<NodeId> nodes) {

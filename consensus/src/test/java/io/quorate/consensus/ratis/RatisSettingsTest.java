@@ -57,7 +57,7 @@ class RatisSettingsTest {
     }
 
     @Test
-    void election_timeouts_that_would_split_votes_for_ever_are_refused() {
+    void rejects_election_timeouts_that_would_always_split_the_vote() {
         assertThatThrownBy(
                         () -> RaftTuning.DEFAULT.withElectionTimeouts(Duration.ofMillis(500), Duration.ofMillis(500)))
                 .hasMessage("longest election timeout is 500 ms: allowed is more than 500 ms, at most 60000 ms");
@@ -66,7 +66,7 @@ class RatisSettingsTest {
     }
 
     @Test
-    void what_a_person_typed_wrong_is_named_with_its_value_and_what_is_allowed() {
+    void errors_name_the_setting_its_value_and_the_expected_values() {
         assertThatThrownBy(() -> new RaftVoter(NODE_A, 1, "10.0.0.1"))
                 .hasMessage("Raft address of node-a is '10.0.0.1': expected the form host:port");
         assertThatThrownBy(() -> new RaftVoter(NODE_A, 0, "10.0.0.1:7000"))

@@ -3,7 +3,7 @@ package io.quorate.consensus.ratis;
 import static io.quorate.consensus.model.ClusterStates.NODE_A;
 import static io.quorate.consensus.ratis.RatisNodes.DEADLINE;
 import static io.quorate.consensus.ratis.RatisNodes.NODES;
-import static io.quorate.consensus.ratis.RatisNodes.PATIENCE;
+import static io.quorate.consensus.ratis.RatisNodes.TIMEOUT;
 import static io.quorate.consensus.ratis.RatisNodes.RENEWAL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -45,7 +45,7 @@ class RatisStorageIT {
 
     @BeforeEach
     void startNodes() throws LogStartException {
-        nodes = RatisNodes.founded(
+        nodes = RatisNodes.bootstrapped(
                 root,
                 RatisNodes.TUNING
                         .withLogBounds(SNAPSHOT_THRESHOLD, SEGMENT_BYTES)
@@ -104,7 +104,7 @@ class RatisStorageIT {
     }
 
     @Test
-    void a_log_that_ends_before_its_own_snapshot_goes_on_behind_that() throws Exception {
+    void a_log_that_ends_before_its_own_snapshot_continues_after_the_snapshot() throws Exception {
         NodeId torn = nodes.other(nodes.awaitLeader());
         renew(SNAPSHOT_THRESHOLD);
         nodes.awaitEqualStates(nodes.apply(RENEWAL));
@@ -133,7 +133,7 @@ class RatisStorageIT {
     }
 
     @Test
-    void a_wiped_directory_can_be_seen_before_the_node_starts_with_it() throws Exception {
+    void a_wiped_directory_is_detected_before_the_node_starts() throws Exception {
         NodeId wiped = nodes.other(nodes.awaitLeader());
         Path directory = nodes.settings(wiped).directory();
         assertThat(RaftDirectory.isEmpty(directory)).isFalse();
@@ -146,7 +146,7 @@ class RatisStorageIT {
     }
 
     @Test
-    void a_node_whose_machine_lost_power_goes_on_in_a_later_term() throws Exception {
+    void a_node_skips_to_a_later_term_after_a_power_loss() throws Exception {
         NodeId lost = nodes.other(nodes.awaitLeader());
         nodes.stop(lost);
         Path group = nodes.settings(lost).raftDirectory().groupDirectory();
@@ -162,13 +162,13 @@ class RatisStorageIT {
     }
 
     @Test
-    void a_cluster_begins_with_directories_that_were_made_before() throws Exception {
+    void a_cluster_starts_from_initialized_directories() throws Exception {
         nodes.stopAll();
         RatisNodes.awaitClosed();
         for (NodeId node : NODES) {
             RaftDirectory directory = nodes.settings(node).raftDirectory();
             delete(directory.path());
-            directory.begin();
+            directory.initialize();
         }
 
         for (NodeId node : NODES) {
@@ -176,11 +176,11 @@ class RatisStorageIT {
         }
 
         nodes.awaitLeader();
-        nodes.awaitEqualStates(nodes.apply(RatisNodes.FOUNDING));
+        nodes.awaitEqualStates(nodes.apply(RatisNodes.BOOTSTRAP));
     }
 
     @Test
-    void a_port_that_is_taken_is_told_and_leaves_neither_thread_nor_lock() throws Exception {
+    void a_port_in_use_is_reported_and_leaves_no_thread_or_lock() throws Exception {
         NodeId late = nodes.other(nodes.awaitLeader());
         NodeId holder = nodes.other(late);
         RatisSettings own = nodes.settings(late);
@@ -217,14 +217,14 @@ class RatisStorageIT {
     /** Renews the lease repeatedly, with many proposals in flight so that they share disk flushes. */
     private void renew(int times) throws Exception {
         NodeId leader = nodes.awaitLeader();
-        Queue<CompletableFuture<ProposalOutcome>> underWay = new ArrayDeque<>();
+        Queue<CompletableFuture<ProposalOutcome>> inFlight = new ArrayDeque<>();
         for (int number = 0; number < times; number++) {
-            underWay.add(nodes.log(leader).propose(RENEWAL, DEADLINE.multipliedBy(4)));
-            if (underWay.size() == IN_FLIGHT) {
-                underWay.remove().get(4 * DEADLINE.toSeconds() + 5, TimeUnit.SECONDS);
+            inFlight.add(nodes.log(leader).propose(RENEWAL, DEADLINE.multipliedBy(4)));
+            if (inFlight.size() == IN_FLIGHT) {
+                inFlight.remove().get(4 * DEADLINE.toSeconds() + 5, TimeUnit.SECONDS);
             }
         }
-        for (CompletableFuture<ProposalOutcome> renewal : underWay) {
+        for (CompletableFuture<ProposalOutcome> renewal : inFlight) {
             renewal.get(4 * DEADLINE.toSeconds() + 5, TimeUnit.SECONDS);
         }
     }
@@ -298,7 +298,7 @@ class RatisStorageIT {
 
     /** Waits until the node has no thread left that would keep the process alive. */
     private static void awaitNoThreadOf(NodeId node) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
                         .filteredOn(thread -> !thread.isDaemon())
                         .extracting(Thread::getName)

@@ -23,14 +23,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ReplicaTest {
-    private final List<String> deaths = new ArrayList<>();
+    private final List<String> failures = new ArrayList<>();
     private final Replica replica = new Replica(new LogEvents() {
         @Override
         public void changed() {}
 
         @Override
         public void died(String reason) {
-            deaths.add(reason);
+            failures.add(reason);
         }
     });
 
@@ -55,7 +55,7 @@ class ReplicaTest {
     }
 
     @Test
-    void bytes_that_are_no_command_are_answered_and_change_nothing() throws Exception {
+    void undecodable_bytes_are_rejected_and_change_nothing() throws Exception {
         ProposalOutcome outcome = ReplyCodec.decode(replica.apply(12, new byte[] {1, 2, 3}));
 
         assertThat(outcome)
@@ -63,11 +63,11 @@ class ReplicaTest {
                         ProposalOutcome.Rejected.class,
                         rejected -> assertThat(rejected.rejection().code()).isEqualTo(Rejection.Code.NOT_UNDERSTOOD));
         assertThat(replica.applied()).isEqualTo(new AppliedState(12, ClusterStates.healthy()));
-        assertThat(deaths).isEmpty();
+        assertThat(failures).isEmpty();
     }
 
     @Test
-    void a_broken_invariant_ends_the_log_and_nothing_is_applied_after_it() {
+    void a_violated_invariant_stops_the_replica_from_applying_commands() {
         ClusterState impossible =
                 ClusterStates.healthy().change().lastEpoch(Epoch.NONE).build();
         replica.restore(new AppliedState(10, impossible));
@@ -75,8 +75,8 @@ class ReplicaTest {
         replica.apply(12, CommandCodec.encode(renewalBy(NODE_A)));
         byte[] later = replica.apply(14, CommandCodec.encode(new ClusterCommand.Observe()));
 
-        assertThat(deaths).hasSize(1).first().asString().startsWith("broken invariant: ");
-        assertThat(replica.isSound()).isFalse();
+        assertThat(failures).hasSize(1).first().asString().startsWith("broken invariant: ");
+        assertThat(replica.isValid()).isFalse();
         assertThat(later).isEmpty();
         assertThat(replica.applied()).isEqualTo(new AppliedState(10, impossible));
     }

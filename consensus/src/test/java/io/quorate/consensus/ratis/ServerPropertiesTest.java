@@ -36,7 +36,7 @@ class ServerPropertiesTest {
                 .settingsVersions(List.of(new SettingsVersion(
                         7,
                         new PostgresSettings(
-                                Map.of("a", "€".repeat(PostgresSettings.MOST_CHARACTERS - 1)), List.of(), List.of()),
+                                Map.of("a", "€".repeat(PostgresSettings.MAX_CHARACTERS - 1)), List.of(), List.of()),
                         "ops",
                         Long.MAX_VALUE)))
                 .build();

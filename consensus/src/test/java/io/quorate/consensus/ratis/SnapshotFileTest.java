@@ -35,7 +35,7 @@ class SnapshotFileTest {
     }
 
     @Test
-    void the_checksum_stands_where_ratis_looks_for_it_and_nothing_else_is_left() throws IOException {
+    void writes_the_checksum_where_ratis_expects_it_and_leaves_no_other_file() throws IOException {
         SnapshotFile.write(file, APPLIED, 1);
 
         MD5FileUtil.verifySavedMD5(file.toFile(), MD5FileUtil.computeMd5ForFile(file.toFile()));
@@ -75,7 +75,7 @@ class SnapshotFileTest {
     }
 
     @Test
-    void a_file_of_something_else_is_refused() throws IOException {
+    void rejects_a_file_that_is_not_a_snapshot() throws IOException {
         Files.writeString(file, "something else");
         MD5FileUtil.computeAndSaveMd5ForFile(file.toFile());
 

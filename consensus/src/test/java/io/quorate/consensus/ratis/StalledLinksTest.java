@@ -2,7 +2,7 @@ package io.quorate.consensus.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.consensus.ratis.StalledLinks.Knock;
+import io.quorate.consensus.ratis.StalledLinks.ProbeResult;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -10,86 +10,86 @@ import org.junit.jupiter.api.Test;
 class StalledLinksTest {
     private static final List<String> VOTERS = List.of("b", "c");
     private static final List<String> B = List.of("b");
-    private static final List<String> NOBODY = List.of();
+    private static final List<String> NONE = List.of();
 
-    private final List<String> knocked = new ArrayList<>();
-    private final List<String> renewed = new ArrayList<>();
-    private Knock answer = Knock.ACCEPTED;
+    private final List<String> probed = new ArrayList<>();
+    private final List<String> reconnected = new ArrayList<>();
+    private ProbeResult answer = ProbeResult.ACCEPTED;
     private final StalledLinks<String> links = new StalledLinks<>(
             voter -> {
-                knocked.add(voter);
+                probed.add(voter);
                 return answer;
             },
-            renewed::add);
+            reconnected::add);
 
     @Test
-    void nobody_is_knocked_at_while_all_answer() {
-        links.look(VOTERS, NOBODY, VOTERS);
+    void probes_no_voter_while_all_respond() {
+        links.check(VOTERS, NONE, VOTERS);
 
-        assertThat(knocked).isEmpty();
+        assertThat(probed).isEmpty();
     }
 
     @Test
     void a_voter_that_is_slow_or_down_keeps_its_connections() {
-        silent(Knock.ACCEPTED, Knock.REFUSED, Knock.ACCEPTED);
+        silent(ProbeResult.ACCEPTED, ProbeResult.REFUSED, ProbeResult.ACCEPTED);
 
-        assertThat(knocked).containsExactly("b", "b", "b");
-        assertThat(renewed).isEmpty();
+        assertThat(probed).containsExactly("b", "b", "b");
+        assertThat(reconnected).isEmpty();
     }
 
     @Test
-    void connections_are_made_anew_once_when_a_knock_gets_through_again() {
-        silent(Knock.LOST, Knock.LOST, Knock.REFUSED);
-        assertThat(renewed).isEmpty();
+    void reconnects_once_when_a_probe_succeeds_again() {
+        silent(ProbeResult.LOST, ProbeResult.LOST, ProbeResult.REFUSED);
+        assertThat(reconnected).isEmpty();
 
-        silent(Knock.ACCEPTED, Knock.ACCEPTED);
-        assertThat(renewed).containsExactly("b");
+        silent(ProbeResult.ACCEPTED, ProbeResult.ACCEPTED);
+        assertThat(reconnected).containsExactly("b");
     }
 
     @Test
-    void a_node_that_has_found_a_leader_meanwhile_renews_them_too() {
-        silent(Knock.LOST);
+    void reconnects_even_if_a_leader_was_found_meanwhile() {
+        silent(ProbeResult.LOST);
 
-        answer = Knock.ACCEPTED;
-        links.look(VOTERS, NOBODY, NOBODY);
+        answer = ProbeResult.ACCEPTED;
+        links.check(VOTERS, NONE, NONE);
 
-        assertThat(renewed).containsExactly("b");
+        assertThat(reconnected).containsExactly("b");
     }
 
     @Test
-    void a_follower_that_has_found_a_leader_at_once_renews_those_to_voters_who_were_out_of_reach_then() {
-        links.inTerm(3);
-        links.look(VOTERS, NOBODY, NOBODY);
-        assertThat(knocked).isEmpty();
+    void a_follower_reconnects_to_voters_that_were_unreachable_during_an_election() {
+        links.updateTerm(3);
+        links.check(VOTERS, NONE, NONE);
+        assertThat(probed).isEmpty();
 
-        answer = Knock.LOST;
-        links.inTerm(4);
-        links.look(VOTERS, NOBODY, NOBODY);
-        answer = Knock.ACCEPTED;
-        for (int look = 0; look < 3; look++) {
-            links.inTerm(4);
-            links.look(VOTERS, NOBODY, NOBODY);
+        answer = ProbeResult.LOST;
+        links.updateTerm(4);
+        links.check(VOTERS, NONE, NONE);
+        answer = ProbeResult.ACCEPTED;
+        for (int check = 0; check < 3; check++) {
+            links.updateTerm(4);
+            links.check(VOTERS, NONE, NONE);
         }
 
-        assertThat(knocked).containsExactlyInAnyOrder("b", "c", "b", "c");
-        assertThat(renewed).containsExactlyInAnyOrder("b", "c");
+        assertThat(probed).containsExactlyInAnyOrder("b", "c", "b", "c");
+        assertThat(reconnected).containsExactlyInAnyOrder("b", "c");
     }
 
     @Test
-    void a_voter_that_is_heard_again_or_has_left_is_forgotten() {
-        silent(Knock.LOST);
-        links.look(VOTERS, NOBODY, B);
-        silent(Knock.ACCEPTED, Knock.LOST);
-        links.look(List.of("c"), NOBODY, NOBODY);
+    void stops_probing_a_voter_that_responds_again_or_was_removed() {
+        silent(ProbeResult.LOST);
+        links.check(VOTERS, NONE, B);
+        silent(ProbeResult.ACCEPTED, ProbeResult.LOST);
+        links.check(List.of("c"), NONE, NONE);
 
-        assertThat(knocked).hasSize(3);
-        assertThat(renewed).isEmpty();
+        assertThat(probed).hasSize(3);
+        assertThat(reconnected).isEmpty();
     }
 
-    private void silent(Knock... answers) {
-        for (Knock next : answers) {
+    private void silent(ProbeResult... answers) {
+        for (ProbeResult next : answers) {
             answer = next;
-            links.look(VOTERS, B, NOBODY);
+            links.check(VOTERS, B, NONE);
         }
     }
 }

@@ -5,7 +5,7 @@ import static io.quorate.consensus.model.ClusterStates.NODE_B;
 import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static io.quorate.consensus.model.ClusterStates.data;
 import static io.quorate.consensus.ratis.RatisNodes.NODES;
-import static io.quorate.consensus.ratis.RatisNodes.PATIENCE;
+import static io.quorate.consensus.ratis.RatisNodes.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -40,7 +40,7 @@ class StoredFormatIT {
     }
 
     @Test
-    void a_node_that_stores_in_a_later_format_never_goes_back_also_when_a_leader_sends_it_an_earlier_snapshot()
+    void the_stored_format_never_decreases_even_if_the_leader_sends_an_older_format()
             throws Exception {
         try (RatisNodes nodes = new RatisNodes(root, RatisNodes.SOON_PURGED)) {
             nodes.startAll(NODES);
@@ -50,8 +50,8 @@ class StoredFormatIT {
             assertThat(nodes.log(node).format()).isEqualTo(ClusterState.FIRST_FORMAT_VERSION);
 
             nodes.log(node).storeInFormat(LATEST);
-            await().atMost(PATIENCE).until(() -> nodes.log(node).format() == LATEST);
-            assertThat(latestSnapshot(nodes, node).readers()).isEqualTo(LATEST);
+            await().atMost(TIMEOUT).until(() -> nodes.log(node).format() == LATEST);
+            assertThat(latestSnapshot(nodes, node).requiredFormat()).isEqualTo(LATEST);
             long before = latestSnapshot(nodes, node).applied().index();
 
             nodes.stop(node);
@@ -62,7 +62,7 @@ class StoredFormatIT {
 
             SnapshotFile.Content sent = latestSnapshot(nodes, node);
             assertThat(sent.applied().index()).isGreaterThan(before);
-            assertThat(sent.readers()).isEqualTo(LATEST);
+            assertThat(sent.requiredFormat()).isEqualTo(LATEST);
             assertThat(sent.applied().state().formatVersion()).isEqualTo(ClusterState.FIRST_FORMAT_VERSION);
         }
     }
@@ -75,7 +75,7 @@ class StoredFormatIT {
 
             nodes.awaitEqualStates(nodes.apply(new ClusterCommand.UseFormat(LATEST)));
 
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(nodes.all())
                             .allMatch(node -> nodes.log(node).format() == LATEST));
         }
@@ -83,7 +83,7 @@ class StoredFormatIT {
 
     @Test
     void a_format_that_the_leader_does_not_know_never_gets_into_the_log() throws Exception {
-        try (RatisNodes nodes = RatisNodes.founded(root, RatisNodes.TUNING)) {
+        try (RatisNodes nodes = RatisNodes.bootstrapped(root, RatisNodes.TUNING)) {
             NodeId leader = nodes.awaitLeader();
 
             ProposalOutcome outcome = nodes.propose(leader, new ClusterCommand.UseFormat(LATEST + 1));

@@ -27,39 +27,39 @@ class SubmissionsTest {
 
     @Test
     void an_answer_is_passed_on() throws Exception {
-        assertThat(get(submissions.ask(LONG, reason -> reason, answer -> answer.complete("yes"))))
+        assertThat(get(submissions.request(LONG, reason -> reason, answer -> answer.complete("yes"))))
                 .isEqualTo("yes");
     }
 
     @Test
-    void silence_is_answered_at_the_deadline() throws Exception {
-        assertThat(get(submissions.ask(SHORT, reason -> reason, answer -> {}))).isEqualTo("no outcome within 20 ms");
+    void a_request_without_a_response_completes_at_the_deadline() throws Exception {
+        assertThat(get(submissions.request(SHORT, reason -> reason, answer -> {}))).isEqualTo("no outcome within 20 ms");
     }
 
     @Test
-    void a_submission_that_blocks_holds_up_no_deadline_and_what_came_too_late_is_not_submitted() throws Exception {
+    void a_blocked_submission_delays_no_deadline_and_expired_requests_are_skipped() throws Exception {
         AtomicBoolean wasSubmitted = new AtomicBoolean();
         AtomicBoolean isBlocking = new AtomicBoolean();
         // On a busy machine the deadline may pass before the submission runs, so repeat until it has blocked the
         // thread.
         while (!isBlocking.get()) {
-            CompletableFuture<String> blocked = submissions.ask(SHORT, reason -> reason, answer -> {
+            CompletableFuture<String> blocked = submissions.request(SHORT, reason -> reason, answer -> {
                 isBlocking.set(true);
                 awaitRelease();
             });
             assertThat(get(blocked)).contains("no outcome");
         }
-        CompletableFuture<String> second = submissions.ask(SHORT, reason -> reason, answer -> wasSubmitted.set(true));
+        CompletableFuture<String> second = submissions.request(SHORT, reason -> reason, answer -> wasSubmitted.set(true));
 
         assertThat(get(second)).contains("no outcome");
         released.countDown();
-        get(submissions.ask(LONG, reason -> reason, answer -> answer.complete("third")));
+        get(submissions.request(LONG, reason -> reason, answer -> answer.complete("third")));
         assertThat(wasSubmitted).isFalse();
     }
 
     @Test
     void a_submission_that_throws_is_answered_with_its_reason() throws Exception {
-        CompletableFuture<String> answer = submissions.ask(LONG, reason -> reason, ignored -> {
+        CompletableFuture<String> answer = submissions.request(LONG, reason -> reason, ignored -> {
             throw new IllegalStateException("no server");
         });
 
@@ -67,21 +67,21 @@ class SubmissionsTest {
     }
 
     @Test
-    void closing_answers_whatever_is_open_and_whatever_comes_later() throws Exception {
-        CompletableFuture<String> open = submissions.ask(LONG, reason -> reason, answer -> {});
+    void closing_completes_pending_and_later_requests() throws Exception {
+        CompletableFuture<String> open = submissions.request(LONG, reason -> reason, answer -> {});
 
         submissions.close();
 
         assertThat(get(open)).contains("closed");
-        assertThat(get(submissions.ask(LONG, reason -> reason, answer -> answer.complete("yes"))))
+        assertThat(get(submissions.request(LONG, reason -> reason, answer -> answer.complete("yes"))))
                 .contains("closed");
     }
 
     @Test
-    void more_than_fit_are_answered_at_once() throws Exception {
+    void requests_beyond_the_queue_limit_fail_immediately() throws Exception {
         List<CompletableFuture<String>> answers = new ArrayList<>();
         for (int number = 0; number < 1100; number++) {
-            answers.add(submissions.ask(LONG, reason -> reason, answer -> awaitRelease()));
+            answers.add(submissions.request(LONG, reason -> reason, answer -> awaitRelease()));
         }
 
         assertThat(get(answers.get(answers.size() - 1))).contains("1000 submissions are waiting");

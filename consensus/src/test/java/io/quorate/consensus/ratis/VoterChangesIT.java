@@ -77,7 +77,7 @@ class VoterChangesIT {
     }
 
     @Test
-    void a_member_that_is_not_there_yet_holds_nobody_up() throws Exception {
+    void a_member_that_has_not_started_does_not_block_the_group() throws Exception {
         nodes.apply(add(new Member(NODE_C, data(NODE_C).kind(), "127.0.0.1:1", "c:1", "c:2", 50, 2)));
         nodes.apply(RENEWAL);
 
@@ -105,37 +105,37 @@ class VoterChangesIT {
      * never vote.
      */
     @Test
-    void a_node_that_runs_under_its_old_identity_is_not_taken_for_the_new_one() throws Exception {
+    void a_node_with_its_old_identity_is_not_mistaken_for_the_new_one() throws Exception {
         lead(NODE_A);
         nodes.apply(new ClusterCommand.AddMember(witnessUnder(2), Optional.of(WITNESS), "ops"));
 
         awaitVoters(NODE_A, 2);
 
-        awaitQuiet(2);
+        assertVotersStayAt(2);
     }
 
     /** The removal would leave two voters that must both agree, and one of them is down. */
     @Test
-    void nobody_is_removed_while_those_that_stay_are_no_majority() throws Exception {
+    void no_voter_is_removed_while_the_remaining_voters_lack_a_majority() throws Exception {
         lead(NODE_A);
         nodes.stop(NODE_B);
         nodes.apply(new ClusterCommand.RemoveMember(WITNESS, "ops"));
 
-        awaitQuiet(3);
+        assertVotersStayAt(3);
     }
 
     /**
      * Checks that the number of voters stays the same for long enough that the leader could detect a silent voter and
      * make a change.
      */
-    private void awaitQuiet(int voters) {
+    private void assertVotersStayAt(int voters) {
         await().during(Duration.ofSeconds(5))
-                .atMost(RatisNodes.PATIENCE)
+                .atMost(RatisNodes.TIMEOUT)
                 .until(() -> nodes.log(NODE_A).voters(), now -> now.equals(OptionalInt.of(voters)));
     }
 
     private void awaitVoters(NodeId at, int voters) {
-        await().atMost(RatisNodes.PATIENCE)
+        await().atMost(RatisNodes.TIMEOUT)
                 .until(() -> nodes.log(at).voters(), now -> now.equals(OptionalInt.of(voters)));
     }
 
@@ -154,10 +154,10 @@ class VoterChangesIT {
     }
 
     private void lead(NodeId node) throws Exception {
-        await().atMost(RatisNodes.PATIENCE)
+        await().atMost(RatisNodes.TIMEOUT)
                 .until(() -> nodes.log(nodes.awaitLeader())
                                 .transferLeadership(node, RatisNodes.DEADLINE)
-                                .get(RatisNodes.PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+                                .get(RatisNodes.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                         || nodes.awaitLeader().equals(node));
     }
 }

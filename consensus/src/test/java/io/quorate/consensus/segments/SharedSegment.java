@@ -28,7 +28,7 @@ public record SharedSegment(String id, String creator) {
      */
     private static final int SEGMENT_LINE = 6;
 
-    private static final int MOST_SECONDS = 30;
+    private static final int TIMEOUT_SECONDS = 30;
 
     /** Returns the segment that the lock file in this data directory names. */
     public static Optional<SharedSegment> of(Path dataDirectory) throws IOException {
@@ -40,7 +40,7 @@ public record SharedSegment(String id, String creator) {
         }
         // A server in single-user mode writes its process ID as a negative number.
         String pid = lines.get(0).strip().replace("-", "");
-        return words(lines.get(SEGMENT_LINE)).stream().skip(1).findFirst().map(id -> new SharedSegment(id, pid));
+        return columns(lines.get(SEGMENT_LINE)).stream().skip(1).findFirst().map(id -> new SharedSegment(id, pid));
     }
 
     /** Removes the segments of all killed servers in or below a directory that is about to be deleted. */
@@ -67,7 +67,7 @@ public record SharedSegment(String id, String creator) {
 
     private Optional<List<String>> row() throws IOException {
         return Files.readAllLines(ALL).stream()
-                .map(SharedSegment::words)
+                .map(SharedSegment::columns)
                 .filter(row ->
                         row.get(ID_COLUMN).equals(id) && row.get(CREATOR_COLUMN).equals(creator))
                 .findFirst();
@@ -76,14 +76,14 @@ public record SharedSegment(String id, String creator) {
     private void release() throws IOException {
         Process ipcrm =
                 new ProcessBuilder("ipcrm", "-m", id).redirectErrorStream(true).start();
-        ipcrm.onExit().orTimeout(MOST_SECONDS, TimeUnit.SECONDS).join();
+        ipcrm.onExit().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         if (exists()) {
             throw new IOException(
                     "could not remove " + this + ": " + new String(ipcrm.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
         }
     }
 
-    private static List<String> words(String line) {
+    private static List<String> columns(String line) {
         return List.of(line.strip().split(" +"));
     }
 }

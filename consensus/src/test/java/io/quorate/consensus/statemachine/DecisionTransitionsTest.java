@@ -35,7 +35,7 @@ class DecisionTransitionsTest {
     }
 
     @Test
-    void the_oldest_decisions_give_way_and_numbers_go_on() {
+    void the_oldest_decisions_are_dropped_and_numbering_continues() {
         ClusterState state = healthy();
         for (long number = 0; number <= DecisionLog.CAPACITY; number++) {
             state = applied(state, new RecordDecisions(number, List.of(number == 0 ? FIRST : SECOND)));

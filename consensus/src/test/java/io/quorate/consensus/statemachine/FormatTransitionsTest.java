@@ -31,7 +31,7 @@ class FormatTransitionsTest {
     }
 
     @Test
-    void the_cluster_goes_on_to_a_later_format_and_nothing_else_changes() {
+    void switching_to_a_later_format_changes_nothing_else() {
         ClusterState state = applied(healthy(), LATEST);
 
         assertThat(state.formatVersion()).isEqualTo(ClusterState.FORMAT_VERSION);
@@ -41,7 +41,7 @@ class FormatTransitionsTest {
     }
 
     @Test
-    void survivors_of_a_lost_majority_go_on_in_the_format_that_the_cluster_used() throws CodecException {
+    void a_quorum_recovery_keeps_the_format_version() throws CodecException {
         ClusterState last = applied(quorum(expired()), LATEST);
         ClusterCommand order =
                 new RecoverCluster(QuorumRecovery.recovered(last, Set.of(NODE_A, NODE_C), "ops"), "ops", 3, 4711);
@@ -52,12 +52,12 @@ class FormatTransitionsTest {
     }
 
     @Test
-    void there_is_no_way_back() {
+    void rejects_a_switch_to_an_earlier_format() {
         refused(applied(healthy(), LATEST), new UseFormat(1), Code.RECORDED_MEANWHILE);
     }
 
     @Test
-    void an_agent_that_does_not_know_the_format_stops_instead_of_judging_otherwise_than_the_others() {
+    void an_agent_that_does_not_support_the_format_stops_instead_of_diverging() {
         Transition transition = ClusterStateMachine.apply(healthy(), new UseFormat(ClusterState.FORMAT_VERSION + 1));
 
         assertThat(transition.breaksInvariant()).isTrue();
@@ -66,7 +66,7 @@ class FormatTransitionsTest {
     }
 
     @Test
-    void a_command_of_a_later_format_than_the_cluster_uses_is_refused_also_by_who_knows_it() {
+    void a_command_of_a_later_format_is_rejected_even_by_an_agent_that_supports_it() {
         ClusterState before = healthy()
                 .change()
                 .formatVersion(ClusterState.FIRST_FORMAT_VERSION - 1)

@@ -84,7 +84,7 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void the_grantee_is_not_behind_anybody_who_reported() {
+    void the_grantee_must_not_be_behind_any_promising_node() {
         applied(expired(), grant(expired(), NODE_B, at(NODE_B, "0/3000000"), at(NODE_C, "0/3000000")));
         applied(expired(), grant(expired(), NODE_B, at(NODE_C, "0/2FFFFFF"), at(NODE_B, "0/3000000")));
         refused(
@@ -120,7 +120,7 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void positions_say_nothing_before_there_was_a_primary() {
+    void promises_are_rejected_before_the_first_primary() {
         ClusterState state =
                 expired().change().systemIdentifier(Optional.empty()).build();
         refused(state, grant(state, NODE_B, at(NODE_B, "0/3000000")), Code.EVIDENCE_DOES_NOT_FIT);
@@ -154,7 +154,7 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void a_difference_that_overflows_is_no_small_difference() {
+    void an_overflowing_lsn_difference_is_not_treated_as_small() {
         ClusterState state = ended(position("FFFFFFFF/FFFFFFFF"));
         refused(state, grant(state, NODE_B, at(NODE_B, "0/1")), Code.BEHIND_EVIDENCE);
     }
@@ -167,7 +167,7 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void a_grantee_that_left_the_line_lacks_everything_since_the_fork_however_far_it_went() {
+    void a_diverged_grantee_lacks_all_wal_since_the_fork_regardless_of_its_lsn() {
         // Epoch 2 forked at 0/3000000 and wrote 96 MB. The diverged timeline of node-a extends further than that.
         ClusterState far = twoEpochs("0/9000000");
         refused(far, grant(far, NODE_A, at(NODE_A, position(2, "0/A000000"))), Code.BEHIND_EVIDENCE);
@@ -177,7 +177,7 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void a_grantee_on_a_timeline_that_nobody_reserved_is_refused() {
+    void rejects_a_grantee_on_an_unreserved_timeline() {
         ClusterState state = twoEpochs("0/3000400");
         refused(state, grant(state, NODE_A, at(NODE_A, position(9, "0/A000000"))), Code.BEHIND_EVIDENCE);
     }
@@ -201,7 +201,7 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void a_grant_that_came_to_nothing_does_not_lower_the_bar() {
+    void an_unused_grant_does_not_lower_the_required_wal_position() {
         ClusterState state = applied(
                 released(), grant(released(), NODE_B, at(NODE_B, "0/3000100")), new ExpireLease(EPOCH.next(), 0));
         refused(state, grant(state, NODE_C, at(NODE_C, "0/30000FF")), Code.BEHIND_EVIDENCE);
@@ -220,7 +220,7 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void an_operator_may_choose_a_node_whose_line_nobody_knows() {
+    void an_operator_may_choose_a_node_with_an_unknown_timeline_history() {
         ClusterState state = failoverTo(NODE_B, twoEpochs("0/3000400"));
         assertThat(loss(applied(state, choice(state, 1, NODE_B, at(NODE_B, position(9, "0/A000000"))))))
                 .isEqualTo(1);
@@ -249,14 +249,14 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void a_quorum_election_counts_only_the_recorded_lives_of_data_directories() {
+    void a_quorum_election_counts_only_the_recorded_incarnations() {
         ClusterState state = quorum(expired());
         Promise cloned = new Promise(NODE_C, position("0/3000000"), incarnation(NODE_C, 2), EPOCH.next());
         refused(state, grant(state, NODE_B, at(NODE_B, "0/3000000"), cloned), Code.TOO_FEW_PROMISES);
     }
 
     @Test
-    void a_promise_of_another_vacancy_counts_for_nothing() {
+    void rejects_a_promise_from_another_election() {
         ClusterState state = quorum(expired());
         Promise old = new Promise(NODE_C, position("0/3000000"), incarnation(NODE_C), EPOCH);
         List<Promise> promises = List.of(at(NODE_B, "0/3000000"), old);
@@ -291,7 +291,7 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void the_holder_of_the_last_established_epoch_needs_nobodys_promise_but_its_own() {
+    void the_holder_of_the_last_established_epoch_needs_only_its_own_promise() {
         ClusterState state = quorum(expired());
         applied(state, grant(state, NODE_A, at(NODE_A, "0/3000000")));
         applied(state, grant(state, NODE_B, at(NODE_A, "0/3000000"), at(NODE_B, "0/3000000")));
@@ -300,7 +300,7 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void the_last_holder_needs_nobodys_promise_but_its_own_also_when_its_epoch_was_not_established() {
+    void the_last_holder_needs_only_its_own_promise_even_if_its_epoch_was_not_established() {
         // node-b was elected for epoch 2 with enough promises, and failed before it accepted clients. The other nodes
         // have been cloned since.
         ClusterState state = lostBeforeItWasEstablished();
@@ -313,7 +313,7 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void a_last_holder_that_an_operator_has_chosen_is_not_chosen_again_by_itself() {
+    void a_holder_from_a_manual_failover_is_not_reelected_on_its_own_promise() {
         ClusterState asked = failoverTo(NODE_B, quorum(expired()));
         Epoch second = EPOCH.next();
         ClusterState state =
@@ -323,7 +323,7 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void once_its_epoch_was_established_only_the_record_says_who_holds_everything() {
+    void once_an_epoch_is_established_only_its_sync_record_counts() {
         ClusterState state = lostBeforeItWasEstablished();
         SyncReplication record = new SyncReplication(
                 EPOCH.next(), NODE_B, incarnation(NODE_B, 2), Map.of(NODE_C, incarnation(NODE_C)), 1, 1);
@@ -357,7 +357,7 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void an_epoch_that_was_not_established_leaves_the_promises_of_the_one_before_in_force() {
+    void the_previous_sync_record_stays_in_effect_if_an_epoch_was_not_established() {
         // node-b was promoted in epoch 2, and failed before it accepted clients.
         ClusterState state = quorum(twoEpochs("0/3000400"));
         refused(state, grant(state, NODE_C, at(NODE_C, "0/3000000")), Code.TOO_FEW_PROMISES);
@@ -417,7 +417,7 @@ class GrantEvidenceTest {
     }
 
     @Test
-    void a_member_in_maintenance_is_chosen_only_where_the_choice_rests_on_it_and_that_ends_it() {
+    void a_member_entering_maintenance_is_elected_only_while_relied_on_and_the_grant_ends_maintenance() {
         ClusterState free = expired()
                 .change()
                 .members(List.of(data(NODE_A), inMaintenance(NODE_B), data(NODE_C)))

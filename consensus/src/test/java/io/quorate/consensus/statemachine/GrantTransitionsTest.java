@@ -7,7 +7,7 @@ import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static io.quorate.consensus.model.ClusterStates.WITNESS;
 import static io.quorate.consensus.model.ClusterStates.data;
 import static io.quorate.consensus.model.ClusterStates.expired;
-import static io.quorate.consensus.model.ClusterStates.founded;
+import static io.quorate.consensus.model.ClusterStates.bootstrapped;
 import static io.quorate.consensus.model.ClusterStates.healthy;
 import static io.quorate.consensus.model.ClusterStates.incarnation;
 import static io.quorate.consensus.model.ClusterStates.position;
@@ -78,7 +78,7 @@ class GrantTransitionsTest {
     }
 
     @Test
-    void a_grant_on_promises_says_that_its_holder_has_everything_and_an_operators_choice_does_not() {
+    void an_election_records_completeness_and_a_manual_failover_does_not() {
         ClusterState vacant = quorum(expired());
         List<Promise> promises = List.of(
                 new Promise(NODE_B, position("0/3000000"), incarnation(NODE_B), NEXT),
@@ -128,7 +128,7 @@ class GrantTransitionsTest {
 
     @Test
     void only_a_data_member_is_granted() {
-        ClusterState state = founded()
+        ClusterState state = bootstrapped()
                 .change()
                 .members(List.of(data(NODE_A), witness(WITNESS)))
                 .build();
@@ -147,7 +147,7 @@ class GrantTransitionsTest {
 
     @Test
     void the_first_primary_is_granted_without_positions() {
-        ClusterState state = applied(founded(), firstPrimary(NODE_A, EPOCH));
+        ClusterState state = applied(bootstrapped(), firstPrimary(NODE_A, EPOCH));
         assertThat(state.lease().orElseThrow().holder()).isEqualTo(NODE_A);
         assertThat(state.lease().orElseThrow().predecessor()).isEmpty();
     }
@@ -156,7 +156,7 @@ class GrantTransitionsTest {
     void there_is_no_first_primary_once_the_system_identifier_is_known() {
         refused(expired(), firstPrimary(NODE_A, NEXT), Code.EVIDENCE_DOES_NOT_FIT);
         ClusterState recorded = applied(
-                founded(),
+                bootstrapped(),
                 firstPrimary(NODE_A, EPOCH),
                 new RecordSystemIdentifier(NODE_A, EPOCH, 7),
                 new ExpireLease(EPOCH, 0));
@@ -164,15 +164,15 @@ class GrantTransitionsTest {
     }
 
     @Test
-    void a_first_primary_that_came_to_nothing_can_be_another_one() {
-        ClusterState state = applied(founded(), firstPrimary(NODE_A, EPOCH), new ExpireLease(EPOCH, 0));
+    void another_node_can_be_first_primary_after_an_unused_grant() {
+        ClusterState state = applied(bootstrapped(), firstPrimary(NODE_A, EPOCH), new ExpireLease(EPOCH, 0));
         applied(state, firstPrimary(NODE_B, NEXT));
     }
 
     @Test
     void after_a_timeline_was_reserved_only_the_same_node_is_first() {
         ClusterState state = applied(
-                founded(),
+                bootstrapped(),
                 firstPrimary(NODE_A, EPOCH),
                 new RenewLease(NODE_A, EPOCH, Optional.empty(), Optional.empty()),
                 new ReserveTimeline(NODE_A, EPOCH, new Timeline(2)),

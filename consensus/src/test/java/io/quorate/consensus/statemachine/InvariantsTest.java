@@ -8,7 +8,7 @@ import static io.quorate.consensus.model.ClusterStates.TIMELINE;
 import static io.quorate.consensus.model.ClusterStates.WITNESS;
 import static io.quorate.consensus.model.ClusterStates.data;
 import static io.quorate.consensus.model.ClusterStates.expired;
-import static io.quorate.consensus.model.ClusterStates.founded;
+import static io.quorate.consensus.model.ClusterStates.bootstrapped;
 import static io.quorate.consensus.model.ClusterStates.healthy;
 import static io.quorate.consensus.model.ClusterStates.paused;
 import static io.quorate.consensus.model.ClusterStates.resuming;
@@ -46,7 +46,7 @@ class InvariantsTest {
         return new Promotion(epoch, number, holder, new Timeline(timeline), new Timeline(parent), FORK, "rule C7", 0);
     }
 
-    private static void broken(ClusterState before, StateBuilder after, String sentence) {
+    private static void assertViolation(ClusterState before, StateBuilder after, String sentence) {
         assertThat(Invariants.violations(before, after.build()))
                 .anySatisfy(each -> assertThat(each).contains(sentence));
     }
@@ -66,97 +66,97 @@ class InvariantsTest {
 
     @Test
     void a_state_that_does_not_change_breaks_nothing() {
-        for (ClusterState state : List.of(ClusterState.EMPTY, founded(), healthy(), expired(), paused(), resuming())) {
+        for (ClusterState state : List.of(ClusterState.EMPTY, bootstrapped(), healthy(), expired(), paused(), resuming())) {
             assertThat(Invariants.violations(state, state)).isEmpty();
         }
     }
 
     @Test
     void epochs_grow_by_one() {
-        broken(healthy(), healthy().change().lastEpoch(Epoch.NONE), "the epoch went from 1 to 0");
-        broken(healthy(), healthy().change().lastEpoch(NEXT.next()), "the epoch went from 1 to 3");
-        broken(expired(), expired().change().lastEpoch(NEXT), "granted to nobody");
+        assertViolation(healthy(), healthy().change().lastEpoch(Epoch.NONE), "the epoch went from 1 to 0");
+        assertViolation(healthy(), healthy().change().lastEpoch(NEXT.next()), "the epoch went from 1 to 3");
+        assertViolation(expired(), expired().change().lastEpoch(NEXT), "granted to nobody");
     }
 
     @Test
     void an_epoch_is_granted_neither_over_a_live_lease_nor_in_a_pause() {
         Optional<Lease> next = Optional.of(lease(NODE_B, NEXT, 6, 0));
-        broken(healthy(), healthy().change().lastEpoch(NEXT).lease(next), "over a live lease");
+        assertViolation(healthy(), healthy().change().lastEpoch(NEXT).lease(next), "over a live lease");
         ClusterState pausedVacancy = expired()
                 .change()
                 .pause(new PauseState(PauseState.Kind.PAUSED, 0, "ops"))
                 .build();
-        broken(pausedVacancy, pausedVacancy.change().lastEpoch(NEXT).lease(next), "in a pause");
+        assertViolation(pausedVacancy, pausedVacancy.change().lastEpoch(NEXT).lease(next), "in a pause");
     }
 
     @Test
     void an_epoch_has_one_holder_and_an_ended_lease_stays_ended() {
-        broken(healthy(), healthy().change().lease(Optional.of(lease(NODE_B, EPOCH, 6, 5))), "two holders");
-        broken(expired(), expired().change().lease(healthy().lease()), "has come back");
+        assertViolation(healthy(), healthy().change().lease(Optional.of(lease(NODE_B, EPOCH, 6, 5))), "two holders");
+        assertViolation(expired(), expired().change().lease(healthy().lease()), "has come back");
     }
 
     @Test
     void the_holder_is_a_data_member_in_the_last_epoch() {
-        ClusterState state = founded()
+        ClusterState state = bootstrapped()
                 .change()
                 .members(List.of(data(NODE_A), witness(WITNESS)))
                 .build();
-        broken(
+        assertViolation(
                 state,
                 state.change().lastEpoch(EPOCH).lease(Optional.of(lease(WITNESS, EPOCH, 6, 0))),
                 "not a data member");
-        broken(healthy(), healthy().change().lease(Optional.of(lease(NODE_A, NEXT, 6, 5))), "the last epoch is 1");
+        assertViolation(healthy(), healthy().change().lease(Optional.of(lease(NODE_A, NEXT, 6, 5))), "the last epoch is 1");
     }
 
     @Test
     void renewals_and_durations_do_not_shrink_within_an_epoch() {
-        broken(healthy(), healthy().change().lease(Optional.of(lease(NODE_A, EPOCH, 6, 4))), "from 5 to 4");
-        broken(healthy(), healthy().change().lease(Optional.of(lease(NODE_A, EPOCH, 6, 7))), "from 5 to 7");
-        broken(healthy(), healthy().change().lease(Optional.of(lease(NODE_A, EPOCH, 5, 6))), "shortened");
+        assertViolation(healthy(), healthy().change().lease(Optional.of(lease(NODE_A, EPOCH, 6, 4))), "from 5 to 4");
+        assertViolation(healthy(), healthy().change().lease(Optional.of(lease(NODE_A, EPOCH, 6, 7))), "from 5 to 7");
+        assertViolation(healthy(), healthy().change().lease(Optional.of(lease(NODE_A, EPOCH, 5, 6))), "shortened");
     }
 
     @Test
-    void there_is_a_lease_or_a_vacancy_and_never_both() {
-        broken(healthy(), healthy().change().vacancy(expired().vacancy()), "do not exclude each other");
-        broken(healthy(), healthy().change().lease(Optional.empty()), "do not exclude each other");
-        broken(founded(), founded().change().vacancy(expired().vacancy()), "do not exclude each other");
+    void a_current_lease_and_an_ended_lease_record_exclude_each_other() {
+        assertViolation(healthy(), healthy().change().vacancy(expired().vacancy()), "do not exclude each other");
+        assertViolation(healthy(), healthy().change().lease(Optional.empty()), "do not exclude each other");
+        assertViolation(bootstrapped(), bootstrapped().change().vacancy(expired().vacancy()), "do not exclude each other");
     }
 
     @Test
-    void what_was_founded_stays() {
-        broken(healthy(), healthy().change().cluster("invoices"), "name has changed");
-        broken(healthy(), healthy().change().members(List.of(data(NODE_A))), "members have changed");
-        broken(healthy(), healthy().change().systemIdentifier(Optional.of(1L)), "system identifier has changed");
-        broken(healthy(), healthy().change().systemIdentifier(Optional.empty()), "system identifier has changed");
+    void the_cluster_name_members_and_system_identifier_cannot_change_arbitrarily() {
+        assertViolation(healthy(), healthy().change().cluster("invoices"), "name has changed");
+        assertViolation(healthy(), healthy().change().members(List.of(data(NODE_A))), "members have changed");
+        assertViolation(healthy(), healthy().change().systemIdentifier(Optional.of(1L)), "system identifier has changed");
+        assertViolation(healthy(), healthy().change().systemIdentifier(Optional.empty()), "system identifier has changed");
     }
 
     @Test
     void timelines_strictly_grow() {
-        broken(healthy(), healthy().change().lastTimeline(Optional.empty()), "last reserved timeline");
-        broken(
+        assertViolation(healthy(), healthy().change().lastTimeline(Optional.empty()), "last reserved timeline");
+        assertViolation(
                 healthy(),
                 healthy().change().lastTimeline(Optional.of(new ReservedTimeline(EPOCH, new Timeline(1)))),
                 "last reserved timeline");
-        broken(healthy(), with(promotion(EPOCH, 2, NODE_A, 2, 1)), "timeline 2 follows 2");
-        broken(healthy(), with(promotion(EPOCH, 2, NODE_A, 3, 3)), "not younger than its parent");
+        assertViolation(healthy(), with(promotion(EPOCH, 2, NODE_A, 2, 1)), "timeline 2 follows 2");
+        assertViolation(healthy(), with(promotion(EPOCH, 2, NODE_A, 3, 3)), "not younger than its parent");
     }
 
     @Test
     void a_promotion_belongs_to_the_live_lease_and_is_counted() {
-        broken(healthy(), with(promotion(EPOCH, 2, NODE_B, 3, 2)), "without holding its lease");
-        broken(healthy(), with(promotion(EPOCH, 2, NODE_B, 3, 2)), "promotions of node-a and node-b");
-        broken(healthy(), with(promotion(EPOCH, 3, NODE_A, 3, 2)), "not counted");
-        broken(healthy(), with(promotion(NEXT, 2, NODE_B, 3, 2)), "has number 2");
-        broken(healthy(), with(promotion(Epoch.NONE, 1, NODE_A, 3, 2)), "follows one of epoch 1");
+        assertViolation(healthy(), with(promotion(EPOCH, 2, NODE_B, 3, 2)), "without holding its lease");
+        assertViolation(healthy(), with(promotion(EPOCH, 2, NODE_B, 3, 2)), "promotions of node-a and node-b");
+        assertViolation(healthy(), with(promotion(EPOCH, 3, NODE_A, 3, 2)), "not counted");
+        assertViolation(healthy(), with(promotion(NEXT, 2, NODE_B, 3, 2)), "has number 2");
+        assertViolation(healthy(), with(promotion(Epoch.NONE, 1, NODE_A, 3, 2)), "follows one of epoch 1");
         StateBuilder notReserved =
                 with(promotion(EPOCH, 2, NODE_A, 3, 2)).lastTimeline(healthy().lastTimeline());
-        broken(healthy(), notReserved, "was not reserved");
+        assertViolation(healthy(), notReserved, "was not reserved");
     }
 
     @Test
     void the_history_is_only_added_to_and_bounded() {
-        broken(healthy(), healthy().change().history(List.of()), "rewritten");
-        broken(
+        assertViolation(healthy(), healthy().change().history(List.of()), "rewritten");
+        assertViolation(
                 healthy(),
                 healthy().change().history(List.of(promotion(EPOCH, 1, NODE_A, TIMELINE.number(), 1))),
                 "rewritten");
@@ -164,32 +164,32 @@ class InvariantsTest {
         for (int i = 0; i <= ClusterState.MAX_HISTORY; i++) {
             long1001.add(promotion(EPOCH, i + 1, NODE_A, i + 2L, i + 1L));
         }
-        broken(healthy(), healthy().change().history(long1001), "has 1001 entries");
+        assertViolation(healthy(), healthy().change().history(long1001), "has 1001 entries");
     }
 
     @Test
     void resumes_and_switchovers_are_counted_upwards() {
-        broken(resuming(), resuming().change().pause(PauseState.NOT_PAUSED), "resume number");
+        assertViolation(resuming(), resuming().change().pause(PauseState.NOT_PAUSED), "resume number");
         ClusterState switching = switchingOver(Switchover.Kind.SWITCHOVER);
-        broken(switching, switching.change().lastSwitchoverId(0), "count has shrunk");
-        broken(switching, switching.change().lastSwitchoverId(2), "not the last one");
-        broken(switching, switching.change().pause(paused().pause()), "pending in a pause");
-        broken(expired(), expired().change().pause(resuming().pause()), "there is none");
+        assertViolation(switching, switching.change().lastSwitchoverId(0), "count has shrunk");
+        assertViolation(switching, switching.change().lastSwitchoverId(2), "not the last one");
+        assertViolation(switching, switching.change().pause(paused().pause()), "pending in a pause");
+        assertViolation(expired(), expired().change().pause(resuming().pause()), "there is none");
     }
 
     @Test
-    void a_broken_invariant_is_a_value_that_says_so_and_the_state_stays() {
-        ClusterState sick = healthy().change().vacancy(expired().vacancy()).build();
-        Transition transition = ClusterStateMachine.apply(sick, new Observe());
+    void a_violated_invariant_is_returned_as_a_value_and_the_state_is_unchanged() {
+        ClusterState invalid = healthy().change().vacancy(expired().vacancy()).build();
+        Transition transition = ClusterStateMachine.apply(invalid, new Observe());
         assertThat(transition.breaksInvariant()).isTrue();
         assertThat(transition.isApplied()).isFalse();
-        assertThat(transition.state()).isSameAs(sick);
+        assertThat(transition.state()).isSameAs(invalid);
         assertThat(transition.rejection().orElseThrow().code()).isEqualTo(Code.INVARIANT_BROKEN);
         assertThat(transition.rejection().orElseThrow().detail()).contains("do not exclude each other");
     }
 
     @Test
-    void a_fault_while_applying_is_a_value_too() {
+    void an_error_while_applying_is_returned_as_a_value() {
         ClusterState last =
                 expired().change().lastEpoch(new Epoch(Long.MAX_VALUE)).build();
         Transition transition = ClusterStateMachine.apply(last, new Observe());

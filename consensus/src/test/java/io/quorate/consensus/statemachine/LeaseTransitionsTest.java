@@ -60,7 +60,7 @@ class LeaseTransitionsTest {
     }
 
     @Test
-    void a_renewal_counts_one_more() {
+    void renewal_increments_the_renewal_count() {
         assertThat(lease(applied(healthy(), renew())).renewals()).isEqualTo(6);
     }
 
@@ -70,60 +70,60 @@ class LeaseTransitionsTest {
     }
 
     @Test
-    void a_renewal_brings_the_position_forward() {
+    void renewal_advances_the_wal_position() {
         var renewal = new RenewLease(NODE_A, EPOCH, Optional.of(position("0/4000000")), Optional.empty());
         assertThat(lease(applied(healthy(), renewal)).position()).contains(position("0/4000000"));
     }
 
     @Test
-    void a_renewal_without_a_position_leaves_the_last_one() {
+    void renewal_without_a_position_keeps_the_last_position() {
         assertThat(lease(applied(healthy(), renew())).position()).contains(position("0/3000000"));
     }
 
     @Test
-    void a_renewal_for_longer_counts_until_the_usual_one_is_back() {
-        ClusterState away = applied(latest(healthy()), renewFor(5, 30));
-        assertThat(lease(away).duration()).isEqualTo(Duration.ofSeconds(30));
-        assertThat(lease(applied(away, renew())).duration())
+    void extended_duration_applies_until_a_renewal_restores_the_normal_one() {
+        ClusterState extended = applied(latest(healthy()), renewFor(5, 30));
+        assertThat(lease(extended).duration()).isEqualTo(Duration.ofSeconds(30));
+        assertThat(lease(applied(extended, renew())).duration())
                 .as("the holder may still rely on the extended duration")
                 .isEqualTo(Duration.ofSeconds(30));
-        assertThat(lease(applied(away, renewFor(6, 6))).duration()).isEqualTo(Duration.ofSeconds(6));
+        assertThat(lease(applied(extended, renewFor(6, 6))).duration()).isEqualTo(Duration.ofSeconds(6));
     }
 
     @Test
-    void a_renewal_for_less_than_the_one_before_and_more_than_usual_is_no_fault_of_the_log() {
-        ClusterState away = applied(latest(healthy()), renewFor(5, 30));
-        assertThat(ClusterStateMachine.apply(away, renewFor(6, 20)).breaksInvariant())
+    void shortening_an_extended_duration_breaks_no_invariant() {
+        ClusterState extended = applied(latest(healthy()), renewFor(5, 30));
+        assertThat(ClusterStateMachine.apply(extended, renewFor(6, 20)).breaksInvariant())
                 .as("a broken invariant would fence every node that applies this command")
                 .isFalse();
     }
 
     @Test
-    void a_renewal_for_less_is_refused_after_another_renewal_that_may_have_given_a_later_deadline() {
-        ClusterState away = applied(latest(healthy()), renewFor(5, 30));
-        refused(away, renewFor(5, 6), Code.RENEWED_MEANWHILE);
+    void shorter_renewal_is_refused_after_a_concurrent_renewal_with_a_later_deadline() {
+        ClusterState extended = applied(latest(healthy()), renewFor(5, 30));
+        refused(extended, renewFor(5, 6), Code.RENEWED_MEANWHILE);
     }
 
     @Test
-    void a_renewal_for_as_long_or_longer_counts_after_others_that_were_under_way() {
+    void equal_or_longer_renewal_is_accepted_after_concurrent_renewals() {
         assertThat(lease(applied(latest(healthy()), renew(), renewFor(5, 6), renewFor(5, 30)))
                         .duration())
                 .isEqualTo(Duration.ofSeconds(30));
     }
 
     @Test
-    void no_renewal_counts_for_less_than_the_settings_say() {
+    void renewal_is_never_shorter_than_the_configured_duration() {
         assertThat(lease(applied(latest(healthy()), renewFor(5, 1))).duration()).isEqualTo(Duration.ofSeconds(6));
     }
 
     @Test
-    void in_a_pause_no_renewal_has_a_duration_of_its_own() {
+    void renewal_with_a_custom_duration_is_refused_while_paused() {
         refused(latest(paused()), renewFor(5, 30), Code.PAUSED);
         refused(latest(resuming()), renewFor(5, 30), Code.PAUSED);
     }
 
     @Test
-    void a_longer_duration_counts_from_the_next_renewal() {
+    void longer_configured_duration_applies_from_the_next_renewal() {
         ClusterState longer = withLeaseDuration(20);
         assertThat(lease(longer).duration()).isEqualTo(Duration.ofSeconds(6));
         assertThat(lease(applied(longer, renew())).duration()).isEqualTo(Duration.ofSeconds(20));
@@ -148,7 +148,7 @@ class LeaseTransitionsTest {
     }
 
     @Test
-    void a_renewal_that_names_the_number_of_the_resume_ends_it() {
+    void renewal_with_the_resume_number_completes_the_resume() {
         ClusterState state = applied(resuming(), new RenewLease(NODE_A, EPOCH, Optional.empty(), Optional.of(1L)));
         assertThat(state.pause().kind()).isEqualTo(Kind.RUNNING);
         assertThat(state.pause().resumeNumber()).isEqualTo(1);
@@ -156,7 +156,7 @@ class LeaseTransitionsTest {
     }
 
     @Test
-    void any_other_renewal_counts_and_leaves_the_resume_as_it_is() {
+    void renewal_without_the_resume_number_leaves_the_resume_pending() {
         ClusterState without = applied(resuming(), renew());
         ClusterState other = applied(resuming(), new RenewLease(NODE_A, EPOCH, Optional.empty(), Optional.of(2L)));
         for (ClusterState state : new ClusterState[] {without, other}) {
@@ -172,7 +172,7 @@ class LeaseTransitionsTest {
     }
 
     @Test
-    void a_release_with_a_final_position_leaves_a_vacancy_that_knows_where_the_wal_ends() {
+    void release_with_a_final_position_records_the_end_of_the_wal() {
         var release = new ReleaseLease(
                 NODE_A, EPOCH, 5, Optional.of(position("0/3000100")), Optional.of(NODE_B), "switchover");
         ClusterState state = applied(healthy(), release);
@@ -231,7 +231,7 @@ class LeaseTransitionsTest {
     }
 
     @Test
-    void an_expiry_leaves_a_vacancy_with_the_position_of_the_last_renewal() {
+    void expiry_records_the_position_of_the_last_renewal() {
         ClusterState state = applied(healthy(), new ExpireLease(EPOCH, 5));
         assertThat(state.lease()).isEmpty();
         Vacancy vacancy = state.vacancy().orElseThrow();
@@ -266,7 +266,7 @@ class LeaseTransitionsTest {
     }
 
     @Test
-    void a_holder_that_was_never_promoted_leaves_the_position_that_it_had_found() {
+    void holder_that_was_never_promoted_leaves_the_previous_position_unchanged() {
         WalPosition known = position("0/3000000");
         ClusterState notFinal = applied(grantedToB(expired()), new ExpireLease(EPOCH.next(), 0));
         assertThat(notFinal.vacancy().orElseThrow().position()).contains(known);

@@ -73,7 +73,7 @@ class MemberTransitionsTest {
     }
 
     @Test
-    void nobody_joins_while_there_is_nobody_to_get_the_data_from() {
+    void no_node_joins_while_there_is_no_lease_holder() {
         refused(expired(), add(data(NODE_D).withRaftIncarnation(2)), Code.NO_LEASE);
     }
 
@@ -91,7 +91,7 @@ class MemberTransitionsTest {
     }
 
     @Test
-    void who_left_and_comes_back_is_not_taken_for_the_one_before() {
+    void removed_node_rejoins_only_with_a_new_raft_incarnation() {
         ClusterState without = applied(withoutC(), new RemoveMember(NODE_C, "ops"));
 
         refused(without, add(data(NODE_C)), Code.MEMBER_EXISTS);
@@ -100,7 +100,7 @@ class MemberTransitionsTest {
     }
 
     @Test
-    void a_name_comes_back_to_its_own_machine_only() {
+    void node_name_is_reused_only_with_the_same_addresses() {
         ClusterState without = applied(withoutC(), new RemoveMember(NODE_C, "ops"));
         Member elsewhere = new Member(NODE_C, data(NODE_C).kind(), "new:1", "new:2", "new:3", 50, 2);
 
@@ -109,7 +109,7 @@ class MemberTransitionsTest {
     }
 
     @Test
-    void what_ratis_cannot_dial_is_no_address() {
+    void rejects_a_raft_address_that_ratis_cannot_use() {
         for (String raft : List.of("c:07401", "c", "c:70000", "")) {
             refused(
                     quorum(healthy()),
@@ -119,7 +119,7 @@ class MemberTransitionsTest {
     }
 
     @Test
-    void who_is_needed_stays() {
+    void refuses_to_remove_a_member_that_is_still_needed() {
         ClusterState state = withoutC();
 
         refused(state, new RemoveMember(NODE_A, "ops"), Code.LEASE_IS_HELD);
@@ -130,7 +130,7 @@ class MemberTransitionsTest {
     }
 
     @Test
-    void a_witness_leaves_at_any_time() {
+    void witness_can_be_removed_at_any_time() {
         ClusterState vacant = expired()
                 .change()
                 .members(List.of(data(NODE_A), data(NODE_B), witness(WITNESS)))
@@ -144,7 +144,7 @@ class MemberTransitionsTest {
     }
 
     @Test
-    void a_member_gets_another_part_to_play_and_keeps_what_is_not_named() {
+    void member_change_keeps_the_attributes_that_it_does_not_set() {
         Member.Change never = Member.Change.of(NODE_A).withPriority(0);
         Member.Change notWaitedFor = Member.Change.of(NODE_A).withMayAcknowledge(false);
 
@@ -157,7 +157,7 @@ class MemberTransitionsTest {
     }
 
     @Test
-    void maintenance_begins_when_nothing_rests_on_the_node_any_more() {
+    void maintenance_begins_when_no_write_depends_on_the_node() {
         ClusterState asked = applied(quorum(healthy()), maintenance(NODE_C, true));
         assertThat(asked.isInMaintenance(NODE_C)).as("a write may wait for it").isFalse();
 
@@ -169,7 +169,7 @@ class MemberTransitionsTest {
     }
 
     @Test
-    void who_holds_the_lease_or_is_to_does_not_go_into_maintenance() {
+    void lease_holder_and_switchover_target_cannot_enter_maintenance() {
         refused(withoutC(), maintenance(NODE_A, true), Code.LEASE_IS_HELD);
         refused(switchingOver(Switchover.Kind.SWITCHOVER), maintenance(NODE_B, true), Code.SWITCHOVER_PENDING);
         assertThat(applied(expired(), maintenance(NODE_A, true)).isInMaintenance(NODE_A))
@@ -178,7 +178,7 @@ class MemberTransitionsTest {
     }
 
     @Test
-    void a_record_of_the_standbys_that_comes_after_a_change_of_who_may_count_is_too_late() {
+    void sync_record_is_refused_after_standby_eligibility_has_changed() {
         ClusterState alone = quorum(healthy())
                 .change()
                 .sync(Optional.of(established(Map.of(), 0)))
@@ -193,7 +193,7 @@ class MemberTransitionsTest {
     }
 
     @Test
-    void nobody_is_to_take_over_who_is_to_go_into_maintenance() {
+    void node_entering_maintenance_cannot_be_a_switchover_target() {
         ClusterState state = applied(withoutC(), maintenance(NODE_C, true));
 
         refused(

@@ -22,7 +22,7 @@ class PauseTransitionsTest {
     private static final ResumeCluster RESUME = new ResumeCluster("ops");
 
     @Test
-    void a_pause_is_recorded_with_who_asked_for_it() {
+    void pause_records_the_requester() {
         assertThat(applied(healthy(), PAUSE).pause()).isEqualTo(new PauseState(Kind.PAUSED, 0, "ops"));
         assertThat(applied(expired(), PAUSE).pause().kind()).isEqualTo(Kind.PAUSED);
     }
@@ -33,7 +33,7 @@ class PauseTransitionsTest {
     }
 
     @Test
-    void a_cluster_that_switches_over_is_not_paused() {
+    void pause_is_refused_during_a_switchover() {
         refused(switchingOver(Switchover.Kind.SWITCHOVER), PAUSE, Code.SWITCHOVER_PENDING);
     }
 
@@ -50,7 +50,7 @@ class PauseTransitionsTest {
     }
 
     @Test
-    void a_resume_without_a_holder_waits_for_nobody() {
+    void resume_without_a_holder_completes_immediately() {
         var state = applied(expired(), PAUSE, RESUME);
         assertThat(state.pause()).isEqualTo(new PauseState(Kind.RUNNING, 1, ""));
     }

@@ -63,7 +63,7 @@ class PromotionTransitionsTest {
     }
 
     @Test
-    void the_holder_reserves_a_timeline_that_nobody_had_before() {
+    void holder_reserves_an_unused_timeline() {
         ClusterState state = applied(healthy(), reserve(NODE_A, EPOCH, 3));
         assertThat(state.lastTimeline()).contains(new ReservedTimeline(EPOCH, new Timeline(3)));
         assertThat(applied(state, reserve(NODE_A, EPOCH, 9)).lastTimeline())
@@ -146,7 +146,7 @@ class PromotionTransitionsTest {
     }
 
     @Test
-    void a_promoted_holder_that_is_lost_before_its_next_renewal_leaves_its_fork() {
+    void fork_point_is_the_last_position_of_a_holder_lost_right_after_promotion() {
         ClusterState state = applied(
                 grantedAndRenewed(expired(), NODE_B, "0/3000000"),
                 reserve(NODE_B, NEXT, 3),
@@ -167,7 +167,7 @@ class PromotionTransitionsTest {
     }
 
     @Test
-    void the_wished_promotion_ends_the_switchover_well() {
+    void promotion_of_the_target_completes_the_switchover() {
         ClusterState over = applied(switchingOver(Switchover.Kind.SWITCHOVER), new ExpireLease(EPOCH, 5));
         ClusterState state = applied(
                 grantedAndRenewed(over, NODE_B, "0/3000000"), reserve(NODE_B, NEXT, 3), report(NODE_B, NEXT, 3, 2));

@@ -8,7 +8,7 @@ import static io.quorate.consensus.model.ClusterStates.TIMELINE;
 import static io.quorate.consensus.model.ClusterStates.WITNESS;
 import static io.quorate.consensus.model.ClusterStates.data;
 import static io.quorate.consensus.model.ClusterStates.expired;
-import static io.quorate.consensus.model.ClusterStates.founded;
+import static io.quorate.consensus.model.ClusterStates.bootstrapped;
 import static io.quorate.consensus.model.ClusterStates.healthy;
 import static io.quorate.consensus.model.ClusterStates.incarnation;
 import static io.quorate.consensus.model.ClusterStates.paused;
@@ -75,7 +75,7 @@ class QuorumRecoveryTest {
     }
 
     @Test
-    void it_begins_beyond_every_epoch_that_the_lost_majority_can_have_granted() {
+    void recovery_starts_above_every_epoch_that_the_lost_majority_may_have_granted() {
         ClusterState recovered = withoutA();
 
         assertThat(recovered.lastEpoch()).isEqualTo(FIRST);
@@ -86,7 +86,7 @@ class QuorumRecoveryTest {
     }
 
     @Test
-    void nobody_holds_the_lease_and_only_survivors_are_members() {
+    void recovered_state_has_no_lease_holder_and_only_survivors_as_members() {
         ClusterState recovered = withoutA();
 
         assertThat(recovered.members().keySet()).containsExactly(NODE_B, NODE_C);
@@ -97,10 +97,10 @@ class QuorumRecoveryTest {
     }
 
     @Test
-    void what_an_operator_had_asked_of_the_lost_cluster_is_over() {
+    void recovery_clears_a_pause_and_a_pending_switchover() {
         assertThat(QuorumRecovery.recovered(paused(), Set.of(NODE_A, NODE_C), "ops")
                         .pause()
-                        .holdsDecisions())
+                        .blocksLeaseChanges())
                 .isFalse();
         ClusterState asked = switchingOver(Switchover.Kind.SWITCHOVER);
         assertThat(QuorumRecovery.recovered(asked, Set.of(NODE_A, NODE_C), "ops")
@@ -109,7 +109,7 @@ class QuorumRecoveryTest {
     }
 
     @Test
-    void a_timeline_that_the_log_knows_nothing_of_ranks_above_those_that_it_knows() {
+    void unknown_timeline_ranks_above_the_recorded_ones() {
         ClusterState recovered = withoutA();
         long known = TIMELINE.number();
         WalPosition far = position("F/0");
@@ -121,7 +121,7 @@ class QuorumRecoveryTest {
     }
 
     @Test
-    void promotions_take_numbers_beyond_those_that_the_lost_majority_may_have_taken() {
+    void new_timelines_skip_the_numbers_that_the_lost_majority_may_have_used() {
         ClusterState begun = begun(withoutA());
         WalPosition at = position("0/3000000");
         ClusterState granted = applied(
@@ -135,7 +135,7 @@ class QuorumRecoveryTest {
     }
 
     @Test
-    void every_data_node_that_is_left_has_to_promise_before_one_is_chosen() {
+    void every_surviving_data_node_must_promise_before_the_election() {
         ClusterState begun = begun(withoutA());
         Promise ofB = promise(begun, NODE_B, position("0/3000000"));
         Promise ofC = promise(begun, NODE_C, position("0/2000000"));
@@ -150,7 +150,7 @@ class QuorumRecoveryTest {
     }
 
     @Test
-    void so_it_is_with_bounded_loss_too() {
+    void every_surviving_data_node_must_promise_with_async_durability_too() {
         ClusterState begun =
                 begun(withoutA().change().settings(ClusterStates.ASYNC).build());
         Promise ofB = promise(begun, NODE_B, position("0/3000000"));
@@ -160,7 +160,7 @@ class QuorumRecoveryTest {
     }
 
     @Test
-    void an_operator_cannot_pass_over_a_survivor_that_held_the_lease_when_the_quorum_was_lost() {
+    void forced_failover_needs_the_promise_of_a_surviving_lease_holder() {
         ClusterState five = quorum(healthy())
                 .change()
                 .members(List.of(data(NODE_A), data(NODE_B), data(NODE_C), witness(WITNESS)))
@@ -201,7 +201,7 @@ class QuorumRecoveryTest {
     }
 
     @Test
-    void what_the_last_primary_is_known_to_have_had_more_is_recorded_as_lost() {
+    void wal_that_only_the_last_primary_had_is_recorded_as_lost() {
         ClusterState begun = begun(QuorumRecovery.recovered(quorum(expired()), Set.of(NODE_A, NODE_C), "ops"));
 
         ClusterState granted = applied(begun, grant(begun, NODE_B, promise(begun, NODE_B, position("0/2FFFF00"))));
@@ -210,7 +210,7 @@ class QuorumRecoveryTest {
     }
 
     @Test
-    void nothing_of_the_group_before_is_taken_by_the_new_one() {
+    void new_group_refuses_commands_of_the_previous_group() {
         ClusterState begun = begun(withoutA());
 
         refused(
@@ -227,7 +227,7 @@ class QuorumRecoveryTest {
     }
 
     @Test
-    void it_is_the_first_command_of_its_group_or_none() {
+    void recovery_is_accepted_only_as_the_first_command_of_a_group() {
         RecoverCluster command = new RecoverCluster(withoutA(), "ops", 4, 1234);
 
         refused(begun(withoutA()), command, Code.ALREADY_FOUNDED);
@@ -235,7 +235,7 @@ class QuorumRecoveryTest {
     }
 
     @Test
-    void a_state_that_no_recovery_makes_is_refused() {
+    void refuses_a_state_that_a_recovery_cannot_produce() {
         List<ClusterState> wrong = Arrays.asList(
                 healthy(),
                 withoutA().change().systemIdentifier(Optional.empty()).build(),
@@ -248,18 +248,18 @@ class QuorumRecoveryTest {
 
         wrong.forEach(state ->
                 refused(ClusterState.EMPTY, new RecoverCluster(state, "ops", 4, 1234), Code.RECOVERY_NOT_VALID));
-        ClusterCommand.FoundCluster founding = new ClusterCommand.FoundCluster(
+        ClusterCommand.FoundCluster bootstrap = new ClusterCommand.FoundCluster(
                 "orders", List.of(data(NODE_A)), healthy().settings());
-        applied(ClusterState.EMPTY, founding);
+        applied(ClusterState.EMPTY, bootstrap);
     }
 
     @Test
-    void what_cannot_be_recovered_from_is_explained() {
+    void explains_why_a_recovery_is_impossible() {
         assertThatThrownBy(() -> QuorumRecovery.recovered(healthy(), Set.of(NODE_A), "ops"))
                 .hasMessageContaining("[node-a] are no majority of [node-a, node-b, node-c]");
         assertThatThrownBy(() -> QuorumRecovery.recovered(healthy(), Set.of(NODE_A, WITNESS), "ops"))
                 .hasMessageContaining("node-w is not a member");
-        assertThatThrownBy(() -> QuorumRecovery.recovered(founded(), Set.of(NODE_A, NODE_B), "ops"))
+        assertThatThrownBy(() -> QuorumRecovery.recovered(bootstrapped(), Set.of(NODE_A, NODE_B), "ops"))
                 .hasMessageContaining("knows of no primary");
         assertThatThrownBy(() -> QuorumRecovery.recovered(ClusterState.EMPTY, Set.of(NODE_A), "ops"))
                 .hasMessageContaining("never heard of a cluster");
@@ -268,7 +268,7 @@ class QuorumRecoveryTest {
     }
 
     @Test
-    void of_the_decisions_only_the_number_goes_on() {
+    void recovery_keeps_only_the_count_of_logged_decisions() {
         LoggedDecision decision = CommandSamples.decision("a long story");
         ClusterState last = quorum(healthy())
                 .change()

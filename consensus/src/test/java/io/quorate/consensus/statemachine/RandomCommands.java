@@ -55,7 +55,7 @@ final class RandomCommands {
     }
 
     ClusterCommand next(ClusterState state) {
-        boolean isUnderWay = state.release().isPresent() && !state.isReleased();
+        boolean isUnderWay = state.release().isPresent() && !state.isDetached();
         boolean isSettled = state.established().isPresent() && state.primary().isPresent();
         if ((isUnderWay || isSettled) && random.nextInt(8) == 0) {
             return isUnderWay
@@ -74,7 +74,7 @@ final class RandomCommands {
 
     private ClusterCommand usual(ClusterState state) {
         return switch (random.nextInt(KINDS)) {
-            case 0 -> random.nextInt(4) > 0 ? found() : recover();
+            case 0 -> random.nextInt(4) > 0 ? bootstrap() : recover();
             case 1, 2 ->
                 new ClusterCommand.GrantLease(node(), near(state.lastEpoch().next()), evidence(state), "rule");
             case 3 -> random.nextInt(8) > 0 ? renew(state) : renewFor(state);
@@ -148,7 +148,7 @@ final class RandomCommands {
         return new ClusterCommand.ChangeMember(change, "ops");
     }
 
-    private ClusterCommand found() {
+    private ClusterCommand bootstrap() {
         List<Member> members = new ArrayList<>(List.of(data(NODE_A), data(NODE_B), data(NODE_C), witness(WITNESS)));
         if (random.nextInt(4) > 0) {
             members.add(data(NODE_A));
@@ -211,7 +211,7 @@ final class RandomCommands {
                         position(state),
                         incarnation(node, 1 + random.nextInt(8) / 7),
                         promised,
-                        state.doubtedAt().map(count -> renewals(state))));
+                        state.suspectedAtRenewal().map(count -> renewals(state))));
             }
         }
         return switch (random.nextInt(3)) {
@@ -232,10 +232,10 @@ final class RandomCommands {
     private ClusterCommand recordSync(ClusterState state) {
         Map<NodeId, Incarnation> members = members(state);
         Set<NodeId> standbys = members(state).keySet();
-        SyncSet inForce = standbys.isEmpty() ? SyncSet.BLOCKED : new SyncSet(standbys, 1 + random.nextInt(8) / 7);
+        SyncSet inEffect = standbys.isEmpty() ? SyncSet.BLOCKED : new SyncSet(standbys, 1 + random.nextInt(8) / 7);
         int promises = random.nextInt(4) == 0 ? random.nextInt(3) : members.size();
         long revision = state.sync().map(SyncReplication::revision).orElse(1L) + random.nextInt(8) / 7;
-        return new ClusterCommand.RecordSync(holder(state), epoch(state), members, promises, inForce, revision);
+        return new ClusterCommand.RecordSync(holder(state), epoch(state), members, promises, inEffect, revision);
     }
 
     private Map<NodeId, Incarnation> members(ClusterState state) {

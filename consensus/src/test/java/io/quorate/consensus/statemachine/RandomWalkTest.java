@@ -4,7 +4,7 @@ import static io.quorate.consensus.model.ClusterStates.EPOCH;
 import static io.quorate.consensus.model.ClusterStates.NODE_A;
 import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static io.quorate.consensus.model.ClusterStates.expired;
-import static io.quorate.consensus.model.ClusterStates.founded;
+import static io.quorate.consensus.model.ClusterStates.bootstrapped;
 import static io.quorate.consensus.model.ClusterStates.healthy;
 import static io.quorate.consensus.model.ClusterStates.paused;
 import static io.quorate.consensus.model.ClusterStates.quorum;
@@ -53,7 +53,7 @@ class RandomWalkTest {
             granted += walk(start, new RandomCommands(new Random(seed)), "seed " + seed, applied, refused);
             seed++;
         }
-        assertThat(walkFromDoubts(applied, refused)).as("grants during a suspicion").isPositive();
+        assertThat(walkFromSuspicions(applied, refused)).as("grants during a suspicion").isPositive();
 
         // A walk in which every command is refused would test nothing.
         assertThat(granted).as("epochs that were granted").isGreaterThan(60);
@@ -64,7 +64,7 @@ class RandomWalkTest {
     }
 
     @Test
-    void whatever_is_proposed_to_a_released_cluster_nobody_is_given_the_lease() {
+    void detached_cluster_never_grants_the_lease() {
         ClusterState ended = applied(
                 quorum(healthy()),
                 new ClusterCommand.UseFormat(ClusterState.FORMAT_VERSION),
@@ -82,7 +82,7 @@ class RandomWalkTest {
     private static List<ClusterState> starts() {
         return List.of(
                 ClusterState.EMPTY,
-                founded(),
+                bootstrapped(),
                 healthy(),
                 quorum(healthy()),
                 quorum(expired()),
@@ -99,9 +99,9 @@ class RandomWalkTest {
      * Runs many short walks from a suspected lease, which a long walk rarely reaches. Returns how many suspicions ended
      * in a grant.
      */
-    private static long walkFromDoubts(Set<Class<?>> applied, Set<Rejection.Code> refused) throws CodecException {
+    private static long walkFromSuspicions(Set<Class<?>> applied, Set<Rejection.Code> refused) throws CodecException {
         RandomCommands commands = new RandomCommands(new Random(SEED));
-        ClusterState state = ClusterStates.doubted();
+        ClusterState state = ClusterStates.suspected();
         long granted = 0;
         for (int step = 1; step <= STEPS; step++) {
             ClusterCommand command = commands.next(state);
@@ -112,11 +112,11 @@ class RandomWalkTest {
             transition
                     .rejection()
                     .ifPresentOrElse(reason -> refused.add(reason.code()), () -> applied.add(command.getClass()));
-            granted += state.doubtedAt().isPresent()
+            granted += state.suspectedAtRenewal().isPresent()
                             && transition.state().lastEpoch().equals(EPOCH.next())
                     ? 1
                     : 0;
-            state = step % 10 == 0 ? ClusterStates.doubted() : transition.state();
+            state = step % 10 == 0 ? ClusterStates.suspected() : transition.state();
         }
         return granted;
     }

@@ -53,24 +53,24 @@ class ReplacementTransitionsTest {
     }
 
     @Test
-    void the_new_database_is_the_clusters_and_the_old_one_is_known_as_its_own() {
+    void records_the_new_system_identifier_and_remembers_the_previous_one() {
         ClusterState state = applied(running(), UPGRADE);
 
         assertThat(state.systemIdentifier()).contains(NEXT_SYSTEM);
-        assertThat(state.formerSystems()).containsExactly(SYSTEM_IDENTIFIER);
+        assertThat(state.previousSystemIdentifiers()).containsExactly(SYSTEM_IDENTIFIER);
         assertThat(state.lastReplacement()).contains(UPGRADE.replacement());
         assertThat(applied(state, UPGRADE)).isEqualTo(state);
     }
 
     @Test
-    void who_proposes_it_again_after_the_lease_has_ended_learns_that_it_was_applied() {
+    void repeated_proposal_succeeds_after_the_lease_has_ended() {
         ClusterState ended = applied(running(), UPGRADE, new ClusterCommand.ExpireLease(EPOCH, 5));
 
         assertThat(applied(ended, UPGRADE)).isEqualTo(ended);
     }
 
     @Test
-    void who_is_not_the_holder_any_more_has_made_the_new_database_for_nothing() {
+    void refuses_a_replacement_unless_the_established_holder_proposes_it() {
         refused(running(), replace(NODE_B, EPOCH, SYSTEM_IDENTIFIER, NEXT_SYSTEM), Code.NOT_THE_HOLDER);
         refused(running(), replace(NODE_A, EPOCH.next(), SYSTEM_IDENTIFIER, NEXT_SYSTEM), Code.STALE_EPOCH);
         refused(latest(expired()), UPGRADE, Code.NO_LEASE);
@@ -109,10 +109,10 @@ class ReplacementTransitionsTest {
     }
 
     @Test
-    void the_way_back_is_a_replacement_too() {
+    void rollback_is_also_a_replacement() {
         ClusterState back = applied(running(), UPGRADE, replace(NODE_A, EPOCH, NEXT_SYSTEM, SYSTEM_IDENTIFIER));
 
         assertThat(back.systemIdentifier()).contains(SYSTEM_IDENTIFIER);
-        assertThat(back.formerSystems()).containsExactly(NEXT_SYSTEM);
+        assertThat(back.previousSystemIdentifiers()).containsExactly(NEXT_SYSTEM);
     }
 }

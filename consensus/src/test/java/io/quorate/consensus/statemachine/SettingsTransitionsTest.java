@@ -21,7 +21,7 @@ class SettingsTransitionsTest {
     private static final SettingsVersion FIRST = CommandSamples.settings(1);
 
     @Test
-    void the_last_version_holds_and_changes_nothing_else() {
+    void latest_version_applies_and_changes_nothing_else() {
         ClusterState state =
                 applied(healthy(), new ChangeSettings(FIRST), new ChangeSettings(CommandSamples.settings(2)));
 
@@ -30,7 +30,7 @@ class SettingsTransitionsTest {
     }
 
     @Test
-    void who_did_not_know_the_last_version_is_refused() {
+    void refuses_a_change_that_is_not_based_on_the_latest_version() {
         ClusterState state = applied(healthy(), new ChangeSettings(FIRST));
 
         refused(state, new ChangeSettings(FIRST), Code.RECORDED_MEANWHILE);
@@ -38,7 +38,7 @@ class SettingsTransitionsTest {
     }
 
     @Test
-    void the_oldest_versions_give_way_and_numbers_go_on() {
+    void drops_the_oldest_versions_and_keeps_numbering() {
         ClusterState state = healthy();
         for (long number = 1; number <= ClusterState.MAX_SETTINGS_VERSIONS + 2; number++) {
             state = applied(state, new ChangeSettings(CommandSamples.settings(number)));
@@ -49,7 +49,7 @@ class SettingsTransitionsTest {
     }
 
     @Test
-    void what_is_no_line_of_a_configuration_file_is_no_setting() {
+    void rejects_malformed_settings() {
         assertThatThrownBy(() -> new PostgresSettings(Map.of("work mem", "1"), List.of(), List.of()))
                 .hasMessageContaining("'work mem' is no parameter's name");
         assertThatThrownBy(() -> new PostgresSettings(Map.of("work_mem", "1\nport=1"), List.of(), List.of()))
@@ -64,7 +64,7 @@ class SettingsTransitionsTest {
         assertThatThrownBy(() -> new PermanentSlot("Changes", "", "")).hasMessageContaining("is no slot's name");
         assertThatThrownBy(() -> new PermanentSlot("changes", "app", "")).hasMessageContaining("needs a database");
         assertThatThrownBy(() -> new PostgresSettings(
-                        Map.of("a", "x".repeat(PostgresSettings.MOST_CHARACTERS)), List.of(), List.of()))
+                        Map.of("a", "x".repeat(PostgresSettings.MAX_CHARACTERS)), List.of(), List.of()))
                 .hasMessageContaining("the settings have 16001 characters: allowed are up to 16000");
     }
 }

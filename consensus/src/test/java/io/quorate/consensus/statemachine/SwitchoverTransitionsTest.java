@@ -98,14 +98,14 @@ class SwitchoverTransitionsTest {
     }
 
     @Test
-    void nothing_is_switched_over_in_a_pause() {
+    void switchover_is_refused_while_paused() {
         refused(paused(), switchover(1, NODE_A, NODE_B), Code.PAUSED);
         refused(paused(), failover(1, Optional.empty(), NODE_B), Code.PAUSED);
         refused(resuming(), switchover(1, NODE_A, NODE_B), Code.PAUSED);
     }
 
     @Test
-    void what_has_ended_is_kept_for_those_who_wait_for_it() {
+    void keeps_the_result_of_the_last_switchover() {
         ClusterState state =
                 applied(healthy(), switchover(1, NODE_A, NODE_B), new EndSwitchover(1, false, "timed out"));
         assertThat(state.switchover()).isEmpty();

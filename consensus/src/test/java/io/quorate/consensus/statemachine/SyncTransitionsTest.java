@@ -50,24 +50,24 @@ class SyncTransitionsTest {
         return quorum(healthy()).change().sync(Optional.empty()).build();
     }
 
-    private static Map<NodeId, Incarnation> lives(NodeId... nodes) {
-        Map<NodeId, Incarnation> lives = new TreeMap<>();
+    private static Map<NodeId, Incarnation> incarnations(NodeId... nodes) {
+        Map<NodeId, Incarnation> incarnations = new TreeMap<>();
         for (NodeId node : nodes) {
-            lives.put(node, incarnation(node));
+            incarnations.put(node, incarnation(node));
         }
-        return lives;
+        return incarnations;
     }
 
     private static EstablishEpoch establish(int acknowledgements, NodeId... standbys) {
-        return new EstablishEpoch(NODE_A, EPOCH, incarnation(NODE_A), lives(standbys), acknowledgements);
+        return new EstablishEpoch(NODE_A, EPOCH, incarnation(NODE_A), incarnations(standbys), acknowledgements);
     }
 
-    private static RecordSync record(SyncSet inForce, int promises, NodeId... members) {
-        return record(1, inForce, promises, members);
+    private static RecordSync record(SyncSet inEffect, int promises, NodeId... members) {
+        return record(1, inEffect, promises, members);
     }
 
-    private static RecordSync record(long revision, SyncSet inForce, int promises, NodeId... members) {
-        return new RecordSync(NODE_A, EPOCH, lives(members), promises, inForce, revision);
+    private static RecordSync record(long revision, SyncSet inEffect, int promises, NodeId... members) {
+        return new RecordSync(NODE_A, EPOCH, incarnations(members), promises, inEffect, revision);
     }
 
     private static ClusterState with(Durability durability, int acknowledgements, ClusterState state) {
@@ -88,9 +88,9 @@ class SyncTransitionsTest {
     }
 
     @Test
-    void an_epoch_is_established_with_as_many_promises_as_meet_any_of_the_acknowledgements() {
+    void established_epoch_needs_enough_promises_to_overlap_every_acknowledgement() {
         SyncReplication both = sync(applied(promoted(), establish(1, NODE_B, NODE_C)));
-        assertThat(both).isEqualTo(established(lives(NODE_B, NODE_C), 1));
+        assertThat(both).isEqualTo(established(incarnations(NODE_B, NODE_C), 1));
         assertThat(both.promises()).isEqualTo(2);
         assertThat(sync(applied(promoted(), establish(1, NODE_B))).promises()).isEqualTo(1);
         assertThat(sync(applied(promoted(), establish(0))).isAlone()).isTrue();
@@ -133,7 +133,7 @@ class SyncTransitionsTest {
     }
 
     @Test
-    void quorum_takes_fewer_acknowledgements_where_there_are_fewer_standbys_and_no_other_number() {
+    void quorum_lowers_the_acknowledgements_only_when_there_are_fewer_standbys() {
         ClusterState two = with(Durability.QUORUM, 2, promoted());
         applied(two, establish(2, NODE_B, NODE_C));
         applied(two, establish(1, NODE_B));
@@ -160,9 +160,9 @@ class SyncTransitionsTest {
     }
 
     @Test
-    void a_record_that_meets_what_is_waited_for_is_taken() {
+    void accepts_a_record_that_overlaps_the_synchronous_standbys() {
         ClusterState both = applied(promoted(), establish(1, NODE_B, NODE_C));
-        assertThat(sync(applied(both, record(ONLY_B, 1, NODE_B))).members()).isEqualTo(lives(NODE_B));
+        assertThat(sync(applied(both, record(ONLY_B, 1, NODE_B))).members()).isEqualTo(incarnations(NODE_B));
         ClusterState one = applied(promoted(), establish(1, NODE_B));
         ClusterState wide = applied(one, record(ONLY_B, 2, NODE_B, NODE_C));
         assertThat(sync(wide).promises()).isEqualTo(2);
@@ -170,32 +170,32 @@ class SyncTransitionsTest {
     }
 
     @Test
-    void a_record_that_does_not_meet_what_is_waited_for_is_refused() {
+    void refuses_a_record_that_does_not_overlap_the_synchronous_standbys() {
         ClusterState both = applied(promoted(), establish(1, NODE_B, NODE_C));
         refused(both, record(ANY_OF_BOTH, 1, NODE_B), Code.QUORUM_NOT_SAFE);
         refused(both, record(ANY_OF_BOTH, 1, NODE_B, NODE_C), Code.QUORUM_NOT_SAFE);
-        refused(both, record(SyncSet.NOBODY, 2, NODE_B, NODE_C), Code.QUORUM_NOT_SAFE);
+        refused(both, record(SyncSet.ASYNCHRONOUS, 2, NODE_B, NODE_C), Code.QUORUM_NOT_SAFE);
         refused(both, record(ONLY_B, 0, NODE_B), Code.QUORUM_NOT_SAFE);
         refused(both, record(ONLY_B, 2, NODE_B), Code.QUORUM_NOT_SAFE);
     }
 
     @Test
-    void a_primary_that_goes_on_alone_is_recorded_to_be_alone_first() {
+    void primary_is_recorded_as_alone_before_it_commits_without_standbys() {
         ClusterState both = applied(promoted(), establish(1, NODE_B, NODE_C));
         ClusterState alone = applied(both, record(ANY_OF_BOTH, 0));
         assertThat(sync(alone).isAlone()).isTrue();
-        assertThat(sync(alone).isSafeWith(SyncSet.NOBODY)).isTrue();
-        assertThat(sync(both).isSafeWith(SyncSet.NOBODY)).isFalse();
-        refused(alone, record(2, SyncSet.NOBODY, 1, NODE_B), Code.QUORUM_NOT_SAFE);
+        assertThat(sync(alone).isSafeWith(SyncSet.ASYNCHRONOUS)).isTrue();
+        assertThat(sync(both).isSafeWith(SyncSet.ASYNCHRONOUS)).isFalse();
+        refused(alone, record(2, SyncSet.ASYNCHRONOUS, 1, NODE_B), Code.QUORUM_NOT_SAFE);
         applied(alone, record(2, ONLY_B, 1, NODE_B));
     }
 
     @Test
-    void a_member_whose_directory_was_replaced_leaves_before_it_counts_again() {
+    void member_with_a_new_incarnation_must_be_removed_before_it_is_synchronous_again() {
         ClusterState one = applied(promoted(), establish(1, NODE_B));
-        Map<NodeId, Incarnation> nextLife = Map.of(NODE_B, incarnation(NODE_B, 2));
-        refused(one, new RecordSync(NODE_A, EPOCH, nextLife, 1, ONLY_B, 1), Code.QUORUM_NOT_SAFE);
-        applied(applied(one, record(SyncSet.BLOCKED, 0)), new RecordSync(NODE_A, EPOCH, nextLife, 1, ONLY_B, 2));
+        Map<NodeId, Incarnation> nextIncarnation = Map.of(NODE_B, incarnation(NODE_B, 2));
+        refused(one, new RecordSync(NODE_A, EPOCH, nextIncarnation, 1, ONLY_B, 1), Code.QUORUM_NOT_SAFE);
+        applied(applied(one, record(SyncSet.BLOCKED, 0)), new RecordSync(NODE_A, EPOCH, nextIncarnation, 1, ONLY_B, 2));
     }
 
     @Test
@@ -220,14 +220,14 @@ class SyncTransitionsTest {
     }
 
     @Test
-    void a_vacancy_keeps_what_is_recorded() {
-        assertThat(quorum(expired()).sync()).contains(established(lives(NODE_B, NODE_C), 1));
+    void sync_record_survives_the_end_of_the_lease() {
+        assertThat(quorum(expired()).sync()).contains(established(incarnations(NODE_B, NODE_C), 1));
         assertThat(quorum(expired()).established()).isEmpty();
         assertThat(ClusterStates.quorum(healthy()).established()).isPresent();
     }
 
     @Test
-    void nobody_begins_to_count_that_an_operator_wants_no_write_to_wait_for() {
+    void standby_excluded_by_an_operator_never_becomes_synchronous() {
         ClusterState asked = with(NODE_C, inMaintenance(NODE_C));
 
         refused(asked.change().sync(Optional.empty()).build(), establish(1, NODE_B, NODE_C), Code.QUORUM_NOT_SAFE);

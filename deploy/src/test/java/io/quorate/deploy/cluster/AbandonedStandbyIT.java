@@ -18,10 +18,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedCluster.class)
 class AbandonedStandbyIT {
     /** The offset of a byte of the random nonce in pg_control. Only the file's checksum depends on it. */
-    private static final long HARMLESS = 262;
+    private static final long NONCE_OFFSET = 262;
 
     @Test
-    void a_standby_that_ends_at_each_start_is_cloned_and_its_old_data_is_kept(Incident incident)
+    void a_standby_that_fails_at_each_start_is_cloned_and_its_old_data_is_retained(Incident incident)
             throws SQLException, IOException {
         LocalCluster cluster = incident.cluster();
         String standby = incident.standbys().get(0);
@@ -29,27 +29,27 @@ class AbandonedStandbyIT {
         try (InsertLoad load = incident.load()) {
             incident.awaitRows("rows before", load);
             cluster.crash(standby, "host");
-            long kept = countKept(cluster.data(standby));
+            long kept = countRetained(cluster.data(standby));
             damage(cluster.data(standby).resolve("global/pg_control"));
             Duration rejoin = incident.start(standby);
             incident.report("standby's control file damaged, cloned", load, rejoin);
             assertThat(log.since()).anyMatch(line -> line.contains("rule=\"N56\""));
-            assertThat(countKept(cluster.data(standby))).isEqualTo(kept + 1);
+            assertThat(countRetained(cluster.data(standby))).isEqualTo(kept + 1);
             assertThat(cluster.status().epoch()).isEqualTo(incident.before().epoch());
         }
     }
 
     private static void damage(Path control) throws IOException {
         try (RandomAccessFile file = new RandomAccessFile(control.toFile(), "rw")) {
-            file.seek(HARMLESS);
+            file.seek(NONCE_OFFSET);
             int before = file.read();
-            file.seek(HARMLESS);
+            file.seek(NONCE_OFFSET);
             file.write(~before);
         }
     }
 
     /** Counts the old data directories that clones have retained. */
-    private static long countKept(Path data) throws IOException {
+    private static long countRetained(Path data) throws IOException {
         try (Stream<Path> beside = Files.list(data.getParent())) {
             return beside.filter(path -> path.getFileName().toString().startsWith("data.moved-"))
                     .count();

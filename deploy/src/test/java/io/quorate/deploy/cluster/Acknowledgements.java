@@ -44,7 +44,7 @@ final class Acknowledgements {
         return Duration.ofNanos(Math.max(longestGap, System.nanoTime() - lastAt));
     }
 
-    synchronized void forgetGaps() {
+    synchronized void resetGaps() {
         longestGap = 0;
     }
 }

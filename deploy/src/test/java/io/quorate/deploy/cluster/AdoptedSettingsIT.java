@@ -29,7 +29,7 @@ class AdoptedSettingsIT {
             archive_command = 'test "%p" != ''a b'''
             """;
 
-    private static final String CLIENTS = """
+    private static final String HBA_RULES = """
             host\tall\tguest\t\t127.0.0.1/32\treject   # Büro
             host all all 127.0.0.1/32 scram-sha-256
             host replication barman samehost scram-sha-256
@@ -55,21 +55,21 @@ class AdoptedSettingsIT {
                     + " FROM pg_replication_slots WHERE slot_name !~ '^quorate_'";
 
     /** The configuration that is identical on all nodes. */
-    private record Alike(String configured, String rules) {}
+    private record CommonConfiguration(String configured, String rules) {}
 
     @Test
     void settings_access_rules_and_slots_of_a_server_from_debian_are_those_of_the_next_primary() throws IOException {
-        try (DebianServer server = DebianServer.make(SETTINGS, CLIENTS)) {
+        try (DebianServer server = DebianServer.make(SETTINGS, HBA_RULES)) {
             server.query("CREATE TABLESPACE fast LOCATION '" + server.newDirectory() + "'");
             server.query("ALTER SYSTEM SET work_mem = '17MB'");
             server.query("SELECT pg_create_physical_replication_slot('barman', true)");
             server.query("SELECT pg_create_logical_replication_slot('changes', 'test_decoding')");
             server.stop();
             try (LocalCluster cluster = LocalCluster.adopting(server.data(), NODES)) {
-                cluster.awaitWhole(LocalCluster.STANDS);
-                Alike before = awaitAlike(cluster);
+                cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
+                CommonConfiguration before = awaitCommonConfiguration(cluster);
                 cluster.awaitThat(
-                        "the slot copies on n2 are usable", LocalCluster.STANDS, () -> isSoundOnceConsumed(cluster));
+                        "the slot copies on n2 are usable", LocalCluster.STARTUP_TIMEOUT, () -> isSoundOnceConsumed(cluster));
 
                 cluster.succeed("clusterctl", "--timeout=60", "switchover", "--to", "n2", "--yes");
 
@@ -78,9 +78,9 @@ class AdoptedSettingsIT {
                 assertThat(psql(cluster, "n2", RULES)).isEqualTo(before.rules());
                 assertThat(psql(cluster, "n2", SLOTS)).isEqualTo(BOTH);
                 assertThat(cluster.succeed("clusterctl", "events").output()).doesNotContain("made anew");
-                changeWhatWasSetByCommand(cluster);
+                changeAlterSystemParameter(cluster);
                 cluster.succeed("down");
-                assertThat(cluster.releaseData().output()).contains(server.data() + "/quorate.settings.released");
+                assertThat(cluster.detachData().output()).contains(server.data() + "/quorate.settings.released");
             }
         }
     }
@@ -89,7 +89,7 @@ class AdoptedSettingsIT {
      * Waits until all nodes have the same configuration. It must apply from the first start, so that no node has to
      * wait for another.
      */
-    private static Alike awaitAlike(LocalCluster cluster) {
+    private static CommonConfiguration awaitCommonConfiguration(LocalCluster cluster) {
         String configured = psql(cluster, "n1", CONFIGURED);
         assertThat(configured.lines())
                 .contains(
@@ -111,14 +111,14 @@ class AdoptedSettingsIT {
         awaitEverywhere(cluster, RULES, rules);
         awaitEverywhere(cluster, SLOTS, BOTH);
         assertThat(cluster.succeed("clusterctl", "status").output()).doesNotContain("restart");
-        return new Alike(configured, rules);
+        return new CommonConfiguration(configured, rules);
     }
 
     /**
      * Changes a parameter that was set by ALTER SYSTEM before the adoption. The ALTER SYSTEM value would otherwise take
      * precedence on every node that has a copy of postgresql.auto.conf.
      */
-    private static void changeWhatWasSetByCommand(LocalCluster cluster) throws IOException {
+    private static void changeAlterSystemParameter(LocalCluster cluster) throws IOException {
         Path copy = cluster.data("n2").resolve("quorate.settings");
         assertThat(Files.readString(copy)).contains("work_mem = '17MB'", "slot changes:postgres:test_decoding");
         assertThat(cluster.succeed("clusterctl", "settings", "edit", "--file", copy.toString())
@@ -131,12 +131,12 @@ class AdoptedSettingsIT {
 
     /** The Raft log, and the settings recorded in it, are lost with the old cluster. */
     @Test
-    void a_cluster_that_is_founded_anew_on_a_restored_backup_has_the_settings_of_the_old_one() throws IOException {
+    void a_new_cluster_created_from_a_restored_backup_has_the_settings_of_the_old_one() throws IOException {
         Path folder = Files.createTempDirectory("quorate").toRealPath();
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
         Path home = ServerAccount.newDirectory(folder);
-        HandStart restored =
-                new HandStart(LocalCluster.postgresPrograms(), home.resolve("data"), PortBases.free(1) + 1, home);
+        ManualPgCtl restored =
+                new ManualPgCtl(LocalCluster.postgresPrograms(), home.resolve("data"), PortBases.free(1) + 1, home);
         try {
             backUp(restored);
             for (String part : List.of("standby.signal", "recovery.signal")) {
@@ -145,12 +145,12 @@ class AdoptedSettingsIT {
             assertThat(restored.start().exitCode()).isZero();
             assertThat(restored.stop().exitCode()).isZero();
 
-            try (LocalCluster anew = LocalCluster.adopting(restored.data(), 1)) {
-                anew.awaitWhole(LocalCluster.STANDS);
+            try (LocalCluster recreated = LocalCluster.adopting(restored.data(), 1)) {
+                recreated.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
 
-                assertThat(psql(anew, "n1", "SHOW work_mem")).isEqualTo("18MB");
-                awaitEverywhere(anew, SLOTS, "backup");
-                assertThat(anew.succeed("clusterctl", "settings", "show").output())
+                assertThat(psql(recreated, "n1", "SHOW work_mem")).isEqualTo("18MB");
+                awaitEverywhere(recreated, SLOTS, "backup");
+                assertThat(recreated.succeed("clusterctl", "settings", "show").output())
                         .contains("work_mem = '18MB'", "host all guest all reject", "slot backup");
             }
         } finally {
@@ -158,9 +158,9 @@ class AdoptedSettingsIT {
         }
     }
 
-    private static void backUp(HandStart place) throws IOException {
+    private static void backUp(ManualPgCtl target) throws IOException {
         try (LocalCluster cluster = LocalCluster.up(1, Map.of())) {
-            cluster.awaitWhole(LocalCluster.STANDS);
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
             String guests = "host all guest all reject";
             cluster.succeed(
                     "clusterctl", "settings", "set", "work_mem=18MB", "--add-hba", guests, "--add-slot", "backup");
@@ -169,12 +169,12 @@ class AdoptedSettingsIT {
                     "the data directory has a copy of the settings",
                     Incident.STREAMS,
                     () -> Files.exists(cluster.data("n1").resolve("quorate.settings")));
-            ProgramRun backup = place.run(
+            ProgramRun backup = target.run(
                     Map.of(),
                     "pg_basebackup",
                     List.of(
                             "-D",
-                            place.data().toString(),
+                            target.data().toString(),
                             "-h",
                             cluster.node("n1").resolve("state/postgres/socket").toString(),
                             "-p",

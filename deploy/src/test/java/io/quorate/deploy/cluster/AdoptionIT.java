@@ -19,8 +19,8 @@ class AdoptionIT {
     private static final String NEW_ROW = "INSERT INTO pgbench_history (tid, bid, aid, delta) VALUES (1, 1, 1, 1)";
 
     @Test
-    void a_database_made_by_hand_is_adopted_fails_over_and_is_released_again() throws IOException, SQLException {
-        try (PgbenchDatabase database = PgbenchDatabase.make()) {
+    void an_existing_database_is_adopted_fails_over_and_is_detached_again() throws IOException, SQLException {
+        try (PgbenchDatabase database = PgbenchDatabase.create()) {
             database.start();
             String before = database.query(ROWS);
             database.stop();
@@ -39,10 +39,10 @@ class AdoptionIT {
      */
     @Tag("slow")
     @Test
-    void a_server_that_is_not_the_clusters_goes_on_whatever_becomes_of_the_node() throws IOException {
-        try (PgbenchDatabase database = PgbenchDatabase.make();
+    void a_foreign_server_keeps_running_whatever_happens_to_the_node() throws IOException {
+        try (PgbenchDatabase database = PgbenchDatabase.create();
                 LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(NODES))) {
-            String node = Incident.in(cluster, new FigureTable()).standbys().get(0);
+            String node = Incident.in(cluster, new MeasurementTable()).standbys().get(0);
             cluster.crash(node, "host");
             pointTo(database.data(), cluster, node);
             database.start();
@@ -87,7 +87,7 @@ class AdoptionIT {
     /** Runs the database in a cluster and returns the final row summary. */
     private static String inCluster(PgbenchDatabase database, String before) throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.adopting(database.data(), NODES)) {
-            Incident incident = Incident.in(cluster, new FigureTable());
+            Incident incident = Incident.in(cluster, new MeasurementTable());
             assertThat(incident.primary()).isEqualTo("n1");
             awaitEverywhere(cluster, before);
             fail(incident);
@@ -100,7 +100,7 @@ class AdoptionIT {
             ProgramRun purge = cluster.run("down", "--purge");
             assertThat(purge.exitCode()).as(purge.output()).isEqualTo(1);
             assertThat(purge.stderr()).contains(database.data().toString(), "detach-data");
-            ProgramRun release = cluster.releaseData();
+            ProgramRun release = cluster.detachData();
             assertThat(release.exitCode()).as(release.output()).isZero();
             return after;
         }

@@ -13,29 +13,29 @@ import java.time.Duration;
  */
 record AgentsInTurns(LocalCluster cluster, String primary, Pgbench load, Duration settle) {
     /** A measurement. */
-    interface Figure {
+    interface Measurement {
         double take() throws IOException;
     }
 
     /** Takes the given number of measurement pairs. Every second pair starts with the measurement without agents. */
-    Pairs pairs(int count, Figure figure) throws IOException {
-        Pairs pairs = new Pairs();
+    PairedMeasurements pairs(int count, Measurement measurement) throws IOException {
+        PairedMeasurements pairs = new PairedMeasurements();
         for (int i = 0; i < count; i++) {
             if (i % 2 == 0) {
-                double with = settled(figure);
-                pairs.add(with, without(figure));
+                double with = settled(measurement);
+                pairs.add(with, without(measurement));
             } else {
-                double without = without(figure);
-                pairs.add(settled(figure), without);
+                double without = without(measurement);
+                pairs.add(settled(measurement), without);
             }
         }
         return pairs;
     }
 
-    private double without(Figure figure) throws IOException {
+    private double without(Measurement measurement) throws IOException {
         String waitedFor = waitedFor();
-        try (SleepingAgents sleeping = SleepingAgents.of(cluster, primary)) {
-            double measured = settled(figure);
+        try (FrozenAgents sleeping = FrozenAgents.of(cluster, primary)) {
+            double measured = settled(measurement);
             assertThat(waitedFor())
                     .as("what commits wait for without " + sleeping)
                     .isEqualTo(waitedFor);
@@ -43,10 +43,10 @@ record AgentsInTurns(LocalCluster cluster, String primary, Pgbench load, Duratio
         }
     }
 
-    private double settled(Figure figure) throws IOException {
+    private double settled(Measurement measurement) throws IOException {
         cluster.succeed("psql", primary, "-qc", "CHECKPOINT");
         load.throughput(settle);
-        return figure.take();
+        return measurement.take();
     }
 
     private String waitedFor() {

@@ -30,7 +30,7 @@ class AlertsIT {
     private static final String UNREACHABLE = "QuorateNodeUnreachable";
     private static final String SILENT = "QuorateClusterSilent";
     private static final String FIRING = "ALERTS{alertstate=\"firing\"}";
-    private static final Pattern OF_BACKUPS = Pattern.compile("quorate_(backup|dump|archive)_");
+    private static final Pattern BACKUP_METRICS = Pattern.compile("quorate_(backup|dump|archive)_");
 
     @TempDir
     Path directory;
@@ -38,9 +38,9 @@ class AlertsIT {
     private final List<Map<String, Object>> expectations = new ArrayList<>();
 
     @Test
-    void a_failover_wakes_nobody_until_the_node_stays_away_and_a_lost_majority_does() throws IOException {
+    void a_failover_alone_does_not_page_but_a_missing_node_or_lost_majority_does() throws IOException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
-            Incident incident = Incident.in(cluster, new FigureTable());
+            Incident incident = Incident.in(cluster, new MeasurementTable());
             try (Scrapes scrapes = new Scrapes(cluster)) {
                 int healthy = scrapes.after(15);
                 expectSoFar(healthy);
@@ -59,13 +59,13 @@ class AlertsIT {
                 cluster.crash(cluster.status().primary().orElseThrow(), "host");
                 expect(scrapes.after(40), FIRING, NEW_EPOCH, UNREACHABLE, NO_PRIMARY, NO_MAJORITY);
 
-                cluster.mend();
-                cluster.awaitWhole(LocalCluster.STANDS);
+                cluster.repair();
+                cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
                 expect(scrapes.after(5), FIRING, NEW_EPOCH);
 
                 cluster.crashHosts(cluster.names());
                 expect(scrapes.after(35), FIRING, SILENT);
-                judge("1s", scrapes.series());
+                runPromtool("1s", scrapes.series());
             }
         }
     }
@@ -92,17 +92,17 @@ class AlertsIT {
             QuorateNodeHasProblems | quorate_problems                 | 0     | 2        | 15
             QuoratePaused          | quorate_paused                   | 0     | 1        | 60
             """)
-    void the_other_alerts_fire_after_their_time(String alert, String metric, String well, String ill, int minutes)
+    void the_other_alerts_fire_after_their_time(String alert, String metric, String normal, String abnormal, int minutes)
             throws IOException {
         String labels = "{cluster=\"demo\",node=\"n1\"}";
         expectSoFar(60 * (70 + minutes));
         expect(60 * (71 + minutes), FIRING, alert);
 
-        judge(
+        runPromtool(
                 "1m",
                 Map.of(
                         metric + labels,
-                        well + "+0x70 " + ill + "+0x70",
+                        normal + "+0x70 " + abnormal + "+0x70",
                         "quorate_is_primary" + labels,
                         "1+0x141",
                         "quorate_alarm_dump_failed" + labels,
@@ -127,7 +127,7 @@ class AlertsIT {
             expectSamples(
                     second,
                     "group(" + query.replace("$cluster", cluster) + ")",
-                    OF_BACKUPS.matcher(query).find() ? List.of() : List.of("{}"));
+                    BACKUP_METRICS.matcher(query).find() ? List.of() : List.of("{}"));
         }
     }
 
@@ -137,7 +137,7 @@ class AlertsIT {
         expectations.add(Map.of("expr", query, "eval_time", second + "s", "exp_samples", samples));
     }
 
-    private void judge(String interval, Map<String, String> series) throws IOException {
+    private void runPromtool(String interval, Map<String, String> series) throws IOException {
         List<?> input = series.entrySet().stream()
                 .map(each -> Map.of("series", each.getKey(), "values", each.getValue()))
                 .toList();

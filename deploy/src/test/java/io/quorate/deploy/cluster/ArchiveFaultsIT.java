@@ -36,10 +36,10 @@ class ArchiveFaultsIT {
      * The maximum number of rows between two faults. The range covers a primary that has only just been promoted and
      * one that has already reconciled the archive.
      */
-    private static final int MOST_ROWS = 600;
+    private static final int MAX_ROWS = 600;
 
     private final long seed = Long.getLong("seed", 1);
-    private final Random draws = Rounds.draws(Math.toIntExact(seed));
+    private final Random draws = Rounds.randomFor(Math.toIntExact(seed));
     private final ConcurrentLinkedQueue<Moment> moments = new ConcurrentLinkedQueue<>();
 
     private enum Fault {
@@ -58,7 +58,7 @@ class ArchiveFaultsIT {
     }
 
     @Test
-    void after_many_faults_a_restore_to_any_time_has_what_the_client_was_told() throws IOException, SQLException {
+    void after_many_faults_a_restore_to_any_time_has_every_acknowledged_row() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(3, BackupRepository.LONG_LEASE);
                 BackupRepository backups = new BackupRepository(cluster)) {
             backups.turnOn();
@@ -94,22 +94,22 @@ class ArchiveFaultsIT {
             Collections.shuffle(faults, draws);
             int inBackups = 0;
             for (int round = 0; round < faults.size(); round++) {
-                awaitRows(cluster, load, 1 + draws.nextInt(MOST_ROWS));
+                awaitRows(cluster, load, 1 + draws.nextInt(MAX_ROWS));
                 if (draws.nextBoolean()) {
                     // Complete a WAL segment that may not be archived yet when the fault occurs.
-                    endSegment(cluster);
+                    switchSegment(cluster);
                 }
                 if (round % 4 == 1) {
-                    inBackups += causeInBackup(faults.get(round), cluster, backups, load) ? 1 : 0;
+                    inBackups += injectDuringBackup(faults.get(round), cluster, backups, load) ? 1 : 0;
                 } else {
-                    cause(faults.get(round), cluster, load, () -> {});
+                    inject(faults.get(round), cluster, load, () -> {});
                 }
             }
             assertThat(inBackups).as("faults that occurred during a backup").isPositive();
             // Recovery detects that it has reached its target time only by finding a later commit.
             int before = load.count();
-            cluster.awaitThat("the client writes", LocalCluster.STANDS, () -> load.count() > before + 1);
-            tell(load.count() + " rows were acknowledged; " + inBackups + " faults occurred during a backup");
+            cluster.awaitThat("the client writes", LocalCluster.STARTUP_TIMEOUT, () -> load.count() > before + 1);
+            log(load.count() + " rows were acknowledged; " + inBackups + " faults occurred during a backup");
         }
         return load.acknowledgements().all();
     }
@@ -118,10 +118,10 @@ class ArchiveFaultsIT {
      * Switches to a new WAL segment, with retries. A killed agent may restart too late to keep its lease, so the
      * primary can change after the cluster appeared healthy.
      */
-    private static void endSegment(LocalCluster cluster) {
+    private static void switchSegment(LocalCluster cluster) {
         cluster.awaitThat(
                 "a primary switches its WAL segment",
-                LocalCluster.STANDS,
+                LocalCluster.STARTUP_TIMEOUT,
                 () -> cluster.run("psql", "PRIMARY", "-c", "SELECT pg_switch_wal()")
                                 .exitCode()
                         == 0);
@@ -131,11 +131,11 @@ class ArchiveFaultsIT {
      * Injects a fault during a backup, whose copy process is suspended until then. Returns false if the backup finished
      * before it could be suspended.
      */
-    private boolean causeInBackup(Fault fault, LocalCluster cluster, BackupRepository backups, InsertLoad load) {
+    private boolean injectDuringBackup(Fault fault, LocalCluster cluster, BackupRepository backups, InsertLoad load) {
         CompletableFuture<ProgramRun> backup = CompletableFuture.supplyAsync(backups::tryBackUp);
         AtomicReference<Long> stopped = new AtomicReference<>();
         Awaitility.await("a backup copies files")
-                .atMost(LocalCluster.STANDS)
+                .atMost(LocalCluster.STARTUP_TIMEOUT)
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> {
                     backups.copier()
@@ -148,15 +148,15 @@ class ArchiveFaultsIT {
             ProgramRun undisturbed = backup.join();
             assertThat(undisturbed.exitCode()).as(undisturbed::output).isZero();
         }
-        cause(fault, cluster, load, () -> copier.ifPresent(pid -> NodeProcesses.signal("CONT", pid)));
-        tell("the backup meanwhile: " + backup.join().output().lines().reduce("", (earlier, later) -> later));
+        inject(fault, cluster, load, () -> copier.ifPresent(pid -> NodeProcesses.signal("CONT", pid)));
+        log("the backup meanwhile: " + backup.join().output().lines().reduce("", (earlier, later) -> later));
         backups.awaitNoBackup();
         return copier.isPresent();
     }
 
     /** Injects the fault and returns when the cluster is healthy again. */
-    private void cause(Fault fault, LocalCluster cluster, InsertLoad load, Runnable atOnce) {
-        ClusterStatus before = cluster.awaitWhole(LocalCluster.STANDS);
+    private void inject(Fault fault, LocalCluster cluster, InsertLoad load, Runnable atOnce) {
+        ClusterStatus before = cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
         String primary = before.primary().orElseThrow();
         int sessions = load.sessions();
         try {
@@ -172,27 +172,27 @@ class ArchiveFaultsIT {
         }
         if (fault == Fault.POSTGRES_KILLED) {
             // An agent that has only just started keeps its lease and promotes its server again in the same epoch.
-            awaitNoting(cluster, "the client has a new session", () -> load.sessions() > sessions);
+            awaitRecordingTimes(cluster, "the client has a new session", () -> load.sessions() > sessions);
         } else if (fault != Fault.AGENT_KILLED_AND_BACK_AT_ONCE) {
-            awaitNoting(
+            awaitRecordingTimes(
                     cluster,
                     "a later epoch acknowledges a row",
                     () -> load.acknowledgements().all().stream().anyMatch(answer -> answer.epoch() > before.epoch()));
         }
         cluster.start(primary);
-        awaitNoting(cluster, "the cluster is healthy", () -> cluster.status().isWhole(2));
-        tell(fault + " on " + primary + " in epoch " + before.epoch());
+        awaitRecordingTimes(cluster, "the cluster is healthy", () -> cluster.status().isHealthy(2));
+        log(fault + " on " + primary + " in epoch " + before.epoch());
     }
 
     private void awaitRows(LocalCluster cluster, InsertLoad load, int rows) {
         int before = load.count();
-        awaitNoting(cluster, "the client writes", () -> load.count() >= before + rows);
-        cluster.awaitWhole(LocalCluster.STANDS);
+        awaitRecordingTimes(cluster, "the client writes", () -> load.count() >= before + rows);
+        cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
     }
 
     /** Waits for the condition, and meanwhile records possible restore targets, including times without a primary. */
-    private void awaitNoting(LocalCluster cluster, String what, BooleanSupplier condition) {
-        cluster.awaitThat(what + ", seed " + seed, LocalCluster.STANDS, () -> {
+    private void awaitRecordingTimes(LocalCluster cluster, String what, BooleanSupplier condition) {
+        cluster.awaitThat(what + ", seed " + seed, LocalCluster.STARTUP_TIMEOUT, () -> {
             moments.add(Moment.now());
             return condition.getAsBoolean();
         });
@@ -208,7 +208,7 @@ class ArchiveFaultsIT {
 
     private void assertLatest(BackupRepository backups, String label, NavigableSet<Long> all) throws IOException {
         NavigableSet<Long> restored = backups.restoredIds(TABLE, List.of("--archive-mode=off", "--set=" + label));
-        tell("latest from " + label + ": " + restored.size() + " rows of " + all.size());
+        log("latest from " + label + ": " + restored.size() + " rows of " + all.size());
         assertThat(restored.equals(all))
                 .as("latest from %s has %d rows of %d, seed %d", label, restored.size(), all.size(), seed)
                 .isTrue();
@@ -233,14 +233,14 @@ class ArchiveFaultsIT {
                 .orElseThrow();
         String what = moment.time() + ": " + restored.size() + " rows up to " + restored.last()
                 + "; acknowledged before: " + lastBefore + ", sent after: " + firstAfter;
-        tell(what);
+        log(what);
         assertThat(restored.last()).as(what + ", seed " + seed).isBetween(lastBefore, firstAfter - 1);
         assertThat(restored.equals(all.headSet(restored.last(), true)))
                 .as(what + ", and the primary's up to there, seed " + seed)
                 .isTrue();
     }
 
-    private void tell(String what) {
+    private void log(String what) {
         System.out.printf("seed %d: %s%n", seed, what);
     }
 }

@@ -40,7 +40,7 @@ class ArchiveIT {
                 BackupRepository backups = new BackupRepository(cluster)) {
             backups.turnOn();
             cluster.succeed("clusterctl", "--timeout=120", "switchover", "--yes");
-            cluster.awaitWhole(LocalCluster.STANDS);
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
             long before = timeline(backups);
             InsertLoad load = InsertLoad.start(cluster.jdbcUrl(), TABLE);
             try (load) {
@@ -48,7 +48,7 @@ class ArchiveIT {
                 awaitRows(cluster, load);
                 backups.sql("SELECT pg_switch_wal()");
                 awaitRows(cluster, load);
-                loseWhoeverIsPromotedNext(cluster, backups.primary());
+                killNextPromotedNode(cluster, backups.primary());
                 awaitRows(cluster, load);
             }
             backups.setReachable(true);
@@ -87,9 +87,9 @@ class ArchiveIT {
             cluster.names().forEach(cluster::start);
             cluster.await(
                     "another primary with a standby, and a hint on how to use the restored data",
-                    LocalCluster.STANDS,
+                    LocalCluster.STARTUP_TIMEOUT,
                     now -> now.primary().filter(name -> !name.equals(node)).isPresent()
-                            && cluster.dataNamesBut(node).stream().anyMatch(now::isStreaming)
+                            && cluster.dataNamesExcept(node).stream().anyMatch(now::isStreaming)
                             && now.problemsOf(node).stream()
                                     .anyMatch(what ->
                                             what.contains("left alone") && what.contains("found the cluster anew")));
@@ -104,14 +104,14 @@ class ArchiveIT {
      */
     private static NavigableSet<Long> write(LocalCluster cluster, BackupRepository backups) throws SQLException {
         try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl(), TABLE)) {
-            cluster.awaitThat("the client writes", LocalCluster.STANDS, () -> load.count() > 3 * ROWS);
+            cluster.awaitThat("the client writes", LocalCluster.STARTUP_TIMEOUT, () -> load.count() > 3 * ROWS);
         }
         return BackupRepository.numbers(backups.sql("SELECT id FROM " + TABLE));
     }
 
     private static void awaitRows(LocalCluster cluster, InsertLoad load) {
         int before = load.count();
-        cluster.awaitThat("the client writes", LocalCluster.STANDS, () -> load.count() > before + ROWS);
+        cluster.awaitThat("the client writes", LocalCluster.STARTUP_TIMEOUT, () -> load.count() > before + ROWS);
     }
 
     private static void empty(Path directory) throws IOException {
@@ -139,7 +139,7 @@ class ArchiveIT {
      * Kills PostgreSQL on the primary, and then permanently kills the next host that removes its fence. The crash
      * script would be too slow to hit that moment.
      */
-    private static void loseWhoeverIsPromotedNext(LocalCluster cluster, String primary)
+    private static void killNextPromotedNode(LocalCluster cluster, String primary)
             throws IOException, InterruptedException {
         try (WatchService watch = FileSystems.getDefault().newWatchService()) {
             Map<WatchKey, String> nodes = new HashMap<>();
@@ -147,7 +147,7 @@ class ArchiveIT {
                 nodes.put(cluster.data(name).register(watch, StandardWatchEventKinds.ENTRY_DELETE), name);
             }
             CompletableFuture<Void> crash = CompletableFuture.runAsync(() -> cluster.crash(primary, "postgres"));
-            String node = awaitLoweredFence(watch, nodes);
+            String node = awaitFenceRemoval(watch, nodes);
             long agent = Long.parseLong(
                     Files.readString(cluster.node(node).resolve("agent.pid")).strip());
             for (long pid : List.of(agent, cluster.processes(node).postmaster())) {
@@ -158,13 +158,13 @@ class ArchiveIT {
         }
     }
 
-    private static String awaitLoweredFence(WatchService watch, Map<WatchKey, String> nodes)
+    private static String awaitFenceRemoval(WatchService watch, Map<WatchKey, String> nodes)
             throws InterruptedException {
-        long end = System.nanoTime() + LocalCluster.STANDS.toNanos();
+        long end = System.nanoTime() + LocalCluster.STARTUP_TIMEOUT.toNanos();
         while (true) {
             WatchKey key = watch.poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
             if (key == null) {
-                throw new AssertionError("no node removed its fence within " + LocalCluster.STANDS);
+                throw new AssertionError("no node removed its fence within " + LocalCluster.STARTUP_TIMEOUT);
             }
             if (key.pollEvents().stream()
                     .anyMatch(event -> Path.of("standby.signal").equals(event.context()))) {

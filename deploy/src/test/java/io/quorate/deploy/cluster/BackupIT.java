@@ -21,13 +21,13 @@ import org.junit.jupiter.api.Test;
  * cluster.
  */
 class BackupIT {
-    private static final Duration CLONES = Duration.ofMinutes(2);
+    private static final Duration CLONE_TIMEOUT = Duration.ofMinutes(2);
 
     private Path repository = Path.of("");
 
     /** Creates a world-writable repository, because the tests may run as root while PostgreSQL runs as another user. */
     @BeforeEach
-    void make() throws IOException {
+    void createRepository() throws IOException {
         repository = Files.createTempDirectory("quorate-backups");
         Files.setPosixFilePermissions(repository, PosixFilePermissions.fromString("rwxrwxrwx"));
     }
@@ -38,10 +38,10 @@ class BackupIT {
     }
 
     @Test
-    void a_dropped_table_is_back_after_one_command_with_every_row_that_was_acknowledged()
+    void one_command_restores_a_dropped_table_with_all_acknowledged_rows()
             throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(3, Map.of())) {
-            cluster.awaitWhole(LocalCluster.STANDS);
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
             String stanza = "--stanza=test-" + ProcessHandle.current().pid();
             ProgramRun unmounted = cluster.run("clusterctl", "backup", "setup", "--repository=" + repository + "/none");
             assertThat(unmounted.stderr()).contains(repository + "/none is no directory");
@@ -58,35 +58,35 @@ class BackupIT {
             cluster.succeed("clusterctl", "switchover", "--yes");
             sql(cluster, "CREATE TABLE too_late ()");
 
-            ProgramRun trial = cluster.succeed("clusterctl", "restore", "--to=" + before, "--dry-run");
-            assertThat(trial.stderr()).contains("begins with the backup 2", "clients lose what was committed since");
+            ProgramRun dryRun = cluster.succeed("clusterctl", "restore", "--to=" + before, "--dry-run");
+            assertThat(dryRun.stderr()).contains("begins with the backup 2", "clients lose what was committed since");
             cluster.succeed("clusterctl", "restore", "--to=" + before, "--yes");
             assertThat(ids(cluster)).isEqualTo(written);
             assertThat(sql(cluster, "SELECT to_regclass('too_late') IS NULL")).isEqualTo("t");
-            cluster.awaitWhole(CLONES);
+            cluster.awaitHealthy(CLONE_TIMEOUT);
             cluster.awaitThat(
                     "the restored data has a backup",
-                    CLONES,
-                    () -> former(cluster).equals(List.of("true", "false")));
+                    CLONE_TIMEOUT,
+                    () -> formerFlags(cluster).equals(List.of("true", "false")));
         }
     }
 
     private static void awaitStatus(LocalCluster cluster, String pattern) {
         cluster.awaitThat(
                 "the status is " + pattern,
-                CLONES,
+                CLONE_TIMEOUT,
                 () -> cluster.run("clusterctl", "status").stdout().matches(pattern));
     }
 
     private static Set<Long> write(LocalCluster cluster) throws SQLException {
         InsertLoad load = InsertLoad.start(cluster.jdbcUrl(), "written");
         try (load) {
-            cluster.awaitThat("the client writes", LocalCluster.STANDS, () -> load.count() > 100);
+            cluster.awaitThat("the client writes", LocalCluster.STARTUP_TIMEOUT, () -> load.count() > 100);
         }
         return Set.copyOf(load.acknowledgements().ids());
     }
 
-    private static List<String> former(LocalCluster cluster) {
+    private static List<String> formerFlags(LocalCluster cluster) {
         return cluster.succeed("clusterctl", "backup", "list", "--output=json")
                 .json()
                 .findValuesAsText("former");

@@ -52,11 +52,11 @@ final class BackupRepository implements AutoCloseable {
 
     /** Enables backups and returns when the first backup is complete. No backup ever expires. */
     void turnOn() {
-        cluster.awaitWhole(LocalCluster.STANDS);
+        cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
         cluster.succeed(
                 "clusterctl", "backup", "setup", "--repository=" + repository, "--stanza=" + stanza, "--keep=100");
         cluster.succeed("clusterctl", "restart", "--pending", "--yes");
-        cluster.awaitWhole(LocalCluster.STANDS);
+        cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
         database = sql("SELECT current_database()");
         backUp();
     }
@@ -79,7 +79,7 @@ final class BackupRepository implements AutoCloseable {
 
     /** Returns the ID of the process that copies the files of a backup. */
     Optional<Long> copier() {
-        return ofPgBackRest("backup:local").stream().findFirst();
+        return pgBackRestProcesses("backup:local").stream().findFirst();
     }
 
     /**
@@ -87,10 +87,10 @@ final class BackupRepository implements AutoCloseable {
      * stanza lock.
      */
     void awaitNoBackup() {
-        cluster.awaitThat("no backup runs", LONG, () -> ofPgBackRest("backup").isEmpty());
+        cluster.awaitThat("no backup runs", LONG, () -> pgBackRestProcesses("backup").isEmpty());
     }
 
-    private List<Long> ofPgBackRest(String command) {
+    private List<Long> pgBackRestProcesses(String command) {
         return NodeProcesses.matching(process -> {
             List<String> words = List.of(NodeProcesses.commandLine(process).split("\0", -1));
             return words.contains("--stanza=" + stanza) && words.contains(command);
@@ -98,8 +98,8 @@ final class BackupRepository implements AutoCloseable {
     }
 
     /** Simulates a mount that disappears or comes back. */
-    void setReachable(boolean isSo) throws IOException {
-        Files.setPosixFilePermissions(repository, PosixFilePermissions.fromString(isSo ? "rwx------" : "---------"));
+    void setReachable(boolean isReachable) throws IOException {
+        Files.setPosixFilePermissions(repository, PosixFilePermissions.fromString(isReachable ? "rwx------" : "---------"));
     }
 
     /**
@@ -113,10 +113,10 @@ final class BackupRepository implements AutoCloseable {
                 .split("\\|", -1);
         long timeline = Long.parseLong(end[0].substring(0, 8), 16);
         Path mark = cluster.node(primary).resolve("state/postgres/archive.txt");
-        cluster.awaitThat("the archive is complete up to " + end[0], LocalCluster.STANDS, () -> {
-            String[] whole = (Files.exists(mark) ? Files.readString(mark).strip() : "0 0/0").split(" ", -1);
-            long marked = Long.parseLong(whole[0]);
-            return marked > timeline || (marked == timeline && bytes(whole[1]) >= bytes(end[1]));
+        cluster.awaitThat("the archive is complete up to " + end[0], LocalCluster.STARTUP_TIMEOUT, () -> {
+            String[] archived = (Files.exists(mark) ? Files.readString(mark).strip() : "0 0/0").split(" ", -1);
+            long marked = Long.parseLong(archived[0]);
+            return marked > timeline || (marked == timeline && bytes(archived[1]) >= bytes(end[1]));
         });
     }
 
@@ -129,7 +129,7 @@ final class BackupRepository implements AutoCloseable {
     String primary() {
         return cluster.await(
                         "a primary runs",
-                        LocalCluster.STANDS,
+                        LocalCluster.STARTUP_TIMEOUT,
                         now -> now.primary()
                                 .filter(name -> now.state(name).equals("running"))
                                 .isPresent())
@@ -156,16 +156,16 @@ final class BackupRepository implements AutoCloseable {
 
     /** Restores into a temporary directory with the given options and returns the IDs in the table. */
     NavigableSet<Long> restoredIds(String table, List<String> options) throws IOException {
-        Path place = ServerAccount.newDirectory(folder);
-        restore(place, options);
-        NavigableSet<Long> ids = ids(place, table);
-        LocalCluster.remove(place);
+        Path directory = ServerAccount.newDirectory(folder);
+        restore(directory, options);
+        NavigableSet<Long> ids = ids(directory, table);
+        LocalCluster.remove(directory);
         return ids;
     }
 
-    void restore(Path place, List<String> options) {
+    void restore(Path directory, List<String> options) {
         List<String> all = new ArrayList<>(options);
-        all.addAll(List.of("--pg1-path=" + place, "--log-level-file=off", "restore"));
+        all.addAll(List.of("--pg1-path=" + directory, "--log-level-file=off", "restore"));
         pgBackRest(all.toArray(String[]::new));
     }
 
@@ -173,20 +173,20 @@ final class BackupRepository implements AutoCloseable {
      * Starts a server on the restored data, waits for recovery to finish, reads the IDs in the table and stops the
      * server.
      */
-    NavigableSet<Long> ids(Path place, String table) throws IOException {
+    NavigableSet<Long> ids(Path directory, String table) throws IOException {
         Path log = folder.resolve("restored.log");
         Files.deleteIfExists(log);
         String options =
                 "-p " + PORT + " -k " + folder + " -c listen_addresses= -c hot_standby=off -c archive_mode=off";
         try {
-            ProgramRun start = pgCtl(place, "start", "-t", "120", "-l", log.toString(), "-o", options);
+            ProgramRun start = pgCtl(directory, "start", "-t", "120", "-l", log.toString(), "-o", options);
             assertThat(start.exitCode())
                     .as(() -> start.output() + LocalCluster.end(log))
                     .isZero();
             Waiting.until(
                     "the recovery ends",
                     LONG,
-                    () -> Files.notExists(place.resolve("postmaster.pid"))
+                    () -> Files.notExists(directory.resolve("postmaster.pid"))
                             || psql("SELECT 1").exitCode() == 0,
                     () -> LocalCluster.end(log));
             ProgramRun rows = psql("SELECT id FROM " + table);
@@ -195,7 +195,7 @@ final class BackupRepository implements AutoCloseable {
                     .isZero();
             return numbers(rows.stdout());
         } finally {
-            ProgramRun unused = pgCtl(place, "stop", "-m", "fast", "-t", "120");
+            ProgramRun unused = pgCtl(directory, "stop", "-m", "fast", "-t", "120");
         }
     }
 
@@ -203,8 +203,8 @@ final class BackupRepository implements AutoCloseable {
         return lines.lines().map(Long::valueOf).collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private ProgramRun pgCtl(Path place, String... arguments) {
-        return run(List.of(programs.resolve("pg_ctl").toString(), "-D", place.toString()), arguments);
+    private ProgramRun pgCtl(Path directory, String... arguments) {
+        return run(List.of(programs.resolve("pg_ctl").toString(), "-D", directory.toString()), arguments);
     }
 
     private ProgramRun psql(String query) {

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 @TestMethodOrder(MethodOrderer.MethodName.class)
 class BenchmarkIT {
     private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 10);
-    private static final List<String> PARTS = listed("benchmark.parts", "postmaster,switchover,host,cut,idle,commands");
+    private static final List<String> PARTS = listProperty("benchmark.parts", "postmaster,switchover,host,cut,idle,commands");
     private static final boolean IS_EAGER = Boolean.getBoolean("benchmark.eager");
 
     /** After an eager failover, no lease is suspected for 30 renewals. */
@@ -50,7 +50,7 @@ class BenchmarkIT {
 
     private static final Duration SHIFT = Duration.ofMillis(137);
     private static final Duration BETWEEN_ATTEMPTS = Duration.ofMillis(30);
-    private static final Duration CUT = Duration.ofSeconds(29);
+    private static final Duration PARTITION_DURATION = Duration.ofSeconds(29);
     private static final Duration BEFORE_IDLE = Duration.ofSeconds(15);
     private static final Duration IDLE = Duration.ofSeconds(20);
 
@@ -63,7 +63,7 @@ class BenchmarkIT {
     private final BenchmarkReport report = new BenchmarkReport();
 
     @BeforeAll
-    void note_the_conditions() throws IOException {
+    void record_the_conditions() throws IOException {
         report.condition("processors", Integer.toString(Runtime.getRuntime().availableProcessors()));
         report.condition(
                 "load before", Files.readString(Path.of("/proc/loadavg")).split(" ", 2)[0]);
@@ -89,24 +89,24 @@ class BenchmarkIT {
     @Test
     void clusters_on_this_machine_lose_no_row() throws IOException, SQLException {
         assumeTrue(!PARTS.equals(List.of("cut")));
-        for (String nodes : listed("benchmark.nodes", "3")) {
+        for (String nodes : listProperty("benchmark.nodes", "3")) {
             ClusterShape shape = new ClusterShape(Integer.parseInt(nodes), false, Map.of(), IS_EAGER);
             try (LocalCluster cluster =
-                    LocalCluster.in(ClusterPlace.ofOne(shape.nodes()), shape, FoundedCluster.REPEATED_FAILOVERS)) {
+                    LocalCluster.in(ClusterLocation.singleUse(shape.nodes()), shape, ClusterTemplate.REPEATED_FAILOVERS)) {
                 measure(cluster, nodes + " nodes, ");
             }
         }
     }
 
     @Test
-    void cut_networks_lose_no_row() throws IOException, SQLException {
+    void network_partitions_lose_no_row() throws IOException, SQLException {
         assumeTrue(PARTS.contains("cut"));
         Optional<String> obstacle = NodeNetwork.obstacle();
         obstacle.ifPresent(why -> report.condition("no network was cut", why));
         assumeTrue(obstacle.isEmpty());
         try (NetworkedCluster cluster = NetworkedCluster.up(IS_EAGER)) {
             for (int round = 0; round < ROUNDS; round++) {
-                cut(cluster, round);
+                measurePartition(cluster, round);
             }
         }
     }
@@ -120,25 +120,25 @@ class BenchmarkIT {
             report.add(size + "psql", timed(() -> cluster.succeed("psql", "-c", "SELECT 1")));
         }
         for (int round = 0; round < ROUNDS && PARTS.contains("postmaster"); round++) {
-            pause(cluster, size + "postmaster killed", round, cluster::killPostmaster);
+            measureOutage(cluster, size + "postmaster killed", round, cluster::killPostmaster);
         }
         for (int round = 0; round < ROUNDS && PARTS.contains("switchover"); round++) {
-            pause(cluster, size + "switchover", round, primary -> cluster.succeed("clusterctl", "switchover", "--yes"));
+            measureOutage(cluster, size + "switchover", round, primary -> cluster.succeed("clusterctl", "switchover", "--yes"));
         }
         for (int round = 0; round < ROUNDS && PARTS.contains("host"); round++) {
-            rest(round > 0 ? AFTER_EAGER : Duration.ZERO);
-            pause(cluster, size + "host lost", round, primary -> cluster.crash(primary, "host"));
+            sleep(round > 0 ? AFTER_EAGER : Duration.ZERO);
+            measureOutage(cluster, size + "host lost", round, primary -> cluster.crash(primary, "host"));
         }
     }
 
     private void idle(LocalCluster cluster, String size) throws IOException {
-        rest(BEFORE_IDLE);
+        sleep(BEFORE_IDLE);
         Map<IdleCost, Duration> before = new HashMap<>();
         for (String node : cluster.names()) {
             IdleCost cost = IdleCost.of(cluster, node);
             before.put(cost, cost.processorTime());
         }
-        Duration time = timed(() -> rest(IDLE));
+        Duration time = timed(() -> sleep(IDLE));
         for (Map.Entry<IdleCost, Duration> node : before.entrySet()) {
             Duration used = node.getKey().processorTime().minus(node.getValue());
             report.add(
@@ -152,11 +152,11 @@ class BenchmarkIT {
     }
 
     /** Injects a fault and measures the write outage. The cluster is not queried during the outage. */
-    private void pause(LocalCluster cluster, String figure, int round, Consumer<String> fault) throws SQLException {
-        Incident incident = Incident.in(cluster, new FigureTable());
+    private void measureOutage(LocalCluster cluster, String figure, int round, Consumer<String> fault) throws SQLException {
+        Incident incident = Incident.in(cluster, new MeasurementTable());
         try (ProcessorUse processors = new ProcessorUse();
                 InsertLoad load = InsertLoad.start(cluster.jdbcUrl() + NO_TLS, "benchmark", BETWEEN_ATTEMPTS)) {
-            rest(SETTLE.plus(SHIFT.multipliedBy(round % 7)));
+            sleep(SETTLE.plus(SHIFT.multipliedBy(round % 7)));
             FailoverSteps steps = new FailoverSteps(cluster);
             fault.accept(incident.primary());
             List<Answer> around = awaitNextEpoch(load, incident.before().epoch(), cluster::describe);
@@ -168,31 +168,31 @@ class BenchmarkIT {
                     "%",
                     processors.percentBusy(around.get(0).at(), around.get(1).at()));
             cluster.run("start", incident.primary());
-            Figure unused = incident.report(figure, load, Duration.ZERO);
+            FaultMeasurement unused = incident.report(figure, load, Duration.ZERO);
         }
     }
 
-    private void cut(NetworkedCluster cluster, int round) throws SQLException {
-        ClusterStatus before = cluster.awaitWhole();
+    private void measurePartition(NetworkedCluster cluster, int round) throws SQLException {
+        ClusterStatus before = cluster.awaitHealthy();
         String primary = before.primary().orElseThrow();
         // The client detects that its server is gone only through the socket timeout, so shorten the timeout.
         String url = cluster.jdbcUrl().replace("socketTimeout=3", "socketTimeout=1") + NO_TLS;
         try (InsertLoad load = InsertLoad.start(url, "benchmark", BETWEEN_ATTEMPTS)) {
-            rest(SETTLE.plus(SHIFT.multipliedBy(round % 7)));
-            cluster.network.cut(primary);
-            rest(CUT);
+            sleep(SETTLE.plus(SHIFT.multipliedBy(round % 7)));
+            cluster.network.partition(primary);
+            sleep(PARTITION_DURATION);
             List<Answer> around = awaitNextEpoch(load, before.epoch(), cluster::describe);
             report.add(
                     "3 nodes, primary cut off",
                     Duration.ofNanos(around.get(1).at() - around.get(0).at()));
             cluster.network.heal();
             report.add(
-                    "3 nodes, streams again after a cut of " + CUT.toSeconds() + " s",
+                    "3 nodes, streams again after a cut of " + PARTITION_DURATION.toSeconds() + " s",
                     timed(() ->
                             cluster.await(primary + " streams", Incident.STREAMS, now -> now.isStreaming(primary))));
             Set<Long> acknowledged = load.acknowledgements().ids();
             try (ServerProbe probe =
-                    cluster.probe(cluster.awaitWhole().primary().orElseThrow())) {
+                    cluster.probe(cluster.awaitHealthy().primary().orElseThrow())) {
                 acknowledged = new TreeSet<>(acknowledged);
                 acknowledged.removeAll(probe.ids(load.table()));
             }
@@ -204,13 +204,13 @@ class BenchmarkIT {
      * Waits for and returns the last acknowledgement of the given epoch and the first acknowledgement of a later one.
      */
     private static List<Answer> awaitNextEpoch(InsertLoad load, long epoch, Supplier<String> describe) {
-        Acknowledgements told = load.acknowledgements();
+        Acknowledgements acknowledgements = load.acknowledgements();
         Waiting.until(
                 "a row after epoch " + epoch,
                 Incident.WRITABLE,
-                () -> told.all().stream().anyMatch(answer -> answer.epoch() > epoch),
+                () -> acknowledgements.all().stream().anyMatch(answer -> answer.epoch() > epoch),
                 describe);
-        List<Answer> all = told.all();
+        List<Answer> all = acknowledgements.all();
         int first =
                 (int) all.stream().takeWhile(answer -> answer.epoch() <= epoch).count();
         return all.subList(first - 1, first + 1);
@@ -223,14 +223,14 @@ class BenchmarkIT {
     }
 
     /** Sleeps for a fixed time, which is part of the measurement. */
-    private static void rest(Duration time) {
+    private static void sleep(Duration time) {
         long end = System.nanoTime() + time.toNanos();
         for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {
             LockSupport.parkNanos(left);
         }
     }
 
-    private static List<String> listed(String property, String otherwise) {
+    private static List<String> listProperty(String property, String otherwise) {
         return List.of(System.getProperty(property, otherwise).split(",", -1));
     }
 }

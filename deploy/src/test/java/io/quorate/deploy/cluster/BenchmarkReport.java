@@ -41,7 +41,7 @@ final class BenchmarkReport {
                 " | ",
                 "| " + name.figure(),
                 name.unit(),
-                rounded(Pairs.median(values)),
+                rounded(PairedMeasurements.median(values)),
                 rounded(Collections.min(values)),
                 rounded(Collections.max(values)),
                 values.size() + " |\n")));
@@ -55,7 +55,7 @@ final class BenchmarkReport {
         samples.forEach((name, values) -> figures.addObject()
                 .put("figure", name.figure())
                 .put("unit", name.unit())
-                .put("median", Pairs.median(values))
+                .put("median", PairedMeasurements.median(values))
                 .set("samples", JSON.valueToTree(values)));
         return all.toPrettyString() + "\n";
     }

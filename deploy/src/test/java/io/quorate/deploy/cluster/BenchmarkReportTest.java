@@ -13,7 +13,7 @@ class BenchmarkReportTest {
     private final BenchmarkReport report = new BenchmarkReport();
 
     @Test
-    void a_figure_is_told_by_its_median_and_its_range_in_both_forms() throws IOException {
+    void reports_the_median_and_range_as_a_table_and_as_json() throws IOException {
         report.condition("processors", "2");
         for (int millis : List.of(900, 300, 500, 400)) {
             report.add("pause", Duration.ofMillis(millis));

@@ -27,62 +27,62 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class BootstrapIT {
     /** The exit code of an agent that is not initialized or refuses to bootstrap. */
-    private static final String NOT_FOUNDED = "5";
+    private static final String NOT_BOOTSTRAPPED = "5";
 
     private static final List<String> DISKS = List.of("state", "raft", "data");
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
-    private static final Duration END = PATIENCE.plusSeconds(60);
+    private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration EXIT_TIMEOUT = BOOTSTRAP_TIMEOUT.plusSeconds(60);
 
     private UnpackedPrograms programs;
     private ServerSocket silent;
-    private AgentHome lonely;
-    private CompletableFuture<ProgramRun> lonelyRun;
+    private AgentHome isolatedAgent;
+    private CompletableFuture<ProgramRun> isolatedRun;
 
     /** Starts the agent in the background, so that the other tests run while it waits for its timeout. */
     @BeforeAll
     void start_an_agent_whose_voters_never_answer() throws IOException {
         programs = UnpackedPrograms.ofThisRun();
-        lonely = programs.home(PortBases.free(3));
-        lonely.write(lonely.yaml());
+        isolatedAgent = programs.home(PortBases.free(3));
+        isolatedAgent.write(isolatedAgent.yaml());
         // The kernel accepts connections for n2, but nothing responds. Nothing listens on the port of n3.
-        silent = new ServerSocket(lonely.apiPort(2), 1, InetAddress.getLoopbackAddress());
-        lonelyRun = CompletableFuture.supplyAsync(
+        silent = new ServerSocket(isolatedAgent.apiPort(2), 1, InetAddress.getLoopbackAddress());
+        isolatedRun = CompletableFuture.supplyAsync(
                 () -> programs.run(
-                        lonely,
-                        END,
+                        isolatedAgent,
+                        EXIT_TIMEOUT,
                         "quorate-agent",
                         "run",
                         "--bootstrap",
                         "--bootstrap-timeout",
-                        String.valueOf(PATIENCE.toSeconds()),
+                        String.valueOf(BOOTSTRAP_TIMEOUT.toSeconds()),
                         "--config",
-                        lonely.file().toString()),
+                        isolatedAgent.file().toString()),
                 command -> new Thread(command, "lonely-agent").start());
     }
 
     @AfterAll
     void remove() throws IOException {
-        lonelyRun.handle((run, failure) -> run).join();
+        isolatedRun.handle((run, failure) -> run).join();
         silent.close();
-        LocalCluster.remove(lonely.directory());
+        LocalCluster.remove(isolatedAgent.directory());
     }
 
     /** Runs last, so that the agent's timeout has expired by then. */
     @Test
     @Order(Integer.MAX_VALUE)
-    void an_agent_gives_up_the_founding_when_a_voter_never_answers() {
-        ProgramRun run = lonelyRun.join();
-        assertThat(run.exitCode()).as(run.output()).isEqualTo(Integer.parseInt(NOT_FOUNDED));
+    void bootstrap_times_out_when_a_voter_never_responds() {
+        ProgramRun run = isolatedRun.join();
+        assertThat(run.exitCode()).as(run.output()).isEqualTo(Integer.parseInt(NOT_BOOTSTRAPPED));
         assertThat(run.output())
                 .contains("founding the cluster needs the answer of every configured voter")
-                .contains("within " + PATIENCE.toSeconds() + " s")
+                .contains("within " + BOOTSTRAP_TIMEOUT.toSeconds() + " s")
                 .containsPattern("missing: \\{n2=.+, n3=.+\\}")
                 .contains("--bootstrap")
                 .doesNotContain("Exception", "\tat ");
-        assertThat(lonely.state().resolve("initialised")).doesNotExist();
-        assertThat(lonely.state().resolve("raft")).doesNotExist();
-        assertThat(lonely.data()).doesNotExist();
+        assertThat(isolatedAgent.state().resolve("initialised")).doesNotExist();
+        assertThat(isolatedAgent.state().resolve("raft")).doesNotExist();
+        assertThat(isolatedAgent.data()).doesNotExist();
     }
 
     @Tag("slow")
@@ -95,7 +95,7 @@ class BootstrapIT {
         for (String name : wiped) {
             wipe(cluster, name);
         }
-        Path founding = Files.createFile(cluster.directory.resolve("founding"));
+        Path bootstrapMarker = Files.createFile(cluster.directory.resolve("founding"));
         try {
             List<AgentLog> logs =
                     wiped.stream().map(name -> AgentLog.of(cluster.node(name))).toList();
@@ -104,20 +104,20 @@ class BootstrapIT {
                     "both wait for " + third,
                     Incident.WRITABLE,
                     () -> logs.stream().allMatch(log -> log.contains("founding waits for {" + third + "=")));
-            Files.delete(founding);
+            Files.delete(bootstrapMarker);
             cluster.start(third);
             for (String name : wiped) {
                 awaitRefusal(cluster, name);
             }
             assertThat(logs).allMatch(log -> log.contains("initialised"));
         } finally {
-            Files.deleteIfExists(founding);
+            Files.deleteIfExists(bootstrapMarker);
             for (String name : wiped) {
-                bringBack(cluster, name);
+                restoreDisks(cluster, name);
             }
         }
         cluster.names().forEach(cluster::start);
-        ClusterStatus after = cluster.awaitWhole(Incident.STREAMS);
+        ClusterStatus after = cluster.awaitHealthy(Incident.STREAMS);
         assertThat(after.json().path("system_identifier"))
                 .isEqualTo(incident.before().json().path("system_identifier"));
         assertThat(after.epoch()).isGreaterThanOrEqualTo(incident.before().epoch());
@@ -128,7 +128,7 @@ class BootstrapIT {
         cluster.awaitThat(
                 name + " refuses",
                 Incident.STREAMS,
-                () -> Files.exists(exit) && Files.readString(exit).strip().equals(NOT_FOUNDED));
+                () -> Files.exists(exit) && Files.readString(exit).strip().equals(NOT_BOOTSTRAPPED));
     }
 
     /** Renames the node's directories instead of deleting them, so that they can be restored. */
@@ -139,7 +139,7 @@ class BootstrapIT {
         }
     }
 
-    private static void bringBack(LocalCluster cluster, String name) throws IOException {
+    private static void restoreDisks(LocalCluster cluster, String name) throws IOException {
         if (cluster.run("crash", name, "host").exitCode() != 0) {
             System.out.println(name + " has already exited");
         }

@@ -55,7 +55,7 @@ record ClusterStatus(JsonNode json) {
      * Returns true if there is one primary, the given number of synchronous standbys stream from it, and no node is
      * unreachable.
      */
-    boolean isWhole(int standbys) {
+    boolean isHealthy(int standbys) {
         Optional<String> primary = primary();
         return isQuorum()
                 && primary.isPresent()

@@ -14,12 +14,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests on real nodes the clusterctl commands that scripts and monitoring systems use. */
 @ExtendWith(SharedCluster.class)
 class ClusterctlIT {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     /** The CRITICAL exit code of monitoring plugins. */
     private static final int CRITICAL = 2;
 
     @Test
-    void a_cluster_that_stands_is_well_in_every_check(Incident incident) {
+    void a_healthy_cluster_passes_every_check(Incident incident) {
         LocalCluster cluster = incident.cluster();
         // The disk usage of the test machine must not affect the result.
         String thresholds = "check --warning=disk=0% --critical=disk=0%";
@@ -93,7 +93,7 @@ class ClusterctlIT {
                 .strip();
         return ProgramRun.of(
                 Map.of("PGPASSWORD", password),
-                PATIENCE,
+                TIMEOUT,
                 List.of(LocalCluster.postgresPrograms().resolve("psql").toString(), "-XAtc", sql, uri));
     }
 }

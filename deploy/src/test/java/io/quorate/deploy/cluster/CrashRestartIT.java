@@ -28,8 +28,8 @@ class CrashRestartIT {
 
     @Test
     void ten_backend_crashes_within_a_minute_cause_no_clone() throws IOException, SQLException {
-        try (LocalCluster cluster = LocalCluster.found(ClusterShape.ofData(3))) {
-            Incident incident = Incident.in(cluster, new FigureTable());
+        try (LocalCluster cluster = LocalCluster.create(ClusterShape.ofData(3))) {
+            Incident incident = Incident.in(cluster, new MeasurementTable());
             List<AgentLog> logs = cluster.names().stream()
                     .map(name -> AgentLog.of(cluster.node(name)))
                     .toList();
@@ -38,7 +38,7 @@ class CrashRestartIT {
             try (InsertLoad load = incident.load()) {
                 long start = System.nanoTime();
                 for (int crash = 0; crash < CRASHES; crash++) {
-                    incident.awaitMoment(BETWEEN_CRASHES.multipliedBy(crash).minusNanos(System.nanoTime() - start));
+                    incident.awaitDelay(BETWEEN_CRASHES.multipliedBy(crash).minusNanos(System.nanoTime() - start));
                     crashBackend(incident, load);
                 }
                 System.out.printf("%d backend crashes in %s%n", CRASHES, Duration.ofNanos(System.nanoTime() - start));
@@ -58,16 +58,16 @@ class CrashRestartIT {
     void with_a_witness_a_crashed_primary_restarts_in_place_and_is_replaced_when_the_restart_hangs()
             throws IOException, SQLException {
         Map<String, String> settings = Map.of("QUORATE_PRIMARY_CRASH_RESTART_TIMEOUT", "15s");
-        try (LocalCluster cluster = LocalCluster.in(ClusterPlace.ofOne(3), ClusterShape.TWO_AND_A_WITNESS, settings)) {
-            Incident incident = Incident.in(cluster, new FigureTable());
+        try (LocalCluster cluster = LocalCluster.in(ClusterLocation.singleUse(3), ClusterShape.TWO_AND_A_WITNESS, settings)) {
+            Incident incident = Incident.in(cluster, new MeasurementTable());
             try (InsertLoad load = incident.load()) {
                 crashBackend(incident, load);
-                assertThat(cluster.awaitWhole(Incident.STREAMS).epoch())
+                assertThat(cluster.awaitHealthy(Incident.STREAMS).epoch())
                         .isEqualTo(incident.before().epoch());
                 assertThat(cluster.succeed("clusterctl", "events").stdout())
                         .contains("a failover would leave no healthy standby");
 
-                incident.awaitMoment(Duration.ofSeconds(11));
+                incident.awaitDelay(Duration.ofSeconds(11));
                 AgentLog log = AgentLog.of(cluster.node(incident.primary()));
                 Path pipe = blockNextStart(cluster, incident.primary());
                 cluster.killPostmaster(incident.primary());

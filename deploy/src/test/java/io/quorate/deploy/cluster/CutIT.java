@@ -30,12 +30,12 @@ class CutIT {
     private static final Duration LEASE = Duration.ofSeconds(6);
     private static final Duration TWO_LEASES = LEASE.multipliedBy(2);
     private static final Duration LONGER_THAN_LEASE = LEASE.plusSeconds(3);
-    private static final Duration LONG_CUT = Duration.ofSeconds(29);
-    private static final Duration AFTER_LONG_CUT = Duration.ofSeconds(18);
+    private static final Duration LONG_PARTITION = Duration.ofSeconds(29);
+    private static final Duration MAX_RECONNECT_TIME = Duration.ofSeconds(18);
     private static final int ROWS = 20;
     private static final int ATTEMPTS = 10;
 
-    private final FigureTable figures = new FigureTable();
+    private final MeasurementTable figures = new MeasurementTable();
     private NetworkedCluster cluster;
     private ClusterStatus before;
     private String primary;
@@ -51,18 +51,18 @@ class CutIT {
     }
 
     @BeforeEach
-    void await_a_whole_one() {
-        before = cluster.awaitWhole();
+    void await_a_healthy_cluster() {
+        before = cluster.awaitHealthy();
         primary = before.primary().orElseThrow();
     }
 
     @AfterEach
-    void mend() {
+    void healNetwork() {
         cluster.network.heal();
     }
 
     @AfterAll
-    void remove_it() throws IOException {
+    void remove_the_cluster() throws IOException {
         System.out.print(figures.text());
         if (cluster != null) {
             cluster.close();
@@ -70,51 +70,51 @@ class CutIT {
     }
 
     @Test
-    void a_primary_cut_off_with_a_client_acknowledges_nothing_to_it_and_is_not_writable_beyond_its_lease()
+    void a_partitioned_primary_acknowledges_nothing_and_is_not_writable_beyond_its_lease()
             throws SQLException, IOException {
         try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl());
-                LonelyClient lonely = LonelyClient.start(cluster, primary)) {
-            awaitRowsOf(load, lonely);
-            long cut = momentAfter(() -> cluster.network.cut(primary));
+                NodeLocalClient isolated = NodeLocalClient.start(cluster, primary)) {
+            awaitRowsOf(load, isolated);
+            long cut = momentAfter(() -> cluster.network.partition(primary));
             awaitSuccessor();
             awaitRowsBegunAfter(cut + TWO_LEASES.toNanos(), load);
-            assertNothingAcknowledged(lonely, cut);
-            assertNotWritableBeyondLease(lonely, cut);
+            assertNothingAcknowledged(isolated, cut);
+            assertNotWritableBeyondLease(isolated, cut);
             Duration rejoin = heal(primary);
             awaitRowsBegunAfter(System.nanoTime(), load);
-            lonely.end();
-            assertNothingAcknowledged(lonely, cut);
-            assertNotWritableBeyondLease(lonely, cut);
-            assertFailover(report("primary partitioned with a client" + lastYes(lonely, cut), load, lonely, rejoin));
+            isolated.stop();
+            assertNothingAcknowledged(isolated, cut);
+            assertNotWritableBeyondLease(isolated, cut);
+            assertFailover(report("primary partitioned with a client" + describeLastWritable(isolated, cut), load, isolated, rejoin));
         }
     }
 
     /** The primary cannot renew its lease but still has a standby that acknowledges commits. */
     @Test
-    void a_primary_that_reaches_a_standby_but_not_the_leader_of_raft_is_followed_when_its_lease_is_over()
+    void a_primary_that_reaches_a_standby_but_not_the_raft_leader_is_replaced_when_its_lease_expires()
             throws SQLException, IOException {
-        letStandbyLead();
+        makeStandbyRaftLeader();
         try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl());
-                LonelyClient lonely = LonelyClient.start(cluster, primary)) {
-            awaitRowsOf(load, lonely);
-            long cut = momentAfter(() -> cluster.network.cutBetween(primary, before.coordinator()));
+                NodeLocalClient isolated = NodeLocalClient.start(cluster, primary)) {
+            awaitRowsOf(load, isolated);
+            long cut = momentAfter(() -> cluster.network.partitionBetween(primary, before.coordinator()));
             awaitSuccessor();
             awaitRowsBegunAfter(cut + LONGER_THAN_LEASE.toNanos(), load);
             Duration rejoin = heal(primary);
-            lonely.end();
-            assertNotWritableBeyondLease(lonely, cut);
-            assertFailover(report("primary partitioned from the Raft leader" + lastYes(lonely, cut), load, lonely, rejoin));
+            isolated.stop();
+            assertNotWritableBeyondLease(isolated, cut);
+            assertFailover(report("primary partitioned from the Raft leader" + describeLastWritable(isolated, cut), load, isolated, rejoin));
         }
     }
 
     @Test
-    void a_primary_and_a_standby_that_are_cut_off_from_each_other_only_go_on() throws SQLException {
-        String standby = cluster.namesBut(primary).stream()
+    void a_partition_between_the_primary_and_one_standby_causes_no_failover() throws SQLException {
+        String standby = cluster.namesExcept(primary).stream()
                 .filter(name -> !name.equals(before.coordinator()))
                 .findFirst()
                 .orElseThrow();
         try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl())) {
-            long cut = momentAfter(() -> cluster.network.cutBetween(primary, standby));
+            long cut = momentAfter(() -> cluster.network.partitionBetween(primary, standby));
             awaitRowsBegunAfter(cut + LONGER_THAN_LEASE.toNanos(), load);
             cluster.await(
                     standby + " does not stream",
@@ -125,12 +125,12 @@ class CutIT {
     }
 
     @Test
-    void a_standby_that_is_cut_off_holds_nobody_up_and_streams_again() throws SQLException {
-        String standby = cluster.namesBut(primary).get(0);
+    void a_partitioned_standby_does_not_block_writes_and_streams_again() throws SQLException {
+        String standby = cluster.namesExcept(primary).get(0);
         try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl())) {
-            long cut = momentAfter(() -> cluster.network.cut(standby));
+            long cut = momentAfter(() -> cluster.network.partition(standby));
             awaitRowsBegunAfter(cut + LONGER_THAN_LEASE.toNanos(), load);
-            cluster.await(standby + " is unreachable", Incident.WRITABLE, now -> isOutOfReach(now, standby));
+            cluster.await(standby + " is unreachable", Incident.WRITABLE, now -> isUnreachable(now, standby));
             assertNoFailover(report("standby " + standby + " partitioned", load, null, heal(standby)));
         }
     }
@@ -141,22 +141,22 @@ class CutIT {
      * reconnecting, so a node counts as reconnected once it starts one.
      */
     @Test
-    void nodes_that_were_all_cut_off_from_each_other_for_long_are_a_cluster_soon_after() throws SQLException {
+    void nodes_reconnect_quickly_after_a_long_full_partition() throws SQLException {
         try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl())) {
-            cluster.namesBut(primary).forEach(cluster.network::cut);
+            cluster.namesExcept(primary).forEach(cluster.network::partition);
             long cut = System.nanoTime();
             cluster.awaitThat(
-                    "the partition has lasted long enough", Incident.STREAMS, () -> System.nanoTime() - cut > LONG_CUT.toNanos());
+                    "the partition has lasted long enough", Incident.STREAMS, () -> System.nanoTime() - cut > LONG_PARTITION.toNanos());
 
             long healed = momentAfter(cluster.network::heal);
             awaitRowsBegunAfter(healed, load);
             cluster.await("all nodes have reconnected", Incident.STREAMS, this::areAllBack);
             Duration back = Duration.ofNanos(System.nanoTime() - healed);
-            cluster.awaitWhole();
+            cluster.awaitHealthy();
             Duration whole = Duration.ofNanos(System.nanoTime() - healed);
 
-            report("all partitioned for " + LONG_CUT.toSeconds() + " s", load, null, whole);
-            assertThat(back).as(cluster::describe).isLessThan(AFTER_LONG_CUT);
+            report("all partitioned for " + LONG_PARTITION.toSeconds() + " s", load, null, whole);
+            assertThat(back).as(cluster::describe).isLessThan(MAX_RECONNECT_TIME);
         }
     }
 
@@ -164,15 +164,15 @@ class CutIT {
      * Makes a standby the Raft leader by partitioning the primary. This may cause a failover, after which any node can
      * be the leader, including the new primary, so it retries.
      */
-    private void letStandbyLead() {
+    private void makeStandbyRaftLeader() {
         for (int attempt = 0; attempt < ATTEMPTS && before.coordinator().equals(primary); attempt++) {
-            cluster.network.cut(primary);
+            cluster.network.partition(primary);
             cluster.await(
                     "another Raft leader",
                     Incident.WRITABLE,
-                    now -> now.isQuorum() && cluster.namesBut(primary).contains(now.coordinator()));
+                    now -> now.isQuorum() && cluster.namesExcept(primary).contains(now.coordinator()));
             cluster.network.heal();
-            await_a_whole_one();
+            await_a_healthy_cluster();
         }
         assertThat(before.coordinator()).as("Raft leader").isNotEqualTo(primary);
     }
@@ -180,22 +180,22 @@ class CutIT {
     private boolean areAllBack(ClusterStatus now) {
         return now.isQuorum()
                 && now.primary().isPresent()
-                && cluster.namesBut(now.primary().orElseThrow()).stream()
+                && cluster.namesExcept(now.primary().orElseThrow()).stream()
                         .allMatch(
                                 name -> now.isStreaming(name) || now.state(name).equals("rewinding"));
     }
 
-    private static boolean isOutOfReach(ClusterStatus now, String node) {
+    private static boolean isUnreachable(ClusterStatus now, String node) {
         return now.state(node).equals("unreachable");
     }
 
-    private void awaitRowsOf(InsertLoad load, LonelyClient lonely) {
+    private void awaitRowsOf(InsertLoad load, NodeLocalClient isolated) {
         cluster.awaitThat(
                 "rows on both sides",
                 Incident.WRITABLE,
                 () -> load.count() > ROWS
-                        && lonely.rows().size() > ROWS
-                        && !lonely.writable().isEmpty());
+                        && isolated.rows().size() > ROWS
+                        && !isolated.writable().isEmpty());
     }
 
     private void awaitSuccessor() {
@@ -227,24 +227,24 @@ class CutIT {
     }
 
     /** One INSERT may have been in flight, with its row already on a standby and only the response outstanding. */
-    private static void assertNothingAcknowledged(LonelyClient lonely, long cut) {
-        assertThat(lonely.rows())
+    private static void assertNothingAcknowledged(NodeLocalClient isolated, long cut) {
+        assertThat(isolated.rows())
                 .as("writes sent after the partition began and acknowledged")
                 .noneMatch(answer -> answer.begun() - cut > 0);
-        assertThat(lonely.rows().stream().filter(answer -> answer.at() - cut > 0))
+        assertThat(isolated.rows().stream().filter(answer -> answer.at() - cut > 0))
                 .as("writes acknowledged after the partition began")
                 .hasSizeLessThanOrEqualTo(1);
     }
 
-    private static void assertNotWritableBeyondLease(LonelyClient lonely, long cut) {
-        assertThat(lonely.writable())
+    private static void assertNotWritableBeyondLease(NodeLocalClient isolated, long cut) {
+        assertThat(isolated.writable())
                 .as("writable after the lease expired")
                 .isNotEmpty()
                 .noneMatch(answer -> answer.begun() - cut > LEASE.toNanos());
     }
 
-    private static String lastYes(LonelyClient lonely, long cut) {
-        long last = lonely.writable().stream().mapToLong(Answer::at).max().orElseThrow();
+    private static String describeLastWritable(NodeLocalClient isolated, long cut) {
+        long last = isolated.writable().stream().mapToLong(Answer::at).max().orElseThrow();
         return " (writable there for " + Duration.ofNanos(last - cut).toMillis() + " ms)";
     }
 
@@ -261,30 +261,30 @@ class CutIT {
      * Stops the load, waits until the cluster is healthy, records the measurements and returns the status. Fails if an
      * acknowledged row is missing or if a server responded as primary in an epoch that had ended.
      *
-     * @param lonely the isolated client, which must have been stopped, or null if there was none
+     * @param isolated the isolated client, which must have been stopped, or null if there was none
      */
-    private ClusterStatus report(String fault, InsertLoad load, @Nullable LonelyClient lonely, Duration rejoin)
+    private ClusterStatus report(String fault, InsertLoad load, @Nullable NodeLocalClient isolated, Duration rejoin)
             throws SQLException {
         Duration gap = load.acknowledgements().longestGap();
         load.close();
-        ClusterStatus after = cluster.awaitWhole();
+        ClusterStatus after = cluster.awaitHealthy();
         List<Answer> answers = new ArrayList<>(load.acknowledgements().all());
         Set<String> missing = new TreeSet<>();
         try (ServerProbe probe = cluster.probe(after.primary().orElseThrow())) {
             addMissing(missing, probe, load.table(), answers);
-            if (lonely != null) {
-                addMissing(missing, probe, lonely.table(), lonely.rows());
-                answers.addAll(lonely.rows());
+            if (isolated != null) {
+                addMissing(missing, probe, isolated.table(), isolated.rows());
+                answers.addAll(isolated.rows());
             }
         }
-        Figure figure = new Figure(fault, before.coordinator(), gap, rejoin, after.epoch(), answers.size(), missing);
+        FaultMeasurement figure = new FaultMeasurement(fault, before.coordinator(), gap, rejoin, after.epoch(), answers.size(), missing);
         figures.add(figure);
         figure.assertNothingMissing();
         assertThat(EpochOrder.overtaken(answers))
                 .as("acknowledged after a later epoch had acknowledged a write")
                 .isEmpty();
-        if (lonely != null) {
-            answers.addAll(lonely.writable());
+        if (isolated != null) {
+            answers.addAll(isolated.writable());
         }
         assertThat(EpochOrder.begunTooLate(answers))
                 .as("responses as primary in an epoch that had ended")

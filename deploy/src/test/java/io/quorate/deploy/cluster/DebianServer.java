@@ -17,22 +17,22 @@ import java.util.Map;
 final class DebianServer implements AutoCloseable {
     private final Path folder;
     private final Path home;
-    private final HandStart server;
+    private final ManualPgCtl server;
 
     private DebianServer(Path folder, Path home) throws IOException {
         this.folder = folder;
         this.home = home;
-        this.server = new HandStart(LocalCluster.postgresPrograms(), home.resolve("data"), PortBases.free(1) + 1, home);
+        this.server = new ManualPgCtl(LocalCluster.postgresPrograms(), home.resolve("data"), PortBases.free(1) + 1, home);
     }
 
     /** Creates and starts a server with the given settings in {@code conf.d} and the given pg_hba.conf rules. */
-    static DebianServer make(String settings, String clients) throws IOException {
+    static DebianServer make(String settings, String hbaRules) throws IOException {
         Path folder = Files.createTempDirectory("quorate").toRealPath();
         Leftovers.add(folder);
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
         DebianServer server = new DebianServer(folder, ServerAccount.newDirectory(folder));
         try {
-            server.initialise(settings, clients);
+            server.initialise(settings, hbaRules);
             server.start();
             return server;
         } catch (IOException | RuntimeException | Error e) {
@@ -41,7 +41,7 @@ final class DebianServer implements AutoCloseable {
         }
     }
 
-    private void initialise(String settings, String clients) throws IOException {
+    private void initialise(String settings, String hbaRules) throws IOException {
         run("initdb", "-D", data().toString(), "-U", "postgres", "-A", "trust");
         Path etc = etc();
         Files.createDirectories(etc.resolve("conf.d"));
@@ -62,7 +62,7 @@ final class DebianServer implements AutoCloseable {
                 include_if_exists = 'more.conf'
                 """.formatted(data(), etc, etc, home, server.port(), home));
         Files.writeString(etc.resolve("conf.d/tuning.conf"), settings);
-        Files.writeString(etc.resolve("pg_hba.conf"), "local all all trust\n" + clients);
+        Files.writeString(etc.resolve("pg_hba.conf"), "local all all trust\n" + hbaRules);
     }
 
     private Path etc() {

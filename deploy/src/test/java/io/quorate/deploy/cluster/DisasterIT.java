@@ -38,7 +38,7 @@ class DisasterIT {
     @Tag("slow")
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void when_the_old_primary_is_not_among_them_the_standbys_have_all_that_was_acknowledged(
+    void when_the_old_primary_stays_down_the_standbys_have_all_acknowledged_rows(
             boolean isLowerFirst, Incident incident) throws SQLException {
         String lower = incident.standbys().get(0);
         String higher = incident.standbys().get(1);
@@ -59,16 +59,16 @@ class DisasterIT {
     void whichever_two_come_back_and_fail_again_nothing_that_was_acknowledged_is_missing(int round, Incident incident)
             throws SQLException {
         LocalCluster cluster = incident.cluster();
-        Random draws = Rounds.draws(round);
+        Random random = Rounds.randomFor(round);
         List<String> order = new ArrayList<>(cluster.names());
-        Collections.shuffle(order, draws);
+        Collections.shuffle(order, random);
         try (InsertLoad load = incident.load()) {
-            incident.awaitMoment(Rounds.draw(draws, Duration.ZERO, PHASE));
+            incident.awaitDelay(Rounds.randomDuration(random, Duration.ZERO, PHASE));
             cluster.crashHosts(cluster.names());
             order.subList(0, 2).forEach(cluster::start);
             incident.awaitRows("rows with " + order.subList(0, 2), load);
             cluster.crashHosts(order.subList(0, 2));
-            Collections.shuffle(order, draws);
+            Collections.shuffle(order, random);
             order.forEach(cluster::start);
             incident.awaitRows("rows with all nodes", load);
             incident.report("all killed twice, " + round + ", back last: " + order, load, Duration.ZERO);

@@ -23,16 +23,16 @@ class EagerFailoverIT {
     private static final Duration LEASE = Duration.ofSeconds(30);
     private static final ClusterShape SHAPE = new ClusterShape(3, false, Map.of(), true);
 
-    private final FigureTable figures = new FigureTable();
+    private final MeasurementTable figures = new MeasurementTable();
 
     @AfterEach
-    void tell_the_figures() {
+    void print_the_measurements() {
         System.out.print(figures.text());
     }
 
     @Test
-    void a_lost_host_is_replaced_before_its_lease_has_run_out_and_streams_again() throws IOException, SQLException {
-        try (LocalCluster cluster = found()) {
+    void a_lost_host_is_replaced_before_its_lease_expires_and_streams_again() throws IOException, SQLException {
+        try (LocalCluster cluster = createCluster()) {
             Incident incident = settled(cluster);
             try (InsertLoad load = incident.load()) {
                 incident.awaitRows("rows", load);
@@ -46,22 +46,22 @@ class EagerFailoverIT {
     }
 
     @Test
-    void a_primary_that_wakes_up_in_the_doubt_goes_on_and_one_that_wakes_up_after_the_grant_is_a_standby()
+    void a_primary_that_resumes_while_suspected_stays_primary_and_one_that_resumes_after_the_grant_becomes_a_standby()
             throws IOException, SQLException {
-        try (LocalCluster cluster = found()) {
+        try (LocalCluster cluster = createCluster()) {
             raiseFalseAlarm(settled(cluster));
 
             Incident incident = settled(cluster);
             try (InsertLoad load = incident.load();
-                    InsertLoad loyal = InsertLoad.start(cluster.jdbcUrlOf(incident.primary(), LEASE))) {
-                incident.awaitRows("rows", loyal);
+                    InsertLoad pinnedLoad = InsertLoad.start(cluster.jdbcUrlOf(incident.primary(), LEASE))) {
+                incident.awaitRows("rows", pinnedLoad);
                 cluster.succeed("freeze", incident.primary(), "host");
                 incident.awaitSuccessor(load);
                 long thawed = System.nanoTime();
                 cluster.succeed("thaw", incident.primary());
                 Duration rejoin = incident.awaitStreaming(incident.primary(), thawed);
 
-                assertReplaced(incident, incident.report("host frozen", List.of(load, loyal), rejoin));
+                assertReplaced(incident, incident.report("host frozen", List.of(load, pinnedLoad), rejoin));
             }
         }
     }
@@ -103,9 +103,9 @@ class EagerFailoverIT {
         return cluster.node(node).resolve("state/postgres/promise");
     }
 
-    private static LocalCluster found() throws IOException {
+    private static LocalCluster createCluster() throws IOException {
         return LocalCluster.in(
-                ClusterPlace.ofOne(SHAPE.nodes()), SHAPE, Map.of("QUORATE_LEASE_DURATION", LEASE.toSeconds() + "s"));
+                ClusterLocation.singleUse(SHAPE.nodes()), SHAPE, Map.of("QUORATE_LEASE_DURATION", LEASE.toSeconds() + "s"));
     }
 
     /**
@@ -115,12 +115,12 @@ class EagerFailoverIT {
     private Incident settled(LocalCluster cluster) {
         cluster.await(
                 "a standby coordinates",
-                LocalCluster.STANDS,
-                now -> now.isWhole(2) && !now.primary().equals(Optional.of(now.coordinator())));
+                LocalCluster.STARTUP_TIMEOUT,
+                now -> now.isHealthy(2) && !now.primary().equals(Optional.of(now.coordinator())));
         return Incident.in(cluster, figures);
     }
 
-    private static void assertReplaced(Incident incident, Figure figure) {
+    private static void assertReplaced(Incident incident, FaultMeasurement figure) {
         assertThat(figure.epoch())
                 .as("one epoch, also after the rejoin")
                 .isEqualTo(incident.before().epoch() + 1);

@@ -23,29 +23,29 @@ class ElectionIT {
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(6);
 
     /** Longer than all waits of an election, including a preceding Raft leader election. */
-    private static final Duration CHOICE = Duration.ofSeconds(15);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(15);
 
     @ParameterizedTest(allowZeroInvocations = true)
     @ArgumentsSource(Rounds.class)
     void the_standby_that_acknowledged_the_last_commit_is_promoted_though_it_replays_slowly_and_reports_last(
             int round, Incident incident) throws SQLException {
         LocalCluster cluster = incident.cluster();
-        String wins = incident.standbys().get(0);
-        String holds = incident.standbys().get(1);
+        String lagging = incident.standbys().get(0);
+        String upToDate = incident.standbys().get(1);
         try (InsertLoad load = incident.load()) {
-            cluster.crash(wins, "host");
+            cluster.crash(lagging, "host");
             // The synchronous standbys change now. A standby whose replay is blocked at that moment loses its
             // connection and cannot reconnect, so wait for the change first.
             cluster.await(
-                    "writes wait for " + holds + " alone",
+                    "writes wait for " + upToDate + " alone",
                     Incident.WRITABLE,
-                    now -> now.established().equals(Optional.of(List.of(holds))));
-            incident.awaitRows("rows that " + wins + " lacks", load);
-            try (ReplayBlock block = ReplayBlock.on(cluster, holds)) {
+                    now -> now.established().equals(Optional.of(List.of(upToDate))));
+            incident.awaitRows("rows that " + lagging + " lacks", load);
+            try (ReplayBlock block = ReplayBlock.on(cluster, upToDate)) {
                 incident.awaitRows("rows that are not replayed", load);
                 assertThat(block.unreplayedBytes()).isPositive();
                 cluster.crash(incident.primary(), "host");
-                cluster.start(wins);
+                cluster.start(lagging);
                 cluster.await(
                         "there is no primary, or the next epoch has begun",
                         Incident.WRITABLE,
@@ -57,7 +57,7 @@ class ElectionIT {
             Succession seen = incident.awaitSuccessor(load);
             Duration rejoin = incident.start(incident.primary());
             incident.report("slow replay, " + round + " (" + seen.text() + ")", load, rejoin);
-            assertThat(seen.successorName()).isEqualTo(holds);
+            assertThat(seen.successorName()).isEqualTo(upToDate);
         }
     }
 
@@ -66,12 +66,12 @@ class ElectionIT {
     @ArgumentsSource(Rounds.class)
     void a_second_failover_right_after_the_first_loses_nothing(int round, Incident incident) throws SQLException {
         LocalCluster cluster = incident.cluster();
-        Random draws = Rounds.draws(round);
-        Duration between = Rounds.draw(draws, Duration.ZERO, Duration.ofSeconds(2));
+        Random random = Rounds.randomFor(round);
+        Duration between = Rounds.randomDuration(random, Duration.ZERO, Duration.ofSeconds(2));
         try (InsertLoad load = incident.load()) {
             cluster.crash(incident.primary(), "host");
             Succession first = Succession.watch(cluster, incident.primary(), Incident.WRITABLE);
-            incident.awaitMoment(between);
+            incident.awaitDelay(between);
             cluster.crash(first.successorName(), "host");
             cluster.start(incident.primary());
             String outcome = startLastIfRefused(incident, first.successorName());
@@ -85,9 +85,9 @@ class ElectionIT {
     @Tag("slow")
     @ParameterizedTest(allowZeroInvocations = true)
     @ArgumentsSource(Rounds.class)
-    void returning_from_alone_loses_nothing(int round, Incident incident) throws SQLException {
+    void a_failover_just_after_a_standby_rejoins_a_lone_primary_loses_nothing(int round, Incident incident) throws SQLException {
         LocalCluster cluster = incident.cluster();
-        Duration back = Rounds.draw(Rounds.draws(round), Duration.ZERO, Duration.ofSeconds(3));
+        Duration back = Rounds.randomDuration(Rounds.randomFor(round), Duration.ZERO, Duration.ofSeconds(3));
         String down = incident.standbys().get(round % 2);
         String returns = incident.standbys().get(1 - round % 2);
         try (InsertLoad load = incident.load()) {
@@ -100,7 +100,7 @@ class ElectionIT {
                     now -> now.established().filter(List::isEmpty).isPresent());
             incident.awaitRows("rows of the primary alone", load);
             assertThat(NodeProcesses.signal("CONT", receiver)).isTrue();
-            incident.awaitMoment(back);
+            incident.awaitDelay(back);
             cluster.crash(incident.primary(), "host");
             cluster.start(down);
             String outcome = startLastIfRefused(incident, incident.primary());
@@ -114,7 +114,7 @@ class ElectionIT {
     @Tag("slow")
     @ParameterizedTest(allowZeroInvocations = true)
     @ArgumentsSource(Rounds.class)
-    void a_standby_that_lost_its_directory_counts_for_nothing(int round, Incident incident)
+    void a_standby_that_lost_its_directory_does_not_count_in_an_election(int round, Incident incident)
             throws SQLException, IOException {
         LocalCluster cluster = incident.cluster();
         String behind = incident.standbys().get(round % 2);
@@ -129,7 +129,7 @@ class ElectionIT {
             incident.standbys().forEach(cluster::start);
             cluster.await("two of three, and no primary", Incident.WRITABLE, ElectionIT::hasQuorumAndNoPrimary);
             assertThat(cluster.isWithin(
-                            CHOICE, now -> now.isQuorum() && now.primary().isPresent()))
+                            ELECTION_TIMEOUT, now -> now.isQuorum() && now.primary().isPresent()))
                     .as("a node becomes primary without the acknowledged rows")
                     .isFalse();
             cluster.start(incident.primary());
@@ -145,14 +145,14 @@ class ElectionIT {
      */
     private static String startLastIfRefused(Incident incident, String last) {
         LocalCluster cluster = incident.cluster();
-        if (cluster.isWithin(CHOICE, now -> isPrimarySomebodyBut(now, last))) {
+        if (cluster.isWithin(ELECTION_TIMEOUT, now -> hasPrimaryOtherThan(now, last))) {
             return "chosen without " + last;
         }
         cluster.start(last);
         return "refused without " + last;
     }
 
-    private static boolean isPrimarySomebodyBut(ClusterStatus now, String last) {
+    private static boolean hasPrimaryOtherThan(ClusterStatus now, String last) {
         return now.isQuorum()
                 && now.primary()
                         .filter(name -> !name.equals(last) && now.state(name).equals("running"))

@@ -16,14 +16,14 @@ class EpochOrderTest {
     }
 
     @Test
-    void an_answer_that_was_under_way_is_overtaken_and_not_too_late() {
+    void a_response_in_flight_is_overtaken_but_not_too_late() {
         Answer slow = new Answer(3, 1, 399, 500);
         assertThat(EpochOrder.begunTooLate(List.of(slow, NEW, OLD))).isEmpty();
         assertThat(EpochOrder.overtaken(List.of(slow, NEW, OLD))).containsExactly(slow);
     }
 
     @Test
-    void an_answer_that_was_asked_for_after_a_later_epoch_is_too_late() {
+    void a_request_sent_after_a_later_epoch_responded_is_too_late() {
         Answer late = new Answer(3, 1, 401, 500);
         assertThat(EpochOrder.begunTooLate(List.of(OLD, NEW, late))).containsExactly(late);
     }

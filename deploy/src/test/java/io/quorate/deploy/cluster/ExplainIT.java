@@ -35,9 +35,9 @@ class ExplainIT {
         long before = lastNumber(events(cluster));
         String first = incident.primary();
 
-        String second = loseAndStart(incident, first);
+        String second = crashAndRestart(incident, first);
         cluster.succeed("clusterctl", "switchover", "--to", first, "--yes");
-        ClusterStatus switched = cluster.awaitWhole(Incident.STREAMS);
+        ClusterStatus switched = cluster.awaitHealthy(Incident.STREAMS);
         assertThat(switched.primary()).contains(first);
         cluster.crash(second, "host");
         cluster.await(
@@ -48,7 +48,7 @@ class ExplainIT {
         refuse(cluster, "failover", second);
         assertThat(whyNot(cluster, second).path("reasons")).isNotEmpty();
         incident.start(second);
-        cluster.awaitWhole(Incident.STREAMS);
+        cluster.awaitHealthy(Incident.STREAMS);
 
         long epoch = incident.before().epoch();
         cluster.awaitThat(
@@ -61,17 +61,17 @@ class ExplainIT {
         List<JsonNode> events = events(cluster).stream()
                 .filter(event -> event.path("number").asLong() > before)
                 .toList();
-        assertTold(events, "failover", epoch, "", event -> isGrant(event, epoch + 1, second));
-        assertTold(events, "switchover", epoch + 1, "@", event -> isGrant(event, epoch + 2, first));
-        assertTold(events, "refusal", epoch + 2, "@", event -> says(event, "refuses a switchover"));
-        assertTold(events, "refusal", epoch + 2, "@", event -> says(event, "refuses a failover"));
-        assertTold(events, "rejoin", epoch + 1, "", event -> isRejoin(event, first));
-        assertTold(events, "rejoin", epoch + 2, "", event -> isRejoin(event, second));
+        assertRecorded(events, "failover", epoch, "", event -> isGrant(event, epoch + 1, second));
+        assertRecorded(events, "switchover", epoch + 1, "@", event -> isGrant(event, epoch + 2, first));
+        assertRecorded(events, "refusal", epoch + 2, "@", event -> startsWith(event, "refuses a switchover"));
+        assertRecorded(events, "refusal", epoch + 2, "@", event -> startsWith(event, "refuses a failover"));
+        assertRecorded(events, "rejoin", epoch + 1, "", event -> isRejoin(event, first));
+        assertRecorded(events, "rejoin", epoch + 2, "", event -> isRejoin(event, second));
         assertExplained(cluster, events);
     }
 
     /** Crashes and restarts the primary's host, and returns the new primary. */
-    private static String loseAndStart(Incident incident, String primary) {
+    private static String crashAndRestart(Incident incident, String primary) {
         LocalCluster cluster = incident.cluster();
         cluster.crash(primary, "host");
         ClusterStatus after = cluster.await(
@@ -81,7 +81,7 @@ class ExplainIT {
                         && now.primary().filter(name -> !name.equals(primary)).isPresent()
                         && now.established().isPresent());
         incident.start(primary);
-        cluster.awaitWhole(Incident.STREAMS);
+        cluster.awaitHealthy(Incident.STREAMS);
         return after.primary().orElseThrow();
     }
 
@@ -91,7 +91,7 @@ class ExplainIT {
     }
 
     private static boolean isGrant(JsonNode event, long epoch, String holder) {
-        return says(event, "grants the lease of epoch " + epoch + " to " + holder);
+        return startsWith(event, "grants the lease of epoch " + epoch + " to " + holder);
     }
 
     private static boolean isRejoin(JsonNode event, String node) {
@@ -99,7 +99,7 @@ class ExplainIT {
                 && REJOIN.contains(event.path("rule").asText());
     }
 
-    private static boolean says(JsonNode event, String words) {
+    private static boolean startsWith(JsonNode event, String words) {
         return event.path("what").asText().startsWith(words);
     }
 
@@ -109,10 +109,10 @@ class ExplainIT {
      * @param epoch the epoch in which the decision was made
      * @param person a substring of the requester's name, or empty if the decision was automatic
      */
-    private static void assertTold(
-            List<JsonNode> events, String what, long epoch, String person, Predicate<JsonNode> isIt) {
+    private static void assertRecorded(
+            List<JsonNode> events, String what, long epoch, String person, Predicate<JsonNode> matches) {
         Optional<JsonNode> found = events.stream()
-                .filter(isIt)
+                .filter(matches)
                 .filter(event -> event.path("epoch").asLong() == epoch)
                 .findFirst();
         assertThat(found).as(what + " in epoch " + epoch + " among " + events).isPresent();
@@ -132,8 +132,8 @@ class ExplainIT {
                 .collect(Collectors.toSet());
         for (JsonNode event : events) {
             String number = event.path("number").asText();
-            JsonNode told = ask(cluster, "explain", number);
-            assertThat(told).as("explain " + number).containsExactly(event);
+            JsonNode explanation = runJson(cluster, "explain", number);
+            assertThat(explanation).as("explain " + number).containsExactly(event);
             if (event.path("rule").isTextual()) {
                 assertThat(rules).contains(event.path("rule").asText());
                 assertThat(event.path("facts")).as("facts of " + event).isNotEmpty();
@@ -145,11 +145,11 @@ class ExplainIT {
     }
 
     private static JsonNode whyNot(LocalCluster cluster, String node) {
-        return ask(cluster, "explain", "why-not", node);
+        return runJson(cluster, "explain", "why-not", node);
     }
 
     private static List<JsonNode> events(LocalCluster cluster) {
-        return StreamSupport.stream(ask(cluster, "events", "--last=0").spliterator(), false)
+        return StreamSupport.stream(runJson(cluster, "events", "--last=0").spliterator(), false)
                 .toList();
     }
 
@@ -159,7 +159,7 @@ class ExplainIT {
                 : events.get(events.size() - 1).path("number").asLong();
     }
 
-    private static JsonNode ask(LocalCluster cluster, String... words) {
+    private static JsonNode runJson(LocalCluster cluster, String... words) {
         String[] arguments =
                 Stream.concat(Stream.of("-o", "json"), Stream.of(words)).toArray(String[]::new);
         return cluster.succeed("clusterctl", arguments).json();

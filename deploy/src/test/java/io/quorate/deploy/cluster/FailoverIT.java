@@ -55,7 +55,7 @@ class FailoverIT {
     /** A busy session does not notice that its postmaster has exited until its statement finishes. */
     @Tag("slow")
     @Test
-    void a_session_that_outlives_the_postmaster_holds_no_failover_up(Incident incident) throws Exception {
+    void a_session_that_outlives_the_postmaster_does_not_delay_the_failover(Incident incident) throws Exception {
         LocalCluster cluster = incident.cluster();
         AgentLog log = AgentLog.of(cluster.node(incident.primary()));
         try (InsertLoad load = incident.load();
@@ -100,27 +100,27 @@ class FailoverIT {
             assertThat(run.exitCode()).as(run.output()).isZero();
             incident.awaitSuccessor(load);
             Duration rejoin = incident.awaitStreaming(incident.primary(), start);
-            Figure figure = incident.report("switchover", load, rejoin);
+            FaultMeasurement figure = incident.report("switchover", load, rejoin);
             assertReplaced(incident, figure, AFTER_RELEASE);
             incident.assertLastReason("switchover from " + incident.primary());
         }
     }
 
     @Test
-    void a_switchover_that_is_only_tried_or_names_no_node_changes_nothing(Incident incident) {
+    void a_dry_run_or_a_switchover_to_an_unknown_node_changes_nothing(Incident incident) {
         LocalCluster cluster = incident.cluster();
         ProgramRun wrong = cluster.run("clusterctl", "switchover", "--to", "nosuch", "--yes");
         assertThat(wrong.exitCode()).as(wrong.output()).isEqualTo(2);
         assertThat(wrong.stderr()).contains("nosuch").doesNotContain("Exception");
         String target = incident.standbys().get(0);
-        ProgramRun tried = cluster.run("clusterctl", "switchover", "--to", target, "--dry-run");
-        assertThat(tried.exitCode()).as(tried.output()).isZero();
-        ClusterStatus after = cluster.awaitWhole(Incident.STREAMS);
+        ProgramRun dryRun = cluster.run("clusterctl", "switchover", "--to", target, "--dry-run");
+        assertThat(dryRun.exitCode()).as(dryRun.output()).isZero();
+        ClusterStatus after = cluster.awaitHealthy(Incident.STREAMS);
         assertThat(after.primary()).contains(incident.primary());
         assertThat(after.epoch()).isEqualTo(incident.before().epoch());
     }
 
-    private static void assertReplaced(Incident incident, Figure figure, Duration longestGap) {
+    private static void assertReplaced(Incident incident, FaultMeasurement figure, Duration longestGap) {
         assertThat(figure.epoch())
                 .as("one epoch, also after the rejoin")
                 .isEqualTo(incident.before().epoch() + 1);

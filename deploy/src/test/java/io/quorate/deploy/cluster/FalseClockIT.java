@@ -19,10 +19,10 @@ class FalseClockIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"-365d", "+365d"})
-    void a_node_that_starts_with_a_false_clock_streams_votes_and_becomes_primary(String error)
+    void a_node_that_starts_with_a_skewed_clock_streams_votes_and_becomes_primary(String error)
             throws IOException, SQLException {
-        FalseClock clock = new FalseClock(error);
-        FigureTable figures = new FigureTable();
+        SkewedClock clock = new SkewedClock(error);
+        MeasurementTable figures = new MeasurementTable();
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
             String node = Incident.in(cluster, figures).standbys().get(0);
             cluster.crash(node, "host");
@@ -38,7 +38,7 @@ class FalseClockIT {
                 loss.awaitSuccessor(load);
                 loss.report("host killed, clock of " + node + " " + error, load, loss.start(loss.primary()));
             }
-            if (!cluster.awaitWhole(Incident.STREAMS).primary().orElseThrow().equals(node)) {
+            if (!cluster.awaitHealthy(Incident.STREAMS).primary().orElseThrow().equals(node)) {
                 cluster.succeed("clusterctl", "switchover", "--to", node, "--yes");
             }
 
@@ -55,7 +55,7 @@ class FalseClockIT {
     }
 
     /** Restarts the node with the skewed clock and returns the time until it streams. */
-    private static Duration restart(LocalCluster cluster, FalseClock clock, String node) throws SQLException {
+    private static Duration restart(LocalCluster cluster, SkewedClock clock, String node) throws SQLException {
         // The last report of the node stays valid for two seconds after it went down.
         cluster.await(node + " is no longer reported as a standby", Incident.STREAMS, now -> !now.isStreaming(node));
         long start = System.nanoTime();

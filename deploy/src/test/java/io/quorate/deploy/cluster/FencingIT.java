@@ -24,7 +24,7 @@ class FencingIT {
             TwoPrimaries two = TwoPrimaries.of(incident, load);
             List.of(two.current(), two.third())
                     .forEach(name -> incident.cluster().crash(name, "agent"));
-            assertNobodyWrites(incident, two, load);
+            assertNoServerAcceptsWrites(incident, two, load);
             assertCannotBePromoted(incident.cluster(), two.third());
             incident.awaitGone(two.third());
             startAll(incident, load);
@@ -39,13 +39,13 @@ class FencingIT {
         try (InsertLoad load = incident.load()) {
             TwoPrimaries two = TwoPrimaries.of(incident, load);
             cluster.crash(two.current(), "agent");
-            assertNobodyWrites(incident, two, load);
+            assertNoServerAcceptsWrites(incident, two, load);
             assertCannotBePromoted(cluster, two.third());
             try (ServerProbe probe = cluster.probe(two.third())) {
                 cluster.awaitThat(
                         "the agent of " + two.third() + " starts its server again, read-only",
                         Incident.WRITABLE,
-                        () -> isRefused(probe.refusalOfRow(load.table())));
+                        () -> isRefused(probe.tryInsert(load.table())));
             }
             startAll(incident, load);
         }
@@ -59,9 +59,9 @@ class FencingIT {
         try (InsertLoad load = incident.load()) {
             cluster.crash(primary, "host");
             incident.awaitSuccessor(load);
-            assertReadOnlyByHand(incident, primary, load.table());
+            assertReadOnlyAfterManualStart(incident, primary, load.table());
             // This time the server is left running, as by an operator who thinks that it is needed.
-            ProgramRun again = HandStart.on(cluster, primary).start();
+            ProgramRun again = ManualPgCtl.on(cluster, primary).start();
             assertRefusesRows(cluster, primary, load.table(), again);
             cluster.start(primary);
             incident.awaitStreaming(primary, System.nanoTime());
@@ -89,26 +89,26 @@ class FencingIT {
     }
 
     /** Asserts that no server accepts writes, either from this test or from the application, which keeps trying. */
-    private static void assertNobodyWrites(Incident incident, TwoPrimaries two, InsertLoad load)
+    private static void assertNoServerAcceptsWrites(Incident incident, TwoPrimaries two, InsertLoad load)
             throws IOException, SQLException {
         incident.awaitGone(two.current());
         int rows = load.count();
-        assertReadOnlyByHand(incident, two.old(), load.table());
-        assertReadOnlyByHand(incident, two.current(), load.table());
+        assertReadOnlyAfterManualStart(incident, two.old(), load.table());
+        assertReadOnlyAfterManualStart(incident, two.current(), load.table());
         assertThat(load.count()).as("rows acknowledged meanwhile").isEqualTo(rows);
     }
 
     private static void startAll(Incident incident, InsertLoad load) throws SQLException {
         LocalCluster cluster = incident.cluster();
         cluster.names().forEach(cluster::start);
-        cluster.awaitWhole(Incident.STREAMS);
+        cluster.awaitHealthy(Incident.STREAMS);
         incident.awaitRows("rows after everything", load);
         incident.report("started by hand", load, Duration.ZERO);
     }
 
-    private static void assertReadOnlyByHand(Incident incident, String name, String table)
+    private static void assertReadOnlyAfterManualStart(Incident incident, String name, String table)
             throws IOException, SQLException {
-        ProgramRun start = HandStart.on(incident.cluster(), name).start();
+        ProgramRun start = ManualPgCtl.on(incident.cluster(), name).start();
         assertThat(start.exitCode()).as(start.output()).isZero();
         assertRefusesRows(incident.cluster(), name, table, start);
         assertCannotBePromoted(incident.cluster(), name);
@@ -116,13 +116,13 @@ class FencingIT {
     }
 
     private static void assertCannotBePromoted(LocalCluster cluster, String name) {
-        ProgramRun promotion = HandStart.on(cluster, name).promote();
+        ProgramRun promotion = ManualPgCtl.on(cluster, name).promote();
         assertThat(promotion.exitCode()).as(promotion.output()).isNotZero();
     }
 
     private static void assertRefusesRows(LocalCluster cluster, String name, String table, ProgramRun start) {
         try (ServerProbe probe = cluster.probe(name)) {
-            assertThat(probe.refusalOfRow(table)).as(start.output()).matches(FencingIT::isRefused);
+            assertThat(probe.tryInsert(table)).as(start.output()).matches(FencingIT::isRefused);
         }
     }
 

@@ -42,8 +42,8 @@ final class FollowedPool implements AutoCloseable {
     private final Path home;
     private final int port = FreePorts.next();
     private final String password;
-    private final Deque<ForeignProgram> started = new ArrayDeque<>();
-    private final Runnable onExit = this::endPrograms;
+    private final Deque<ExternalProgram> started = new ArrayDeque<>();
+    private final Runnable onExit = this::stopPrograms;
 
     FollowedPool(LocalCluster cluster) throws IOException {
         this.cluster = cluster;
@@ -55,14 +55,14 @@ final class FollowedPool implements AutoCloseable {
     }
 
     /** Starts {@code clusterctl follow} with the address of only one agent. It discovers the others. */
-    ForeignProgram startFollower(String... options) throws IOException {
+    ExternalProgram startFollower(String... options) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 cluster.directory.resolve("dist/bin/clusterctl").toString(),
                 "follow",
                 "--pgbouncer",
                 "--file=" + home.resolve("databases.ini"),
                 "--socket=" + home.resolve(".s.PGSQL." + port),
-                "--access=" + Question.access(cluster.directory),
+                "--access=" + InProcessClusterctl.access(cluster.directory),
                 "--endpoints=127.0.0.1:" + cluster.apiPort("n1")));
         command.addAll(List.of(options));
         // With explicit JVM options, as in its systemd unit, the program writes no class data archive.
@@ -76,21 +76,21 @@ final class FollowedPool implements AutoCloseable {
     }
 
     /** Starts PgBouncer once the follower has written the database file, and waits until the follower controls it. */
-    ForeignProgram startPgBouncer(ForeignProgram follower) throws IOException {
+    ExternalProgram startPgBouncer(ExternalProgram follower) throws IOException {
         Waiting.until("the file is there", SOON, () -> Files.exists(home.resolve("databases.ini")), this::describe);
         Path users = Files.writeString(home.resolve("userlist.txt"), "\"app\" \"" + password + "\"\n");
         Path settings = Files.writeString(home.resolve("pgbouncer.ini"), SETTINGS.formatted(port, home));
         Files.setOwner(users, Files.getOwner(home));
         Files.setOwner(settings, Files.getOwner(home));
-        ForeignProgram pgBouncer = start(
-                ServerAccount.command(List.of(ForeignProgram.find("pgbouncer").toString(), settings.toString())),
+        ExternalProgram pgBouncer = start(
+                ServerAccount.command(List.of(ExternalProgram.find("pgbouncer").toString(), settings.toString())),
                 Map.of());
-        awaitWords(follower, "PgBouncer leads to");
+        awaitOutput(follower, "PgBouncer leads to");
         return pgBouncer;
     }
 
     /** Starts pgbench. SIGALRM stops it as if its time limit had expired. */
-    ForeignProgram startPgbench(String... options) throws IOException {
+    ExternalProgram startPgbench(String... options) throws IOException {
         List<String> command = new ArrayList<>(
                 List.of(LocalCluster.postgresPrograms().resolve("pgbench").toString(), "-h", "127.0.0.1", "-U", "app"));
         command.addAll(List.of("-p", String.valueOf(port)));
@@ -99,10 +99,10 @@ final class FollowedPool implements AutoCloseable {
         return start(command, Map.of("PGPASSWORD", password, "LC_ALL", "C"));
     }
 
-    private ForeignProgram start(List<String> command, Map<String, String> environment) throws IOException {
+    private ExternalProgram start(List<String> command, Map<String, String> environment) throws IOException {
         Path directory = Files.createDirectory(folder.resolve("program" + started.size()));
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
-        started.push(ForeignProgram.start(command, environment, directory));
+        started.push(ExternalProgram.start(command, environment, directory));
         return started.element();
     }
 
@@ -110,8 +110,8 @@ final class FollowedPool implements AutoCloseable {
      * Returns a JDBC URL without server-side prepared statements, because the next transaction may run on another
      * server.
      */
-    String jdbcUrl(Duration patience) {
-        return cluster.jdbcUrlAt(port, patience) + "&prepareThreshold=0";
+    String jdbcUrl(Duration timeout) {
+        return cluster.jdbcUrlAt(port, timeout) + "&prepareThreshold=0";
     }
 
     /**
@@ -130,22 +130,22 @@ final class FollowedPool implements AutoCloseable {
                 "the pool points to " + node, SOON, () -> serverPort() == cluster.postgresPort(node), this::describe);
     }
 
-    void awaitWords(ForeignProgram program, String words) {
-        Waiting.until(words, SOON, () -> program.describe().contains(words), this::describe);
+    void awaitOutput(ExternalProgram program, String text) {
+        Waiting.until(text, SOON, () -> program.describe().contains(text), this::describe);
     }
 
     String describe() {
-        return String.join("\n", started.stream().map(ForeignProgram::describe).toList());
+        return String.join("\n", started.stream().map(ExternalProgram::describe).toList());
     }
 
-    private void endPrograms() {
-        started.forEach(ForeignProgram::close);
+    private void stopPrograms() {
+        started.forEach(ExternalProgram::close);
     }
 
     @Override
     public void close() throws IOException {
-        endPrograms();
-        Leftovers.forget(onExit);
+        stopPrograms();
+        Leftovers.unregister(onExit);
         LocalCluster.remove(folder);
     }
 }

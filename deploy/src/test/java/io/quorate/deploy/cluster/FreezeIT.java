@@ -30,20 +30,20 @@ class FreezeIT {
     void postgresql_whose_agent_is_frozen_is_gone_before_another_node_is_writable(int round, Incident incident)
             throws SQLException {
         LocalCluster cluster = incident.cluster();
-        Duration phase = Rounds.draw(Rounds.draws(round), Duration.ZERO, LEASE);
+        Duration phase = Rounds.randomDuration(Rounds.randomFor(round), Duration.ZERO, LEASE);
         boolean isLong = round == 1 && FinishedRounds.areKept();
         try (InsertLoad load = incident.load();
                 Loads old = incident.loadsOnPrimary(1)) {
-            incident.awaitMoment(phase);
+            incident.awaitDelay(phase);
             long frozen = System.nanoTime();
             cluster.succeed("freeze", incident.primary(), "agent");
             Succession seen = incident.awaitSuccessor(load);
             seen.assertOneAfterTheOther();
-            incident.awaitMoment(rest(isLong ? LONG : TWO_AND_A_HALF_LEASES, frozen));
+            incident.awaitDelay(remaining(isLong ? LONG : TWO_AND_A_HALF_LEASES, frozen));
             long thaw = System.nanoTime();
             cluster.succeed("thaw", incident.primary());
             Duration rejoin = incident.awaitStreaming(incident.primary(), thaw);
-            Figure figure =
+            FaultMeasurement figure =
                     incident.report("agent frozen, " + round + " (" + seen.text() + ")", old.with(load), rejoin);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch() + 1);
         }
@@ -55,20 +55,20 @@ class FreezeIT {
     void a_host_that_was_frozen_acknowledges_nothing_that_was_begun_after_another_epoch_had(
             int round, Incident incident) throws SQLException {
         LocalCluster cluster = incident.cluster();
-        Random draws = Rounds.draws(round);
-        Duration phase = Rounds.draw(draws, Duration.ZERO, LEASE);
-        Duration freeze = Rounds.draw(draws, LEASE.plusSeconds(3), LEASE.multipliedBy(3));
+        Random draws = Rounds.randomFor(round);
+        Duration phase = Rounds.randomDuration(draws, Duration.ZERO, LEASE);
+        Duration freeze = Rounds.randomDuration(draws, LEASE.plusSeconds(3), LEASE.multipliedBy(3));
         try (InsertLoad load = incident.load();
                 Loads old = incident.loadsOnPrimary(CLIENTS)) {
-            incident.awaitMoment(phase);
+            incident.awaitDelay(phase);
             long frozen = System.nanoTime();
             cluster.succeed("freeze", incident.primary(), "host");
             Succession seen = incident.awaitSuccessor(load);
-            incident.awaitMoment(rest(freeze, frozen));
+            incident.awaitDelay(remaining(freeze, frozen));
             long thaw = System.nanoTime();
             cluster.succeed("thaw", incident.primary());
             Duration rejoin = incident.awaitStreaming(incident.primary(), thaw);
-            Figure figure = incident.report("host frozen, " + round + " (" + seen.text() + ")", old.with(load), rejoin);
+            FaultMeasurement figure = incident.report("host frozen, " + round + " (" + seen.text() + ")", old.with(load), rejoin);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch() + 1);
         }
     }
@@ -80,14 +80,14 @@ class FreezeIT {
     @Tag("slow")
     @ParameterizedTest(allowZeroInvocations = true)
     @ArgumentsSource(Rounds.class)
-    void a_primary_whom_nobody_answers_acknowledges_nothing_and_ends_with_its_lease(int round, Incident incident)
+    void a_primary_whose_peers_are_frozen_acknowledges_nothing_and_stops_when_its_lease_expires(int round, Incident incident)
             throws SQLException {
         LocalCluster cluster = incident.cluster();
-        Duration phase = Rounds.draw(Rounds.draws(round), Duration.ZERO, LEASE);
+        Duration phase = Rounds.randomDuration(Rounds.randomFor(round), Duration.ZERO, LEASE);
         List<String> others = incident.standbys();
         try (InsertLoad load = incident.load();
                 Loads near = incident.loadsOnPrimary(CLIENTS)) {
-            incident.awaitMoment(phase);
+            incident.awaitDelay(phase);
             others.parallelStream().forEach(name -> cluster.succeed("freeze", name, "host"));
             long cut = System.nanoTime();
             incident.awaitGone(incident.primary());
@@ -102,7 +102,7 @@ class FreezeIT {
         }
     }
 
-    private static Duration rest(Duration whole, long begun) {
+    private static Duration remaining(Duration whole, long begun) {
         Duration rest = whole.minusNanos(System.nanoTime() - begun);
         return rest.isNegative() ? Duration.ZERO : rest;
     }

@@ -29,8 +29,8 @@ final class FreshHosts implements AutoCloseable {
     private final Path directory;
     private final NodeNetwork network;
     private final List<String> names;
-    private final KeptClient client = new KeptClient();
-    private final Runnable onExit = this::end;
+    private final ReusedStatusClient client = new ReusedStatusClient();
+    private final Runnable onExit = this::removeOnExit;
     private final List<String> typed = new ArrayList<>();
 
     FreshHosts(List<String> names) throws IOException {
@@ -53,7 +53,7 @@ final class FreshHosts implements AutoCloseable {
     }
 
     /** Runs a command line without recording it, for commands that the setup does not need. */
-    ProgramRun tryInVain(String host, String line) {
+    ProgramRun runUnrecorded(String host, String line) {
         return shell(host, line);
     }
 
@@ -110,14 +110,14 @@ final class FreshHosts implements AutoCloseable {
     ClusterStatus await(String what, Duration deadline, Predicate<ClusterStatus> condition) {
         List<ClusterStatus> last = new ArrayList<>();
         awaitThat(what, deadline, () -> {
-            last.add(0, new ClusterStatus(client.status(endpoint(), Question.access(directory))));
+            last.add(0, new ClusterStatus(client.status(endpoint(), InProcessClusterctl.access(directory))));
             return condition.test(last.get(0));
         });
         return last.get(0);
     }
 
     private ProgramRun ask(String... arguments) {
-        return Question.ask(directory, endpoint(), arguments);
+        return InProcessClusterctl.run(directory, endpoint(), arguments);
     }
 
     private String endpoint() {
@@ -150,12 +150,12 @@ final class FreshHosts implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        Leftovers.forget(onExit);
+        Leftovers.unregister(onExit);
         client.close();
         remove();
     }
 
-    private void end() {
+    private void removeOnExit() {
         try {
             remove();
         } catch (IOException e) {

@@ -16,13 +16,13 @@ import org.junit.jupiter.api.Test;
 /** Fills the volumes of a cluster. Each node has one tmpfs for its data, its Raft log, its state and its logs. Needs root. */
 @Tag("slow")
 class FullDiskIT {
-    private static final Duration PATIENCE = LocalCluster.STANDS;
+    private static final Duration TIMEOUT = LocalCluster.STARTUP_TIMEOUT;
     private static final long MB = 1 << 20;
 
     private final List<Path> mounted = new ArrayList<>();
 
     @Test
-    void full_volumes_are_named_and_stop_no_agent() throws IOException {
+    void full_volumes_are_reported_and_stop_no_agent() throws IOException {
         assumeTrue("root".equals(System.getProperty("user.name")), "mounts small volumes");
         try (LocalCluster cluster = LocalCluster.up(3, Map.of())) {
             try {
@@ -39,7 +39,7 @@ class FullDiskIT {
     }
 
     private void moveToSmallVolumes(LocalCluster cluster) throws IOException {
-        cluster.awaitWhole(PATIENCE);
+        cluster.awaitHealthy(TIMEOUT);
         cluster.succeed("down");
         for (String name : cluster.names()) {
             String home = cluster.node(name).toString();
@@ -48,19 +48,19 @@ class FullDiskIT {
             run("mount", "-t", "tmpfs", "-o", "size=600m", "none", home);
             mounted.add(cluster.node(name));
             run("cp", "-a", "--no-target-directory", copy, home);
-            DataLife.goesOnIn(cluster.node(name));
+            DataIncarnation.carryOver(cluster.node(name));
         }
         cluster.succeed("up");
-        empty(cluster);
+        freeVolumes(cluster);
     }
 
     private static void allNodesAlmostFull(LocalCluster cluster) throws IOException {
         ClusterStatus before = createTable(cluster);
         List<String> agents = agents(cluster);
-        cluster.names().forEach(name -> leave(cluster, name, 100 * MB));
+        cluster.names().forEach(name -> fillVolume(cluster, name, 100 * MB));
         awaitProblem(cluster, cluster.names(), "disk space is low");
 
-        cluster.names().forEach(name -> leave(cluster, name, 32 * MB));
+        cluster.names().forEach(name -> fillVolume(cluster, name, 32 * MB));
         awaitProblem(cluster, cluster.names(), "disk space is almost exhausted");
         ProgramRun check = cluster.run("clusterctl", "check", "--nagios", "disk");
         assertThat(check.exitCode()).isEqualTo(2);
@@ -75,7 +75,7 @@ class FullDiskIT {
     private static void allNodesFull(LocalCluster cluster) throws IOException {
         createTable(cluster);
         List<String> agents = agents(cluster);
-        cluster.names().forEach(name -> leave(cluster, name, 0));
+        cluster.names().forEach(name -> fillVolume(cluster, name, 0));
         awaitProblem(cluster, cluster.names(), "a volume of PostgreSQL is full");
         assertThat(cluster.run("clusterctl", "check", "--nagios", "primary").exitCode())
                 .isEqualTo(2);
@@ -86,11 +86,11 @@ class FullDiskIT {
 
     private static void onlyThePrimaryFull(LocalCluster cluster) throws IOException {
         String full = createTable(cluster).primary().orElseThrow();
-        leave(cluster, full, 0);
+        fillVolume(cluster, full, 0);
 
         String next = cluster.await(
                         "another primary",
-                        PATIENCE,
+                        TIMEOUT,
                         now -> now.primary().filter(name -> !name.equals(full)).isPresent())
                 .primary()
                 .orElseThrow();
@@ -99,28 +99,28 @@ class FullDiskIT {
         assertThat(cluster.succeed("psql", next, "-c", "SELECT count(*) FROM bulk")
                         .output())
                 .contains("4000");
-        empty(cluster);
+        freeVolumes(cluster);
     }
 
     private static void aWriterThatTakesTheReserve(LocalCluster cluster) throws IOException {
         String standby =
-                cluster.dataNamesBut(cluster.status().primary().orElseThrow()).get(0);
+                cluster.dataNamesExcept(cluster.status().primary().orElseThrow()).get(0);
         List<String> agents = agents(cluster);
         Path reserve = cluster.node(standby).resolve("state/disk-reserve");
-        cluster.awaitThat("PostgreSQL is killed", PATIENCE, () -> {
+        cluster.awaitThat("PostgreSQL is killed", TIMEOUT, () -> {
             if (Files.size(reserve) > 4 * MB && cluster.node(standby).toFile().getUsableSpace() > 2 * MB) {
-                leave(cluster, standby, 0);
+                fillVolume(cluster, standby, 0);
             }
             return Files.size(reserve) <= 4 * MB;
         });
 
         awaitProblem(cluster, List.of(standby), "PostgreSQL was stopped to protect the Raft log");
         assertThat(agents(cluster)).isEqualTo(agents);
-        empty(cluster);
+        freeVolumes(cluster);
     }
 
     private static ClusterStatus createTable(LocalCluster cluster) {
-        ClusterStatus status = cluster.awaitWhole(PATIENCE);
+        ClusterStatus status = cluster.awaitHealthy(TIMEOUT);
         cluster.succeed(
                 "psql",
                 status.primary().orElseThrow(),
@@ -135,23 +135,23 @@ class FullDiskIT {
             cluster.restartAgent(name);
             cluster.awaitThat(
                     "a new agent",
-                    PATIENCE,
+                    TIMEOUT,
                     () -> !agent(cluster, name).equals(before)
                             && cluster.statusSeenFrom(name).primary().isPresent());
-            cluster.awaitWhole(PATIENCE);
+            cluster.awaitHealthy(TIMEOUT);
         }
-        String primary = cluster.awaitWhole(PATIENCE).primary().orElseThrow();
+        String primary = cluster.awaitHealthy(TIMEOUT).primary().orElseThrow();
         assertThat(cluster.succeed("psql", primary, "-c", "SELECT count(*) FROM bulk")
                         .output())
                 .contains("4000");
         cluster.succeed("psql", primary, "-c", "DROP TABLE bulk");
-        empty(cluster);
+        freeVolumes(cluster);
     }
 
     private static void awaitProblem(LocalCluster cluster, List<String> names, String summary) {
         cluster.await(
                 summary,
-                PATIENCE,
+                TIMEOUT,
                 now -> names.stream()
                         .allMatch(name -> now.problemsOf(name).stream()
                                 .anyMatch(text -> text.startsWith(summary)
@@ -159,27 +159,27 @@ class FullDiskIT {
     }
 
     /** Fills the volume up to this many free bytes. A failure means that the volume is full already. */
-    private static void leave(LocalCluster cluster, String name, long free) {
+    private static void fillVolume(LocalCluster cluster, String name, long free) {
         Path filler = cluster.node(name).resolve("filler");
         long more = cluster.node(name).toFile().getUsableSpace() - free;
         run("sh", "-c", "head -c " + more + " /dev/zero >>\"$0\"; true", filler.toString());
     }
 
     /** Removes the filler files, and waits until the cluster is healthy and the reserves are restored. */
-    private static void empty(LocalCluster cluster) throws IOException {
+    private static void freeVolumes(LocalCluster cluster) throws IOException {
         for (String name : cluster.names()) {
             Files.deleteIfExists(cluster.node(name).resolve("filler"));
         }
         cluster.awaitThat(
                 "the reserves",
-                PATIENCE,
+                TIMEOUT,
                 () -> cluster.names().stream()
                         .allMatch(name -> cluster.node(name)
                                         .resolve("state/disk-reserve")
                                         .toFile()
                                         .length()
                                 == 64 * MB));
-        cluster.succeed("clusterctl", "wait", "--for", "healthy", "--timeout", PATIENCE.toSeconds() + "s");
+        cluster.succeed("clusterctl", "wait", "--for", "healthy", "--timeout", TIMEOUT.toSeconds() + "s");
     }
 
     private static List<String> agents(LocalCluster cluster) throws IOException {
@@ -197,7 +197,7 @@ class FullDiskIT {
     }
 
     private static void run(String... command) {
-        ProgramRun run = ProgramRun.of(Map.of(), PATIENCE, List.of(command));
+        ProgramRun run = ProgramRun.of(Map.of(), TIMEOUT, List.of(command));
         assertThat(run.exitCode()).as(run.output()).isZero();
     }
 }

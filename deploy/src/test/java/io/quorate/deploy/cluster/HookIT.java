@@ -29,27 +29,27 @@ class HookIT {
     private final Map<String, Integer> ports = new HashMap<>();
 
     @Test
-    void scripts_hear_of_a_failover_that_waits_for_none_of_them_and_of_a_stop() throws IOException {
+    void hooks_are_notified_of_a_failover_and_a_stop_and_do_not_delay_the_failover() throws IOException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
             for (String node : cluster.names()) {
                 configure(cluster, node);
             }
-            ClusterStatus before = cluster.awaitWhole(LocalCluster.STANDS);
+            ClusterStatus before = cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
             String old = before.primary().orElseThrow();
             awaitLastCall(cluster, old, "primary ");
             assertThat(role(old)).isEqualTo("MASTER\n");
-            assertThat(role(cluster.dataNamesBut(old).get(0))).isEqualTo("STANDBY\n");
+            assertThat(role(cluster.dataNamesExcept(old).get(0))).isEqualTo("STANDBY\n");
             Files.createFile(cluster.node(old).resolve("state/hook.hangs"));
 
             cluster.crash(old, "postgres");
             cluster.await("the next epoch", Incident.WRITABLE, now -> now.epoch() > before.epoch());
-            ClusterStatus after = cluster.awaitWhole(LocalCluster.STANDS);
+            ClusterStatus after = cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
             String next = after.primary().orElseThrow();
 
             awaitLastCall(cluster, next, "primary standby " + after.epoch());
             assertThat(role(next)).isEqualTo("MASTER\n");
             assertThat(lastCall(cluster, old)).as("still hangs").startsWith("none primary ");
-            String other = cluster.dataNamesBut(old).stream()
+            String other = cluster.dataNamesExcept(old).stream()
                     .filter(node -> !node.equals(next))
                     .findFirst()
                     .orElseThrow();
@@ -66,7 +66,7 @@ class HookIT {
         String added = "hooks:\n  on_role_change: " + hook + "\n  timeout: 5min\nlisten:\n  role: 127.0.0.1:"
                 + ports.get(node) + "\n";
         Files.writeString(file, Files.readString(file).replace("listen:\n", added));
-        cluster.awaitWhole(LocalCluster.STANDS);
+        cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
         cluster.restartAgent(node);
         cluster.awaitThat(
                 "a first call on " + node,
@@ -74,11 +74,11 @@ class HookIT {
                 () -> !lastCall(cluster, node).isEmpty());
     }
 
-    private static void awaitLastCall(LocalCluster cluster, String node, String words) {
+    private static void awaitLastCall(LocalCluster cluster, String node, String prefix) {
         cluster.awaitThat(
-                "the hook of " + node + " is called with " + words,
+                "the hook of " + node + " is called with " + prefix,
                 Incident.WRITABLE,
-                () -> lastCall(cluster, node).startsWith(words));
+                () -> lastCall(cluster, node).startsWith(prefix));
     }
 
     private static String lastCall(LocalCluster cluster, String node) throws IOException {

@@ -28,9 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(SharedCluster.class)
 class HttpIT {
     private static final Path DEPLOY = LocalCluster.SCRIPTS.resolveSibling(".").normalize();
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
     /** Allows for a few health checks, 1 to 3 s apart, on a busy machine. */
-    private static final Duration KNOWN = Duration.ofSeconds(40);
+    private static final Duration DETECTION_TIMEOUT = Duration.ofSeconds(40);
 
     private static final String SAME_SESSION = "SELECT pg_backend_pid()";
     private static final int TURNS = 6;
@@ -48,8 +48,8 @@ class HttpIT {
         int writes = FreePorts.next();
         int reads = FreePorts.next();
         Path file = configure(cluster, "haproxy.cfg", "*:5000", writes, "*:5001", reads);
-        try (ForeignProgram haproxy =
-                ForeignProgram.start("haproxy", directory, List.of("-db", "-f", file.toString()))) {
+        try (ExternalProgram haproxy =
+                ExternalProgram.start("haproxy", directory, List.of("-db", "-f", file.toString()))) {
             awaitRole(haproxy, cluster, writes, PRIMARY);
             awaitRole(haproxy, cluster, reads, STANDBY);
             for (int turn = 1; turn <= FAILOVERS; turn++) {
@@ -57,7 +57,7 @@ class HttpIT {
                 awaitRole(haproxy, cluster, writes, PRIMARY);
             }
             Incident next = Incident.in(cluster, incident.figures());
-            try (InsertLoad load = InsertLoad.start(cluster.jdbcUrlAt(writes, PATIENCE), "through_haproxy_at_last")) {
+            try (InsertLoad load = InsertLoad.start(cluster.jdbcUrlAt(writes, TIMEOUT), "through_haproxy_at_last")) {
                 long start = System.nanoTime();
                 cluster.succeed("clusterctl", "switchover", "--yes");
                 next.awaitSuccessor(load);
@@ -78,17 +78,17 @@ class HttpIT {
         int writes = FreePorts.next();
         Path file = configure(cluster, "haproxy.cfg", "*:5000", writes, "*:5001", FreePorts.next());
         cluster.succeed("clusterctl", "pause");
-        try (ForeignProgram haproxy =
-                        ForeignProgram.start("haproxy", directory, List.of("-db", "-f", file.toString()));
-                ServerProbe session = new ServerProbe(cluster.jdbcUrlAt(writes, PATIENCE))) {
+        try (ExternalProgram haproxy =
+                        ExternalProgram.start("haproxy", directory, List.of("-db", "-f", file.toString()));
+                ServerProbe session = new ServerProbe(cluster.jdbcUrlAt(writes, TIMEOUT))) {
             awaitRole(haproxy, cluster, writes, PRIMARY);
             String process = session.value(SAME_SESSION);
 
             cluster.crash(primary, "agent");
-            awaitWord(haproxy, "Server agents/" + primary + " is DOWN");
+            awaitOutput(haproxy, "Server agents/" + primary + " is DOWN");
             awaitRole(haproxy, cluster, writes, PRIMARY);
             cluster.start(primary);
-            awaitWord(haproxy, "Server agents/" + primary + " is UP");
+            awaitOutput(haproxy, "Server agents/" + primary + " is UP");
 
             assertThat(session.value(SAME_SESSION)).isEqualTo(process);
             assertThat(haproxy.describe()).doesNotContain("Server primary/" + primary + " is DOWN");
@@ -97,13 +97,13 @@ class HttpIT {
         }
     }
 
-    private static void awaitWord(ForeignProgram haproxy, String word) {
-        Waiting.until("HAProxy logs: " + word, KNOWN, () -> haproxy.describe().contains(word), haproxy::describe);
+    private static void awaitOutput(ExternalProgram haproxy, String text) {
+        Waiting.until("HAProxy logs: " + text, DETECTION_TIMEOUT, () -> haproxy.describe().contains(text), haproxy::describe);
     }
 
     private static void failOver(Incident incident, int port, String table) throws SQLException {
         LocalCluster cluster = incident.cluster();
-        try (InsertLoad load = InsertLoad.start(cluster.jdbcUrlAt(port, PATIENCE), table)) {
+        try (InsertLoad load = InsertLoad.start(cluster.jdbcUrlAt(port, TIMEOUT), table)) {
             cluster.crash(incident.primary(), "host");
             incident.awaitSuccessor(load);
             Duration rejoin = incident.start(incident.primary());
@@ -112,7 +112,7 @@ class HttpIT {
     }
 
     @Test
-    void prometheus_hears_of_all_agents_and_of_one_primary(Incident incident) throws IOException {
+    void prometheus_scrapes_all_agents_and_sees_one_primary(Incident incident) throws IOException {
         LocalCluster cluster = incident.cluster();
         int port = FreePorts.next();
         Path file = configure(cluster, "prometheus.yml", "", port, "", port);
@@ -120,10 +120,10 @@ class HttpIT {
                 "--config.file=" + file,
                 "--storage.tsdb.path=" + directory.resolve("data"),
                 "--web.listen-address=127.0.0.1:" + port);
-        try (ForeignProgram prometheus = ForeignProgram.start("prometheus", directory, arguments)) {
+        try (ExternalProgram prometheus = ExternalProgram.start("prometheus", directory, arguments)) {
             Waiting.until(
                     "Prometheus has scraped three agents",
-                    KNOWN,
+                    DETECTION_TIMEOUT,
                     () -> query(port, "sum(up{job=\"quorate\"})").equals("3"),
                     prometheus::describe);
             assertThat(query(port, "sum(quorate_is_primary)")).isEqualTo("1");
@@ -156,19 +156,19 @@ class HttpIT {
      * Waits until the port leads only to servers with the given role. HAProxy uses round robin, so consecutive
      * connections reach every server that it considers healthy.
      */
-    private static void awaitRole(ForeignProgram haproxy, LocalCluster cluster, int port, String isInRecovery) {
+    private static void awaitRole(ExternalProgram haproxy, LocalCluster cluster, int port, String isInRecovery) {
         Waiting.until(
                 "port " + port + " of HAProxy leads only to servers with pg_is_in_recovery() = " + isInRecovery,
-                KNOWN,
+                DETECTION_TIMEOUT,
                 () -> IntStream.range(0, TURNS).allMatch(turn -> isInRecovery.equals(isInRecovery(cluster, port))),
                 () -> haproxy.describe() + cluster.describe());
     }
 
     /** Returns the result of pg_is_in_recovery(), or an empty string if no server is behind the port. */
     private static String isInRecovery(LocalCluster cluster, int port) {
-        try (ServerProbe probe = new ServerProbe(cluster.jdbcUrlAt(port, PATIENCE))) {
+        try (ServerProbe probe = new ServerProbe(cluster.jdbcUrlAt(port, TIMEOUT))) {
             return String.valueOf(probe.value("SELECT pg_is_in_recovery()"));
-        } catch (SQLException nobody) {
+        } catch (SQLException noServer) {
             return "";
         }
     }
@@ -179,7 +179,7 @@ class HttpIT {
         URI uri = URI.create("http://127.0.0.1:" + port + "/api/v1/query?query=" + parameter);
         try {
             String answer = HttpClient.newHttpClient()
-                    .send(HttpRequest.newBuilder(uri).timeout(PATIENCE).build(), HttpResponse.BodyHandlers.ofString())
+                    .send(HttpRequest.newBuilder(uri).timeout(TIMEOUT).build(), HttpResponse.BodyHandlers.ofString())
                     .body();
             JsonNode result = new ObjectMapper().readTree(answer).path("data").path("result");
             return result.path(0).path("value").path(1).asText();

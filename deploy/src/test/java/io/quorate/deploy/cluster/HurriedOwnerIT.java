@@ -15,19 +15,19 @@ class HurriedOwnerIT {
     private static final Duration SOON = Duration.ofSeconds(90);
 
     @Test
-    void data_are_writable_as_soon_as_their_node_has_been_stopped() throws IOException, SQLException {
+    void the_database_is_writable_as_soon_as_its_node_has_been_stopped() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(1))) {
-            release(cluster);
+            detach(cluster);
 
             ProgramRun stop = cluster.stop("n1");
 
             assertThat(stop.exitCode()).as(stop.output()).isZero();
-            HandStart owners = HandStart.on(cluster, "n1");
+            ManualPgCtl manual = ManualPgCtl.on(cluster, "n1");
             try {
-                assertThat(owners.start().exitCode()).isZero();
+                assertThat(manual.start().exitCode()).isZero();
                 assertIsWritable(cluster);
             } finally {
-                owners.stop();
+                manual.stop();
             }
         }
     }
@@ -36,26 +36,26 @@ class HurriedOwnerIT {
     void a_server_that_was_started_too_early_is_left_alone_and_writable_after_a_restart()
             throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(1))) {
-            release(cluster);
-            HandStart owners = HandStart.on(cluster, "n1");
+            detach(cluster);
+            ManualPgCtl manual = ManualPgCtl.on(cluster, "n1");
             try {
-                assertThat(owners.start().exitCode()).isZero();
+                assertThat(manual.start().exitCode()).isZero();
                 long postmaster = cluster.processes("n1").postmaster();
 
-                awaitAgentsEnd(cluster);
+                awaitAgentExit(cluster);
 
                 assertThat(cluster.processes("n1").postmaster()).isEqualTo(postmaster);
                 assertThat(cluster.guards("n1").pids()).isEmpty();
-                owners.stop();
-                assertThat(owners.start().exitCode()).isZero();
+                manual.stop();
+                assertThat(manual.start().exitCode()).isZero();
                 assertIsWritable(cluster);
             } finally {
-                owners.stop();
+                manual.stop();
             }
         }
     }
 
-    private static void awaitAgentsEnd(LocalCluster cluster) {
+    private static void awaitAgentExit(LocalCluster cluster) {
         cluster.awaitThat(
                 "the agent has exited",
                 SOON,
@@ -68,7 +68,7 @@ class HurriedOwnerIT {
         }
     }
 
-    private static void release(LocalCluster cluster) {
+    private static void detach(LocalCluster cluster) {
         cluster.awaitThat(
                 "the cluster can be detached",
                 SOON,

@@ -17,20 +17,20 @@ import java.util.concurrent.Callable;
  *
  * @param primary the primary before the fault
  */
-record Incident(LocalCluster cluster, ClusterStatus before, String primary, FigureTable figures) {
+record Incident(LocalCluster cluster, ClusterStatus before, String primary, MeasurementTable figures) {
     static final Duration WRITABLE = Duration.ofSeconds(40);
     static final Duration STREAMS = Duration.ofSeconds(90);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(25);
+    private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(25);
 
-    static Incident in(LocalCluster cluster, FigureTable figures) {
-        ClusterStatus before = cluster.awaitWhole(LocalCluster.STANDS);
+    static Incident in(LocalCluster cluster, MeasurementTable figures) {
+        ClusterStatus before = cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
         return new Incident(cluster, before, before.primary().orElseThrow(), figures);
     }
 
     /** Returns the nodes that were standbys before the fault. */
     List<String> standbys() {
-        return cluster.dataNamesBut(primary);
+        return cluster.dataNamesExcept(primary);
     }
 
     /** Starts an application that inserts into whichever server is writable. The caller must close it. */
@@ -55,7 +55,7 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Figu
     }
 
     /** Waits for the given time, so that faults occur at different points of the lease. */
-    void awaitMoment(Duration later) {
+    void awaitDelay(Duration later) {
         long start = System.nanoTime();
         cluster.awaitThat(
                 "the delay has elapsed", later.plus(WRITABLE), () -> System.nanoTime() - start >= later.toNanos());
@@ -94,10 +94,10 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Figu
      * The caller must close them.
      */
     Loads loadsOnPrimary(int count) throws SQLException {
-        return Loads.start(cluster.jdbcUrlOf(primary, PATIENCE), count);
+        return Loads.start(cluster.jdbcUrlOf(primary, CLIENT_TIMEOUT), count);
     }
 
-    Figure report(String fault, InsertLoad load, Duration rejoin) throws SQLException {
+    FaultMeasurement report(String fault, InsertLoad load, Duration rejoin) throws SQLException {
         return report(fault, List.of(load), rejoin);
     }
 
@@ -105,10 +105,10 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Figu
      * Stops the loads, waits until the cluster is healthy, and records and returns the measurements. The gap is that of
      * the first load. Fails if an acknowledged row is missing or if a row was acknowledged in a superseded epoch.
      */
-    Figure report(String fault, List<InsertLoad> loads, Duration rejoin) throws SQLException {
+    FaultMeasurement report(String fault, List<InsertLoad> loads, Duration rejoin) throws SQLException {
         Duration gap = loads.get(0).acknowledgements().longestGap();
         loads.forEach(InsertLoad::close);
-        ClusterStatus after = cluster.awaitWhole(STREAMS);
+        ClusterStatus after = cluster.awaitHealthy(STREAMS);
         List<Answer> all = new ArrayList<>();
         Set<String> missing = new TreeSet<>();
         try (ServerProbe probe = cluster.probe(after.primary().orElseThrow())) {
@@ -119,7 +119,7 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Figu
                 lacking.forEach(id -> missing.add(load.table() + " " + id));
             }
         }
-        Figure figure = new Figure(fault, raftLeader(), gap, rejoin, after.epoch(), all.size(), missing);
+        FaultMeasurement figure = new FaultMeasurement(fault, raftLeader(), gap, rejoin, after.epoch(), all.size(), missing);
         figures.add(figure);
         figure.assertNothingMissing();
         assertThat(EpochOrder.begunTooLate(all))
@@ -137,8 +137,8 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Figu
     }
 
     /** Asserts that the reason of the last promotion in the history contains the text. */
-    void assertLastReason(String words) {
-        assertThat(lastPromotion().path("reason").asText()).contains(words);
+    void assertLastReason(String text) {
+        assertThat(lastPromotion().path("reason").asText()).contains(text);
     }
 
     /** Returns the first node that was promoted after the fault. On a busy machine it may no longer be the primary. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class InsertLoad implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(5);
-    private static final Duration END = Duration.ofSeconds(30);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
     private static final AtomicInteger TABLES = new AtomicInteger();
 
     private final String url;
@@ -66,7 +66,7 @@ final class InsertLoad implements AutoCloseable {
             statement.execute("CREATE TABLE " + load.table + " (id bigint PRIMARY KEY)");
         }
         load.insert();
-        load.acknowledgements.forgetGaps();
+        load.acknowledgements.resetGaps();
         load.thread.start();
         return load;
     }
@@ -98,9 +98,9 @@ final class InsertLoad implements AutoCloseable {
     public void close() {
         isClosed = true;
         try {
-            thread.join(END.toMillis());
+            thread.join(STOP_TIMEOUT.toMillis());
             if (thread.isAlive()) {
-                throw new AssertionError("an INSERT has been under way for " + END);
+                throw new AssertionError("an INSERT has been under way for " + STOP_TIMEOUT);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

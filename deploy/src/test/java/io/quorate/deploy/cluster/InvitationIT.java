@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  * is skipped if networks cannot be created.
  */
 class InvitationIT {
-    private static final Duration STANDS = Duration.ofSeconds(90);
+    private static final Duration CLUSTER_TIMEOUT = Duration.ofSeconds(90);
 
     @BeforeAll
     static void needs_networks() {
@@ -28,29 +28,29 @@ class InvitationIT {
     @Test
     void five_lines_make_a_cluster_of_three_and_a_fourth_node_that_takes_the_place_of_one() throws IOException {
         try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2", "n3", "n4"))) {
-            ProgramRun founded = hosts.type(
+            ProgramRun bootstrapped = hosts.type(
                     "n1",
                     "quorate-agent init demo n1=" + hosts.address("n1") + " n2=" + hosts.address("n2") + " n3="
                             + hosts.address("n3"));
-            assertThat(founded.exitCode()).as(founded.output()).isZero();
+            assertThat(bootstrapped.exitCode()).as(bootstrapped.output()).isZero();
             hosts.startService("n1");
-            List<String> lines = joining(founded);
+            List<String> lines = joinCommands(bootstrapped);
             assertThat(lines).hasSize(2);
             isRefusedOnAnotherMachine(hosts, lines.get(0));
             joins(hosts, "n2", lines.get(0));
             joins(hosts, "n3", lines.get(1));
-            hosts.await("three nodes are healthy", STANDS, now -> now.isWhole(2));
+            hosts.await("three nodes are healthy", CLUSTER_TIMEOUT, now -> now.isHealthy(2));
 
             ProgramRun added = hosts.type("n1", "clusterctl member add n4 --host " + hosts.address("n4"));
             assertThat(added.exitCode()).as(added.output()).isZero();
-            String line = joining(added).get(0);
+            String line = joinCommands(added).get(0);
             joins(hosts, "n4", line);
-            hosts.await("four nodes are healthy", STANDS, now -> now.isWhole(3));
+            hosts.await("four nodes are healthy", CLUSTER_TIMEOUT, now -> now.isHealthy(3));
 
             assertThat(hosts.typed()).hasSize(5);
             System.out.println(
                     "typed beside the start of the service: " + hosts.typed().size() + " lines");
-            ProgramRun again = hosts.tryInVain("n4", "QUORATE_CONFIG=$HOME/other.yaml " + line);
+            ProgramRun again = hosts.runUnrecorded("n4", "QUORATE_CONFIG=$HOME/other.yaml " + line);
             assertThat(again.exitCode()).isEqualTo(5);
             assertThat(again.stderr()).contains("n4 has joined already");
             assertThat(hosts.records())
@@ -58,17 +58,17 @@ class InvitationIT {
                     .doesNotContain(secretOf(line))
                     .doesNotContain(lines.stream().map(InvitationIT::secretOf).toList());
 
-            leaves(hosts, "n2");
+            removeMember(hosts, "n2");
         }
     }
 
     /** Follows deploy/docs/existing-data.md, with data that was repaired in single-user mode. */
     @Test
     @Tag("slow")
-    void a_cluster_is_founded_anew_on_data_that_were_changed_without_it() throws IOException {
+    void a_cluster_is_bootstrapped_again_on_data_that_was_changed_while_detached() throws IOException {
         try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2"))) {
-            String found = "quorate-agent init demo n1=" + hosts.address("n1") + " n2=" + hosts.address("n2");
-            founds(hosts, found);
+            String initCommand = "quorate-agent init demo n1=" + hosts.address("n1") + " n2=" + hosts.address("n2");
+            bootstrap(hosts, initCommand);
             for (String host : List.of("n2", "n1")) {
                 succeeds(hosts, host, "quorate-agent stop");
             }
@@ -89,21 +89,21 @@ class InvitationIT {
             }
             succeeds(hosts, "n2", "mv $QUORATE_POSTGRES_DATA{,.old}");
             succeeds(hosts, "n1", "sed -i 's/^postgres:$/&\\n  adopt: true/' $QUORATE_CONFIG");
-            founds(hosts, found);
+            bootstrap(hosts, initCommand);
             String query = "psql -h $QUORATE_STATE_DIRECTORY/postgres/socket -Atc 'SELECT count(*) FROM repaired'";
             hosts.awaitThat(
                     "n2 has what was changed",
-                    STANDS,
-                    () -> hosts.tryInVain("n2", query).stdout().strip().equals("0"));
+                    CLUSTER_TIMEOUT,
+                    () -> hosts.runUnrecorded("n2", query).stdout().strip().equals("0"));
         }
     }
 
-    private static void founds(FreshHosts hosts, String line) {
-        ProgramRun founded = hosts.type("n1", line);
-        assertThat(founded.exitCode()).as(founded.output()).isZero();
+    private static void bootstrap(FreshHosts hosts, String line) {
+        ProgramRun bootstrapped = hosts.type("n1", line);
+        assertThat(bootstrapped.exitCode()).as(bootstrapped.output()).isZero();
         hosts.startService("n1");
-        joins(hosts, "n2", joining(founded).get(0));
-        hosts.await("two nodes are healthy", STANDS, now -> now.isWhole(1));
+        joins(hosts, "n2", joinCommands(bootstrapped).get(0));
+        hosts.await("two nodes are healthy", CLUSTER_TIMEOUT, now -> now.isHealthy(1));
     }
 
     private static void succeeds(FreshHosts hosts, String host, String line) {
@@ -113,20 +113,20 @@ class InvitationIT {
 
     /** Runs the join command for n2 on n4 and asserts that it is refused. */
     private static void isRefusedOnAnotherMachine(FreshHosts hosts, String line) {
-        ProgramRun misplaced = hosts.tryInVain("n4", line);
+        ProgramRun misplaced = hosts.runUnrecorded("n4", line);
         assertThat(misplaced.exitCode()).isEqualTo(4);
         assertThat(misplaced.stderr())
                 .contains("this machine has no address " + hosts.address("n2"), "cannot be n2", "Nothing was changed");
         assertThat(hosts.isFresh("n4")).isTrue();
     }
 
-    private static void leaves(FreshHosts hosts, String host) {
+    private static void removeMember(FreshHosts hosts, String host) {
         hosts.stop(host);
         hosts.awaitThat(
                 host + " is removed",
-                STANDS,
-                () -> hosts.tryInVain("n1", "clusterctl member remove " + host).exitCode() == 0);
-        hosts.await("the remaining three nodes are healthy", STANDS, now -> now.isWhole(2));
+                CLUSTER_TIMEOUT,
+                () -> hosts.runUnrecorded("n1", "clusterctl member remove " + host).exitCode() == 0);
+        hosts.await("the remaining three nodes are healthy", CLUSTER_TIMEOUT, now -> now.isHealthy(2));
     }
 
     private static void joins(FreshHosts hosts, String host, String line) {
@@ -135,7 +135,7 @@ class InvitationIT {
         hosts.startService(host);
     }
 
-    private static List<String> joining(ProgramRun run) {
+    private static List<String> joinCommands(ProgramRun run) {
         return run.stdout()
                 .lines()
                 .filter(line -> line.startsWith("quorate-agent join "))

@@ -25,41 +25,41 @@ class KillIT {
     void postgresql_whose_agent_is_killed_is_gone_before_another_node_is_writable(int round, Incident incident)
             throws SQLException {
         try (InsertLoad load = incident.load()) {
-            incident.awaitMoment(phase(round));
+            incident.awaitDelay(phase(round));
             incident.cluster().crash(incident.primary(), "agent");
-            assertGoneBeforeTheNext("agent killed, " + round, incident, load);
+            assertFencedBeforeFailover("agent killed, " + round, incident, load);
         }
     }
 
     @ParameterizedTest(allowZeroInvocations = true)
     @ArgumentsSource(Rounds.class)
-    void one_guard_is_enough_to_end_the_server_of_a_killed_agent(int round, Incident incident) throws SQLException {
+    void one_guard_is_enough_to_fence_the_server_of_a_killed_agent(int round, Incident incident) throws SQLException {
         GuardProcesses guards = incident.cluster().guards(incident.primary());
         try (InsertLoad load = incident.load()) {
-            incident.awaitMoment(phase(round));
+            incident.awaitDelay(phase(round));
             incident.cluster().crash(incident.primary(), "agent");
             kill(guards.pids().get(round % 2));
-            assertGoneBeforeTheNext("agent and a guard killed, " + round, incident, load);
+            assertFencedBeforeFailover("agent and a guard killed, " + round, incident, load);
         }
     }
 
     @ParameterizedTest(allowZeroInvocations = true)
     @ArgumentsSource(Rounds.class)
-    void guards_that_are_killed_are_replaced_and_the_primary_goes_on(int round, Incident incident) throws SQLException {
+    void killed_guards_are_replaced_and_the_primary_keeps_running(int round, Incident incident) throws SQLException {
         LocalCluster cluster = incident.cluster();
         GuardProcesses guards = cluster.guards(incident.primary());
         try (InsertLoad load = incident.load();
                 WritableWatch watch = WritableWatch.on(cluster)) {
-            incident.awaitMoment(phase(round));
+            incident.awaitDelay(phase(round));
             long one = guards.pids().get(round % 2);
             kill(one);
             awaitTwoGuards(incident, "another guard");
             cluster.crash(incident.primary(), "guard");
             awaitTwoGuards(incident, "two other guards");
-            incident.awaitMoment(LEASE);
+            incident.awaitDelay(LEASE);
             incident.awaitRows("rows a lease later", load);
             watch.assertOneAfterTheOther();
-            Figure figure = incident.report("guards killed, " + round, load, Duration.ZERO);
+            FaultMeasurement figure = incident.report("guards killed, " + round, load, Duration.ZERO);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch());
         }
     }
@@ -71,19 +71,19 @@ class KillIT {
     @Tag("slow")
     @ParameterizedTest(allowZeroInvocations = true)
     @ArgumentsSource(Rounds.class)
-    void an_agent_that_is_killed_with_its_guards_and_restarted_keeps_the_lease_or_ends_its_server(
+    void an_agent_that_is_killed_with_its_guards_and_restarted_keeps_the_lease_or_stops_its_server(
             int round, Incident incident) throws SQLException {
         LocalCluster cluster = incident.cluster();
         try (InsertLoad load = incident.load();
                 Loads old = incident.loadsOnPrimary(1);
                 WritableWatch watch = WritableWatch.on(cluster)) {
-            incident.awaitMoment(phase(round));
+            incident.awaitDelay(phase(round));
             long crash = System.nanoTime();
             cluster.crash(incident.primary(), "guard");
             cluster.succeed("crash", incident.primary(), "agent", "--restart");
-            incident.awaitMoment(LEASE.plus(LEASE));
+            incident.awaitDelay(LEASE.plus(LEASE));
             incident.awaitRows("rows after its lease would have expired", load);
-            ClusterStatus after = cluster.awaitWhole(Incident.STREAMS);
+            ClusterStatus after = cluster.awaitHealthy(Incident.STREAMS);
             watch.assertOneAfterTheOther();
             String outcome = after.epoch() == incident.before().epoch() ? "kept" : "replaced";
             Duration whole = Duration.ofNanos(System.nanoTime() - crash);
@@ -91,11 +91,11 @@ class KillIT {
         }
     }
 
-    private static void assertGoneBeforeTheNext(String fault, Incident incident, InsertLoad load) throws SQLException {
+    private static void assertFencedBeforeFailover(String fault, Incident incident, InsertLoad load) throws SQLException {
         Succession seen = incident.awaitSuccessor(load);
         seen.assertOneAfterTheOther();
         Duration rejoin = incident.start(incident.primary());
-        Figure figure = incident.report(fault + " (" + seen.text() + ")", load, rejoin);
+        FaultMeasurement figure = incident.report(fault + " (" + seen.text() + ")", load, rejoin);
         assertThat(figure.epoch())
                 .as("one epoch, also after the rejoin")
                 .isEqualTo(incident.before().epoch() + 1);
@@ -107,7 +107,7 @@ class KillIT {
     }
 
     private static Duration phase(int round) {
-        return Rounds.draw(Rounds.draws(round), Duration.ZERO, LEASE);
+        return Rounds.randomDuration(Rounds.randomFor(round), Duration.ZERO, LEASE);
     }
 
     private static void kill(long pid) {

@@ -24,7 +24,7 @@ final class Leftovers {
     }
 
     /** Unregisters a cleanup action that is no longer needed. */
-    static synchronized void forget(Runnable removal) {
+    static synchronized void unregister(Runnable removal) {
         ALL.remove(removal);
     }
 

@@ -15,14 +15,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Checks the control groups of real nodes. The overload scenario in containers checks their effect. */
 @ExtendWith(SharedCluster.class)
 class LoadProtectionIT {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String UNPROTECTED = "the agent is not protected from PostgreSQL's CPU load";
 
     /** Returns whether {@code deploy/local} can create control groups here. */
     static boolean isAvailable() {
         String script = ". " + LocalCluster.SCRIPTS.resolve("control-group.sh")
                 + " && ((EUID == 0)) && [[ -w $(control_group_parent) ]]";
-        return ProgramRun.of(Map.of(), PATIENCE, List.of("bash", "-c", script)).exitCode() == 0;
+        return ProgramRun.of(Map.of(), TIMEOUT, List.of("bash", "-c", script)).exitCode() == 0;
     }
 
     @Test
@@ -32,7 +32,7 @@ class LoadProtectionIT {
 
         cluster.awaitThat(
                 "the load check of every node",
-                PATIENCE,
+                TIMEOUT,
                 () -> cluster.run("clusterctl", "check", "load").exitCode() == (isProtected ? 0 : 1));
 
         assertThat(cluster.succeed("clusterctl", "-o", "json", "status")
@@ -61,7 +61,7 @@ class LoadProtectionIT {
 
         cluster.awaitThat(
                 "the server back in its own group",
-                PATIENCE,
+                TIMEOUT,
                 () -> groupOf(postmaster).equals(own) && groupOf(checkpointer).equals(own));
         assertThat(Files.readString(log).substring(logged)).contains("the agent is not protected");
     }

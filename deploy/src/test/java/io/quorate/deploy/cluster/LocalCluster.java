@@ -30,15 +30,15 @@ import org.awaitility.core.ConditionTimeoutException;
  * processes and deletes its files.
  */
 final class LocalCluster implements AutoCloseable {
-    static final Duration STANDS = Duration.ofMinutes(3);
+    static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(3);
 
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
     static final Path SCRIPTS = MODULE.resolve("local");
 
-    private static final Duration SCRIPT = STANDS.plusSeconds(60);
-    private static final Duration PROBE = Duration.ofSeconds(3);
-    private static final String SOCKET_TIMEOUT = "socketTimeout=" + PROBE.toSeconds();
+    private static final Duration SCRIPT_TIMEOUT = STARTUP_TIMEOUT.plusSeconds(60);
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
+    private static final String SOCKET_TIMEOUT = "socketTimeout=" + PROBE_TIMEOUT.toSeconds();
     private static final String ADOPTER = "n1";
     /**
      * The environment variable that selects the PostgreSQL version for the scripts. See deploy/local/fetch-postgresql.
@@ -46,7 +46,7 @@ final class LocalCluster implements AutoCloseable {
     static final String POSTGRESQL = "QUORATE_LOCAL_POSTGRESQL";
 
     /** The PostgreSQL version requested for this run. An empty value selects the newest installed version. */
-    private static final Map<String, String> ASKED_FOR =
+    private static final Map<String, String> REQUESTED_VERSION =
             Map.of(POSTGRESQL, System.getenv().getOrDefault(POSTGRESQL, ""));
 
     /**
@@ -57,40 +57,40 @@ final class LocalCluster implements AutoCloseable {
 
     private static final String ARCHIVE = "QUORATE_LOCAL_ARCHIVE";
     private static final int LOG_LINES = 25;
-    private static final int MOST_NODES = 9;
+    private static final int MAX_NODES = 9;
 
     private final Map<String, String> environment = new HashMap<>();
     private final Optional<Path> adopted;
-    private final ClusterPlace place;
+    private final ClusterLocation location;
     private final String jdbcUrl;
 
     private final Runnable onExit = this::end;
-    private final KeptClient client = new KeptClient();
-    private boolean hasEnded;
+    private final ReusedStatusClient client = new ReusedStatusClient();
+    private boolean isClosed;
 
     final ClusterShape shape;
     final Path directory;
 
     /** Starts the cluster at the given location, and creates it first if it does not exist. */
     private LocalCluster(
-            Path programs, ClusterShape shape, Optional<Path> adopted, Map<String, String> settings, ClusterPlace place)
+            Path programs, ClusterShape shape, Optional<Path> adopted, Map<String, String> settings, ClusterLocation location)
             throws IOException {
         this.shape = shape;
         this.adopted = adopted;
-        this.place = place;
-        this.directory = place.directory();
+        this.location = location;
+        this.directory = location.directory();
         environment.putAll(settings);
-        if (!ASKED_FOR.containsValue("")) {
-            environment.putAll(ASKED_FOR);
+        if (!REQUESTED_VERSION.containsValue("")) {
+            environment.putAll(REQUESTED_VERSION);
         }
-        environment.put("HOME", place.folder().toString());
+        environment.put("HOME", location.folder().toString());
         environment.put("JAVA_HOME", requireNonNull(System.getProperty("java.home")));
         environment.put(ARCHIVE, programs.toString());
         environment.put("QUORATE_LOCAL_DIR", directory.toString());
         Leftovers.add(onExit);
         try {
             List<String> options = new ArrayList<>(shape.options());
-            options.addAll(List.of("--port-base=" + place.portBase(), "--timeout=" + STANDS.toSeconds()));
+            options.addAll(List.of("--port-base=" + location.portBase(), "--timeout=" + STARTUP_TIMEOUT.toSeconds()));
             adopted.ifPresent(data -> options.add("--adopt=" + data));
             succeed("up", options.toArray(String[]::new));
             // Use short timeouts and do not cache which server was writable, like an application that is tuned for fast
@@ -103,9 +103,9 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Starts a copy of a cluster that was created earlier in this run. See {@link FoundedCluster}. */
+    /** Starts a copy of a cluster that was created earlier in this run. See {@link ClusterTemplate}. */
     static LocalCluster up(ClusterShape shape) throws IOException {
-        return FoundedCluster.like(shape).copy();
+        return ClusterTemplate.like(shape).copy();
     }
 
     /**
@@ -114,16 +114,16 @@ final class LocalCluster implements AutoCloseable {
      * @param settings the agent settings, keyed by environment variable name
      */
     static LocalCluster up(int nodes, Map<String, String> settings) throws IOException {
-        return in(ClusterPlace.ofOne(nodes), ClusterShape.ofData(nodes), settings);
+        return in(ClusterLocation.singleUse(nodes), ClusterShape.ofData(nodes), settings);
     }
 
-    static LocalCluster in(ClusterPlace place, ClusterShape shape, Map<String, String> settings) throws IOException {
-        return new LocalCluster(UnpackedPrograms.ofThisRun().programs(), shape, Optional.empty(), settings, place);
+    static LocalCluster in(ClusterLocation location, ClusterShape shape, Map<String, String> settings) throws IOException {
+        return new LocalCluster(UnpackedPrograms.ofThisRun().programs(), shape, Optional.empty(), settings, location);
     }
 
     /** Creates a new cluster, for a topology that no other test class uses. */
-    static LocalCluster found(ClusterShape shape) throws IOException {
-        return in(ClusterPlace.ofOne(shape.nodes()), shape, Map.of());
+    static LocalCluster create(ClusterShape shape) throws IOException {
+        return in(ClusterLocation.singleUse(shape.nodes()), shape, Map.of());
     }
 
     /** Creates a cluster whose first node adopts the given data directory. The directory outlives the cluster. */
@@ -133,13 +133,13 @@ final class LocalCluster implements AutoCloseable {
                 ClusterShape.ofData(nodes),
                 Optional.of(data),
                 Map.of(),
-                ClusterPlace.ofOne(nodes));
+                ClusterLocation.singleUse(nodes));
     }
 
     /** Creates a cluster with the agents of another version. */
-    static LocalCluster foundWith(Path programs, int nodes) throws IOException {
+    static LocalCluster createWith(Path programs, int nodes) throws IOException {
         return new LocalCluster(
-                programs, ClusterShape.ofData(nodes), Optional.empty(), Map.of(), ClusterPlace.ofOne(nodes));
+                programs, ClusterShape.ofData(nodes), Optional.empty(), Map.of(), ClusterLocation.singleUse(nodes));
     }
 
     /**
@@ -151,14 +151,14 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Installs the programs of a version whose clusterctl the running agents no longer accept. */
-    void installUnasked(Path programs) {
+    void installWithoutClientAccess(Path programs) {
         environment.put(ARCHIVE, programs.toString());
         assertThat(run("up", "--timeout=1").output()).contains("takes calls by TLS only");
     }
 
     /** Returns true if the cluster was closed, either by its user or to free its location for another copy. */
-    boolean hasEnded() {
-        return hasEnded;
+    boolean isClosed() {
+        return isClosed;
     }
 
     /** Returns the archive that {@code mvn package} built. */
@@ -169,16 +169,16 @@ final class LocalCluster implements AutoCloseable {
     /** Returns the directory in which the scripts find the PostgreSQL binaries. */
     static Path postgresPrograms() {
         ProgramRun run = ProgramRun.of(
-                ASKED_FOR, SCRIPT, List.of("bash", "-c", ". " + SCRIPTS.resolve("lib.sh") + " && choose_postgresql"));
+                REQUESTED_VERSION, SCRIPT_TIMEOUT, List.of("bash", "-c", ". " + SCRIPTS.resolve("lib.sh") + " && choose_postgresql"));
         assertThat(run.exitCode()).as("choose_postgresql: " + run.output()).isZero();
         return Path.of(run.stdout().strip());
     }
 
     private static String later(String version) {
-        String asked = ASKED_FOR.getOrDefault(POSTGRESQL, "");
+        String asked = REQUESTED_VERSION.getOrDefault(POSTGRESQL, "");
         String known = ". " + SCRIPTS.resolve("lib.sh") + " && { find_postgresql " + version + " || conda_program; }";
         return !asked.isEmpty()
-                        || ProgramRun.of(Map.of(), SCRIPT, List.of("bash", "-c", known))
+                        || ProgramRun.of(Map.of(), SCRIPT_TIMEOUT, List.of("bash", "-c", known))
                                         .exitCode()
                                 != 0
                 ? asked
@@ -199,7 +199,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Returns the names of all data nodes except the given one. */
-    List<String> dataNamesBut(String name) {
+    List<String> dataNamesExcept(String name) {
         return shape.dataNames().stream().filter(each -> !each.equals(name)).toList();
     }
 
@@ -221,7 +221,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     int postgresPort(String name) {
-        return place.portBase() + Integer.parseInt(name.substring(1));
+        return location.portBase() + Integer.parseInt(name.substring(1));
     }
 
     /** Returns the port on which the node's agent serves clusterctl. */
@@ -245,24 +245,24 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Returns a JDBC URL for the node's server, regardless of its role, with the given socket timeout. */
-    String jdbcUrlOf(String name, Duration patience) {
-        return jdbcUrlAt(postgresPort(name), patience);
+    String jdbcUrlOf(String name, Duration timeout) {
+        return jdbcUrlAt(postgresPort(name), timeout);
     }
 
     /** Returns a JDBC URL for the given local port, with the given socket timeout. */
-    String jdbcUrlAt(int port, Duration patience) {
+    String jdbcUrlAt(int port, Duration timeout) {
         return jdbcUrl.replaceFirst("//[^/]*/", "//127.0.0.1:" + port + "/")
                 .replace("targetServerType=primary", "targetServerType=any")
-                .replace(SOCKET_TIMEOUT, "socketTimeout=" + patience.toSeconds());
+                .replace(SOCKET_TIMEOUT, "socketTimeout=" + timeout.toSeconds());
     }
 
     /** Returns a probe for the node's server, regardless of its role. The caller must close it. */
     ServerProbe probe(String name) {
-        return new ServerProbe(jdbcUrlOf(name, PROBE));
+        return new ServerProbe(jdbcUrlOf(name, PROBE_TIMEOUT));
     }
 
     /** Detaches the adopted data directory with the packaged agent, as its owner would after {@code down}. */
-    ProgramRun releaseData() {
+    ProgramRun detachData() {
         return runAgent(ServerAccount.command(agentCommand(ADOPTER, "detach-data")));
     }
 
@@ -284,14 +284,14 @@ final class LocalCluster implements AutoCloseable {
     }
 
     private ProgramRun runAgent(List<String> command) {
-        return ProgramRun.of(Map.of("JAVA_HOME", requireNonNull(environment.get("JAVA_HOME"))), SCRIPT, command);
+        return ProgramRun.of(Map.of("JAVA_HOME", requireNonNull(environment.get("JAVA_HOME"))), SCRIPT_TIMEOUT, command);
     }
 
     /** Runs a script from {@code deploy/local} without checking its exit code. */
     ProgramRun run(String script, String... arguments) {
         List<String> command = new ArrayList<>(List.of(SCRIPTS.resolve(script).toString()));
         command.addAll(List.of(arguments));
-        return ProgramRun.of(environment, SCRIPT.plus(STANDS), command);
+        return ProgramRun.of(environment, SCRIPT_TIMEOUT.plus(STARTUP_TIMEOUT), command);
     }
 
     ProgramRun succeed(String script, String... arguments) {
@@ -328,12 +328,12 @@ final class LocalCluster implements AutoCloseable {
     }
 
     ClusterStatus status() {
-        return new ClusterStatus(client.status(endpoints(), Question.access(directory)));
+        return new ClusterStatus(client.status(endpoints(), InProcessClusterctl.access(directory)));
     }
 
     /** Returns the status that the given node's agent reports, regardless of which node is the leader. */
     ClusterStatus statusSeenFrom(String name) {
-        return new ClusterStatus(Question.ask(directory, "127.0.0.1:" + apiPort(name), "-o", "json", "status")
+        return new ClusterStatus(InProcessClusterctl.run(directory, "127.0.0.1:" + apiPort(name), "-o", "json", "status")
                 .json());
     }
 
@@ -344,7 +344,7 @@ final class LocalCluster implements AutoCloseable {
 
     /** Returns the names of all nodes, including those that joined later. */
     private Stream<String> present() {
-        return IntStream.rangeClosed(1, MOST_NODES)
+        return IntStream.rangeClosed(1, MAX_NODES)
                 .mapToObj(number -> "n" + number)
                 .filter(name -> Files.isDirectory(node(name)));
     }
@@ -354,7 +354,7 @@ final class LocalCluster implements AutoCloseable {
      * no response.
      */
     private JsonNode json(String command) {
-        return Question.ask(directory, endpoints(), "-o", "json", command).json();
+        return InProcessClusterctl.run(directory, endpoints(), "-o", "json", command).json();
     }
 
     private String endpoints() {
@@ -386,13 +386,13 @@ final class LocalCluster implements AutoCloseable {
         Waiting.until(what, deadline, condition, this::describe);
     }
 
-    ClusterStatus awaitWhole(Duration deadline) {
+    ClusterStatus awaitHealthy(Duration deadline) {
         int standbys = shape.dataNames().size() - 1;
-        return await("one primary and " + standbys + " streaming standbys", deadline, now -> now.isWhole(standbys));
+        return await("one primary and " + standbys + " streaming standbys", deadline, now -> now.isHealthy(standbys));
     }
 
     /** Repairs the faults that a test left behind by resuming frozen processes and starting stopped nodes. */
-    void mend() {
+    void repair() {
         for (String name : names()) {
             run("thaw", name);
             run("start", name);
@@ -422,13 +422,13 @@ final class LocalCluster implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        if (hasEnded) {
+        if (isClosed) {
             return;
         }
         client.close();
         if (adopted.filter(data -> Files.exists(data.resolve("standby.signal"))).isPresent()) {
             // The test failed midway. --purge is refused while the adopted directory is still fenced.
-            System.out.println(run("down").output() + releaseData().output());
+            System.out.println(run("down").output() + detachData().output());
         }
         if (Files.exists(directory)) {
             ProgramRun run = run("down", "--purge");
@@ -436,9 +436,9 @@ final class LocalCluster implements AutoCloseable {
                 throw new AssertionError("down --purge: " + run.output());
             }
         }
-        hasEnded = true;
-        Leftovers.forget(onExit);
-        place.leave();
+        isClosed = true;
+        Leftovers.unregister(onExit);
+        location.cleanUp();
     }
 
     private void end() {

@@ -17,19 +17,19 @@ class MaintenanceIT {
     private static final Duration A_WHILE = Duration.ofSeconds(5);
 
     @Test
-    void a_server_in_maintenance_is_the_operators_also_during_a_failover_and_comes_back_by_one_command(
+    void a_server_in_maintenance_is_left_alone_during_a_failover_and_rejoins_with_one_command(
             Incident incident) throws SQLException, IOException {
         LocalCluster cluster = incident.cluster();
         String node = incident.standbys().get(0);
         try (InsertLoad load = incident.load()) {
             assertThat(set(cluster, node, "on").stdout()).contains("it is in maintenance");
 
-            assertThat(HandStart.on(cluster, node).stop().exitCode()).isZero();
-            incident.awaitMoment(A_WHILE);
+            assertThat(ManualPgCtl.on(cluster, node).stop().exitCode()).isZero();
+            incident.awaitDelay(A_WHILE);
             assertThat(cluster.processes(node).postgres())
                     .as("started by its agent")
                     .isEmpty();
-            assertThat(HandStart.on(cluster, node).start().exitCode()).isZero();
+            assertThat(ManualPgCtl.on(cluster, node).start().exitCode()).isZero();
             try (ServerProbe probe = cluster.probe(node)) {
                 assertThat(probe.value("SELECT pg_is_in_recovery()"))
                         .as("fenced as a standby")
@@ -47,7 +47,7 @@ class MaintenanceIT {
     }
 
     @Test
-    void the_primary_and_a_node_that_is_asked_to_restart_are_refused_and_a_roll_leaves_it_out(Incident incident) {
+    void maintenance_is_refused_for_the_primary_and_excludes_a_node_from_restarts(Incident incident) {
         LocalCluster cluster = incident.cluster();
         String node = incident.standbys().get(1);
 
@@ -66,7 +66,7 @@ class MaintenanceIT {
         } finally {
             set(cluster, node, "off");
         }
-        cluster.awaitWhole(Incident.STREAMS);
+        cluster.awaitHealthy(Incident.STREAMS);
     }
 
     private static ProgramRun set(LocalCluster cluster, String node, String maintenance) {

@@ -14,26 +14,26 @@ import org.junit.jupiter.api.Test;
 /** Adds, replaces and removes nodes while an application writes. */
 @Tag("slow")
 class MembershipIT {
-    private static final int MOST_NODES = 6;
-    private static final Duration JOINED = Duration.ofMinutes(2);
+    private static final int MAX_NODES = 6;
+    private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(2);
 
     @Test
     void three_nodes_become_five_and_three_again_while_rows_are_written() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
-            Incident incident = Incident.in(cluster, new FigureTable());
+            Incident incident = Incident.in(cluster, new MeasurementTable());
             try (InsertLoad load = incident.load()) {
                 assertThat(join(cluster)).isEqualTo("n4");
-                awaitWhole(cluster, 4);
+                awaitHealthy(cluster, 4);
                 String lost = incident.standbys().get(0);
                 cluster.crash(lost, "host");
                 assertThat(join(cluster, "--in-place-of=" + lost)).isEqualTo("n5");
-                awaitWhole(cluster, 4);
+                awaitHealthy(cluster, 4);
                 assertThat(join(cluster)).isEqualTo("n6");
-                awaitWhole(cluster, 5);
+                awaitHealthy(cluster, 5);
 
                 leave(cluster, incident.standbys().get(1));
                 leave(cluster, "n4");
-                awaitWhole(cluster, 3);
+                awaitHealthy(cluster, 3);
                 incident.awaitRows("rows with three nodes", load);
                 System.out.printf(
                         "members changed six times: %d rows, longest gap %s ms, %d sessions%n",
@@ -70,7 +70,7 @@ class MembershipIT {
      */
     private static String join(LocalCluster cluster, String... options) {
         StringBuilder name = new StringBuilder();
-        cluster.awaitThat("a node joins " + List.of(options), JOINED, () -> {
+        cluster.awaitThat("a node joins " + List.of(options), JOIN_TIMEOUT, () -> {
             ProgramRun run = cluster.run("join", options);
             name.append(run.exitCode() == 0 ? run.stdout().strip() : "");
             return run.exitCode() == 0;
@@ -83,24 +83,24 @@ class MembershipIT {
      * the majority.
      */
     static void leave(LocalCluster cluster, String node) {
-        List<AgentLog> logs = IntStream.rangeClosed(1, MOST_NODES)
+        List<AgentLog> logs = IntStream.rangeClosed(1, MAX_NODES)
                 .mapToObj(number -> AgentLog.of(cluster.node("n" + number)))
                 .toList();
         cluster.crash(node, "host");
         cluster.awaitThat(
                 node + " leaves",
-                JOINED,
+                JOIN_TIMEOUT,
                 () -> cluster.run("clusterctl", "member", "remove", node).exitCode() == 0);
         cluster.awaitThat(
                 node + " is no longer a voter",
-                JOINED,
+                JOIN_TIMEOUT,
                 () -> logs.stream()
                         .flatMap(log -> log.since().stream())
                         .filter(line -> line.contains("the voters of the Raft group have changed"))
                         .anyMatch(line -> !line.substring(line.indexOf(" now=")).contains(node + ".")));
     }
 
-    private static void awaitWhole(LocalCluster cluster, int nodes) {
-        cluster.await(nodes + " nodes are healthy", JOINED, now -> now.isWhole(nodes - 1));
+    private static void awaitHealthy(LocalCluster cluster, int nodes) {
+        cluster.await(nodes + " nodes are healthy", JOIN_TIMEOUT, now -> now.isHealthy(nodes - 1));
     }
 }

@@ -38,7 +38,7 @@ final class NetworkedCluster implements AutoCloseable {
     private final UnpackedPrograms programs;
     private final AgentHome home;
     private final String login;
-    private final Runnable onExit = this::end;
+    private final Runnable onExit = this::removeOnExit;
 
     final NodeNetwork network;
 
@@ -69,7 +69,7 @@ final class NetworkedCluster implements AutoCloseable {
         NodeNetwork network = NodeNetwork.of(NAMES);
         NetworkedCluster cluster = new NetworkedCluster(programs, network);
         try {
-            cluster.found(isEager);
+            cluster.bootstrap(isEager);
             return cluster;
         } catch (IOException | RuntimeException | Error e) {
             cluster.close();
@@ -83,8 +83,8 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     /** Returns a JDBC URL for the node's server, regardless of its role, with the given socket timeout. */
-    String jdbcUrlOf(String name, Duration patience) {
-        return url(List.of(name)) + "&socketTimeout=" + patience.toSeconds();
+    String jdbcUrlOf(String name, Duration timeout) {
+        return url(List.of(name)) + "&socketTimeout=" + timeout.toSeconds();
     }
 
     /** Returns a probe for the node's server, regardless of its role. The caller must close it. */
@@ -92,7 +92,7 @@ final class NetworkedCluster implements AutoCloseable {
         return new ServerProbe(jdbcUrlOf(name, PROBE));
     }
 
-    List<String> namesBut(String name) {
+    List<String> namesExcept(String name) {
         return NAMES.stream().filter(each -> !each.equals(name)).toList();
     }
 
@@ -100,8 +100,8 @@ final class NetworkedCluster implements AutoCloseable {
         return new ClusterStatus(clusterctl("-o", "json", "status").json());
     }
 
-    ClusterStatus awaitWhole() {
-        return await("one primary and two streaming standbys", LocalCluster.STANDS, now -> now.isWhole(STANDBYS));
+    ClusterStatus awaitHealthy() {
+        return await("one primary and two streaming standbys", LocalCluster.STARTUP_TIMEOUT, now -> now.isHealthy(STANDBYS));
     }
 
     /** Waits until the status satisfies the condition, and returns that status. */
@@ -129,10 +129,10 @@ final class NetworkedCluster implements AutoCloseable {
         return text.toString();
     }
 
-    private void found(boolean isEager) throws IOException {
+    private void bootstrap(boolean isEager) throws IOException {
         Files.createSymbolicLink(home.directory().resolve("dist"), programs.programs());
         Files.copy(LocalCluster.SCRIPTS.resolve("supervise"), home.directory().resolve("supervise"));
-        Path founding = Files.createFile(home.directory().resolve("founding"));
+        Path bootstrapMarker = Files.createFile(home.directory().resolve("founding"));
         for (String name : NAMES) {
             String directories = node(name) + "/log " + node(name) + "/lease";
             succeed(ServerAccount.command(List.of("sh", "-c", "umask 077 && mkdir -p " + directories)));
@@ -140,8 +140,8 @@ final class NetworkedCluster implements AutoCloseable {
                     node(name).resolve("quorate-agent.yaml"), yaml(name) + (isEager ? "eager_failover: true\n" : ""));
         }
         NAMES.forEach(this::start);
-        awaitWhole();
-        Files.delete(founding);
+        awaitHealthy();
+        Files.delete(bootstrapMarker);
     }
 
     private String yaml(String name) {
@@ -182,7 +182,7 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     private ProgramRun clusterctl(String... arguments) {
-        return Question.ask(home.directory(), addresses(NAMES, API), arguments);
+        return InProcessClusterctl.run(home.directory(), addresses(NAMES, API), arguments);
     }
 
     private String url(List<String> names) {
@@ -207,11 +207,11 @@ final class NetworkedCluster implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        Leftovers.forget(onExit);
+        Leftovers.unregister(onExit);
         remove();
     }
 
-    private void end() {
+    private void removeOnExit() {
         try {
             remove();
         } catch (IOException e) {

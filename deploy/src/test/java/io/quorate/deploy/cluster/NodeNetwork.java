@@ -48,11 +48,11 @@ final class NodeNetwork implements AutoCloseable {
             return Optional.of("creating network namespaces requires root");
         }
         String name = newId();
-        ProgramRun trial = run(List.of(
+        ProgramRun probe = run(List.of(
                 "sh", "-c", "ip netns add " + name + " && ip netns exec " + name + " true; ip netns del " + name));
-        return trial.exitCode() == 0
+        return probe.exitCode() == 0
                 ? Optional.empty()
-                : Optional.of("could not create a network namespace: " + trial.output());
+                : Optional.of("could not create a network namespace: " + probe.output());
     }
 
     static NodeNetwork of(List<String> nodes) {
@@ -78,12 +78,12 @@ final class NodeNetwork implements AutoCloseable {
     }
 
     /** Partitions a node from all other hosts. The node's own processes can still reach each other. */
-    void cut(String node) {
+    void partition(String node) {
         ip("-n", namespace(SWITCH), "link", "set", node, DETACHED);
     }
 
     /** Partitions two nodes from each other. All other hosts can still reach both. */
-    void cutBetween(String one, String other) {
+    void partitionBetween(String one, String other) {
         isolate(one, "on");
         isolate(other, "on");
     }

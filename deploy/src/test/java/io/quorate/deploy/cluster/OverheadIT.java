@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("endurance")
 @EnabledIfSystemProperty(named = "endurance.record", matches = ".+")
 class OverheadIT {
-    private static final double LEAST_THROUGHPUT = 0.95;
-    private static final double MOST_LATENCY = 1.05;
+    private static final double MIN_THROUGHPUT_RATIO = 0.95;
+    private static final double MAX_LATENCY_RATIO = 1.05;
     private static final double PART_OF_SATURATION = 0.7;
     private static final int PAIRS = Integer.getInteger("overhead.pairs", 9);
     private static final Duration RUN = seconds("overhead.seconds", 20);
@@ -33,19 +33,19 @@ class OverheadIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"async", "quorum"})
-    void agents_leave_their_servers_nearly_all_that_they_could_do_without(String durability, @TempDir Path logs)
+    void agents_cost_at_most_five_percent_of_throughput_and_latency(String durability, @TempDir Path logs)
             throws IOException {
         try (LocalCluster cluster = LocalCluster.up(3, Map.of("QUORATE_DURABILITY", durability))) {
-            String primary = cluster.awaitWhole(LocalCluster.STANDS).primary().orElseThrow();
+            String primary = cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
             Pgbench pgbench = new Pgbench(cluster.succeed("uri").stdout().strip(), logs);
             pgbench.fill();
             String before = loadAverage();
             pgbench.throughput(WARM_UP);
             AgentsInTurns turns = new AgentsInTurns(cluster, primary, pgbench, SETTLE);
 
-            Pairs throughput = turns.pairs(PAIRS, () -> pgbench.throughput(RUN));
+            PairedMeasurements throughput = turns.pairs(PAIRS, () -> pgbench.throughput(RUN));
             double rate = PART_OF_SATURATION * throughput.medianWithout();
-            Pairs latency = turns.pairs(PAIRS, () -> pgbench.medianLatency(RUN, rate));
+            PairedMeasurements latency = turns.pairs(PAIRS, () -> pgbench.medianLatency(RUN, rate));
 
             print(
                     durability + ", load average " + before + " before and " + loadAverage() + " after",
@@ -53,8 +53,8 @@ class OverheadIT {
                     "without");
             print("  throughput, tps", throughput);
             print("  p50 at 70 %, ms", latency);
-            assertThat(throughput.ratio()).as("throughput: " + throughput).isGreaterThanOrEqualTo(LEAST_THROUGHPUT);
-            assertThat(latency.ratio()).as("p50 latency: " + latency).isLessThanOrEqualTo(MOST_LATENCY);
+            assertThat(throughput.ratio()).as("throughput: " + throughput).isGreaterThanOrEqualTo(MIN_THROUGHPUT_RATIO);
+            assertThat(latency.ratio()).as("p50 latency: " + latency).isLessThanOrEqualTo(MAX_LATENCY_RATIO);
         }
     }
 

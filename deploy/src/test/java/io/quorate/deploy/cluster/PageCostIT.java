@@ -22,16 +22,16 @@ class PageCostIT {
     private static final int LOADS = 9;
     private static final Duration WARM_UP = Duration.ofSeconds(40);
     private static final Duration TURN = Duration.ofSeconds(20);
-    private static final String QUESTIONS = "return performance.getEntriesByType('resource').length";
+    private static final String REQUEST_COUNT = "return performance.getEntriesByType('resource').length";
 
     @TempDir
     Path directory;
 
     @Test
     void the_page_is_small_and_quick_and_ten_of_them_take_less_than_a_hundredth_of_a_processor() throws IOException {
-        try (LocalCluster cluster = LocalCluster.found(ClusterShape.ofData(3));
+        try (LocalCluster cluster = LocalCluster.create(ClusterShape.ofData(3));
                 Browser browser = Browser.start(directory)) {
-            String primary = cluster.awaitWhole(LocalCluster.STANDS).primary().orElseThrow();
+            String primary = cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
             String page = PageIT.page(cluster, primary);
             List<Double> millis = new ArrayList<>();
             for (int load = 0; load < LOADS; load++) {
@@ -48,12 +48,12 @@ class PageCostIT {
             List<Double> more = costOfPages(
                     browser,
                     page,
-                    PageIT.page(cluster, cluster.dataNamesBut(primary).get(0)),
+                    PageIT.page(cluster, cluster.dataNamesExcept(primary).get(0)),
                     ProcessHandle.of(pid).orElseThrow());
 
             assertThat(bytes).isLessThan(100_000);
-            assertThat(Pairs.median(millis)).as("ms to load").isLessThan(300);
-            assertThat(Pairs.median(more)).as("additional CPU percentage").isLessThan(1);
+            assertThat(PairedMeasurements.median(millis)).as("ms to load").isLessThan(300);
+            assertThat(PairedMeasurements.median(more)).as("additional CPU percentage").isLessThan(1);
         }
     }
 
@@ -83,9 +83,9 @@ class PageCostIT {
     private static double percentWhileOpen(Browser browser, String page, ProcessHandle agent, Duration time) {
         browser.inEachWindow("location.href = '" + page + "'");
         double percent = percent(agent, time);
-        assertThat(browser.inEachWindow(QUESTIONS))
+        assertThat(browser.inEachWindow(REQUEST_COUNT))
                 .hasSize(PAGES)
-                .allMatch(questions -> questions.asInt() > time.toSeconds() * 0.4, "has kept polling");
+                .allMatch(requests -> requests.asInt() > time.toSeconds() * 0.4, "has kept polling");
         return percent;
     }
 

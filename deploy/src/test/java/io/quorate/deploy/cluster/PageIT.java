@@ -25,17 +25,17 @@ class PageIT {
     Path directory;
 
     @Test
-    void the_page_follows_a_failover_a_lost_majority_and_the_end_of_its_own_agent() throws IOException, SQLException {
+    void the_page_follows_a_failover_a_lost_majority_and_the_crash_of_its_own_agent() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3));
                 Browser browser = Browser.start(directory)) {
-            Incident incident = Incident.in(cluster, new FigureTable());
+            Incident incident = Incident.in(cluster, new MeasurementTable());
             String own = incident.standbys().get(0);
             String other = incident.standbys().get(1);
             browser.open(page(cluster, own));
             browser.awaitText("h1", incident.primary() + " accepts writes");
             browser.awaitText("#lease", "commits wait for 1 of " + own + ", " + other);
             awaitRenewal(browser);
-            browser.lookOnAllScreens("healthy");
+            browser.checkOnAllScreens("healthy");
 
             failOver(incident, browser);
 
@@ -43,17 +43,17 @@ class PageIT {
             browser.awaitText("h1", "Cannot reach a majority");
             browser.awaitText("#problems", "majority of the voters");
             assertThat(browser.texts("header a")).containsExactlyInAnyOrder(incident.primary(), other);
-            browser.lookOnAllScreens("no-majority");
+            browser.checkOnAllScreens("no-majority");
 
             cluster.crash(own, "host");
             browser.awaitText("h1", "No answer from " + own);
             assertThat(browser.text("#left")).doesNotContain(" s left");
-            browser.lookOnAllScreens("no-answer");
+            browser.checkOnAllScreens("no-answer");
 
-            cluster.mend();
+            cluster.repair();
             browser.awaitText(
-                    "h1", cluster.awaitWhole(LocalCluster.STANDS).primary().orElseThrow() + " accepts writes");
-            assertThat(browser.complaints()).isEmpty();
+                    "h1", cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow() + " accepts writes");
+            assertThat(browser.consoleErrors()).isEmpty();
         }
     }
 
@@ -72,12 +72,12 @@ class PageIT {
                 .contains("the lease of " + incident.primary() + " expired", NOTHING_LOST);
         assertThat(browser.text("#nodes")).contains(incident.primary() + " unknown unreachable");
         browser.await("the problems are those of clusterctl", () -> {
-            List<String> told = cluster.status().problems().stream()
-                    .map(PageIT::withoutFigures)
+            List<String> reported = cluster.status().problems().stream()
+                    .map(PageIT::withoutNumbers)
                     .toList();
-            return !told.isEmpty()
-                    && told.equals(browser.texts(".problem p:first-child").stream()
-                            .map(text -> withoutFigures(text.replaceFirst("^n\\d: ", "")))
+            return !reported.isEmpty()
+                    && reported.equals(browser.texts(".problem p:first-child").stream()
+                            .map(text -> withoutNumbers(text.replaceFirst("^n\\d: ", "")))
                             .toList());
         });
         // Each bar shows the worst state of its ten seconds, and the time without a lease holder is shorter than the
@@ -94,14 +94,14 @@ class PageIT {
         assertThat(browser.text("details[open]"))
                 .contains("Rule C09: nobody holds the lease", next + " promised, with WAL up to");
         browser.run("scrollTo(0, 0)");
-        browser.lookOnAllScreens("failover");
+        browser.checkOnAllScreens("failover");
     }
 
     @Test
-    void backups_and_what_waits_for_a_restart_are_shown_and_no_value_of_a_setting() throws IOException {
+    void shows_backups_and_pending_restarts_but_no_parameter_values() throws IOException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3));
                 Browser browser = Browser.start(directory)) {
-            String primary = cluster.awaitWhole(LocalCluster.STANDS).primary().orElseThrow();
+            String primary = cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
             browser.open(page(cluster, primary));
             Path repository = ServerAccount.newDirectory(cluster.directory);
             String stanza = "--stanza=page-" + ProcessHandle.current().pid();
@@ -116,14 +116,14 @@ class PageIT {
                                     + ".then(answer => answer.text())))")
                             .toString())
                     .doesNotContain(" 987 ", repository.toString());
-            browser.lookOnAllScreens("restart");
+            browser.checkOnAllScreens("restart");
 
             cluster.succeed("clusterctl", "restart", "--pending", "--yes");
             cluster.succeed("clusterctl", "backup", "verify");
             browser.await(
                     "the age of the last verification is shown", () -> browser.text("#backups").matches(".*Last proved backup \\d+ s ago.*"));
             browser.await("no restart is pending", () -> browser.text("#restart").isEmpty());
-            browser.lookOnAllScreens("backups");
+            browser.checkOnAllScreens("backups");
         }
     }
 
@@ -132,31 +132,31 @@ class PageIT {
      * same as for {@link CutIT}.
      */
     @Test
-    void both_sides_of_a_cut_say_what_they_know() throws IOException {
+    void both_sides_of_a_partition_show_their_own_view() throws IOException {
         Optional<String> obstacle = NodeNetwork.obstacle();
         assumeTrue(obstacle.isEmpty(), () -> obstacle.orElse(""));
         try (NetworkedCluster cluster = NetworkedCluster.up()) {
-            String primary = cluster.awaitWhole().primary().orElseThrow();
-            try (Browser lonely = browserOn(cluster, primary);
+            String primary = cluster.awaitHealthy().primary().orElseThrow();
+            try (Browser isolated = browserOn(cluster, primary);
                     Browser others =
-                            browserOn(cluster, cluster.namesBut(primary).get(0))) {
-                lonely.open(NetworkedCluster.PAGE);
+                            browserOn(cluster, cluster.namesExcept(primary).get(0))) {
+                isolated.open(NetworkedCluster.PAGE);
                 others.open(NetworkedCluster.PAGE);
-                lonely.awaitText("h1", primary + " accepts writes");
+                isolated.awaitText("h1", primary + " accepts writes");
 
-                cluster.network.cut(primary);
-                lonely.awaitText("h1", "Cannot reach a majority");
+                cluster.network.partition(primary);
+                isolated.awaitText("h1", "Cannot reach a majority");
                 others.awaitText("header", primary + " → ");
                 others.awaitText("h1", "accepts writes");
                 assertThat(others.text("#problems")).contains(primary + ": has not reported for");
-                assertThat(lonely.text("header"))
+                assertThat(isolated.text("header"))
                         .contains("If " + primary + " is cut off, they may have a primary")
                         .doesNotContain("No failover");
-                lonely.lookOnAllScreens("cut-off");
+                isolated.checkOnAllScreens("cut-off");
 
                 cluster.network.heal();
-                lonely.awaitText("h1", others.text("h1"));
-                lonely.awaitText("#nodes", primary + " standby streaming");
+                isolated.awaitText("h1", others.text("h1"));
+                isolated.awaitText("#nodes", primary + " standby streaming");
             }
         }
     }
@@ -182,7 +182,7 @@ class PageIT {
                 () -> browser.run("return window.isRenewed").asBoolean());
     }
 
-    private static String withoutFigures(String text) {
+    private static String withoutNumbers(String text) {
         return text.replaceAll("[0-9.]+", "");
     }
 

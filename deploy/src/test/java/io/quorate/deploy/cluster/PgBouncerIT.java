@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(SharedCluster.class)
 class PgBouncerIT {
-    private static final int MOST_FAILURES = 5;
+    private static final int MAX_FAILURES = 5;
     private static final String PAUSED = "PAUSE command issued";
     private static final String RESUMED = "RESUME command issued";
     private static final String HISTORY = "SELECT count(*) FROM pgbench_history";
@@ -44,18 +44,18 @@ class PgBouncerIT {
      */
     private static void switchOverUnderPgbench(LocalCluster cluster, int switchovers) throws IOException, SQLException {
         try (FollowedPool pool = new FollowedPool(cluster)) {
-            ForeignProgram follower = pool.startFollower();
+            ExternalProgram follower = pool.startFollower();
             pool.startPgBouncer(follower);
             assertThat(pool.startPgbench("-i", "-q").awaitExitCode(FollowedPool.SOON))
                     .as(pool.describe())
                     .isZero();
-            List<ForeignProgram> loads = List.of(
+            List<ExternalProgram> loads = List.of(
                     pool.startPgbench("-n", "-T", "7200", "-c", "4", "-R", "40"),
                     pool.startPgbench("-n", "-T", "7200", "-c", "2", "-R", "5", "-C"));
             List<String> failed = switchOver(cluster, pool, switchovers);
             awaitTransactions(pool);
             long acknowledged = 0;
-            for (ForeignProgram load : loads) {
+            for (ExternalProgram load : loads) {
                 load.signal("ALRM");
                 assertThat(load.awaitExitCode(FollowedPool.SOON))
                         .as(pool.describe())
@@ -65,7 +65,7 @@ class PgBouncerIT {
                         numbers(load, "actually processed: ([0-9]+)").get(0).longValue();
             }
             assertThat(history(pool)).isEqualTo(acknowledged);
-            tellPauses(numbers(follower, "resumed after ([0-9]+) ms"), switchovers, acknowledged);
+            reportPauses(numbers(follower, "resumed after ([0-9]+) ms"), switchovers, acknowledged);
             assertThat(failed).as("switchovers that failed").isEmpty();
         }
     }
@@ -82,7 +82,7 @@ class PgBouncerIT {
             ProgramRun run = ask(cluster, "switchover", "--yes");
             if (run.exitCode() != 0) {
                 failed.add(turn + ": " + run.output());
-                assertThat(failed).hasSizeLessThan(MOST_FAILURES);
+                assertThat(failed).hasSizeLessThan(MAX_FAILURES);
             }
         }
         return failed;
@@ -99,29 +99,29 @@ class PgBouncerIT {
                 now -> now.isQuorum() && !now.primary().orElse("").equals(now.coordinator()));
     }
 
-    private static void tellPauses(List<Double> millis, int switchovers, long transactions) {
+    private static void reportPauses(List<Double> millis, int switchovers, long transactions) {
         assertThat(millis).as("a pause for each switchover").hasSizeGreaterThanOrEqualTo(switchovers);
         System.out.printf(
                 "%d switchovers behind PgBouncer, %d transactions, none failed; paused for %.0f ms (median), %.0f to %.0f%n",
                 switchovers,
                 transactions,
-                Pairs.median(millis),
+                PairedMeasurements.median(millis),
                 millis.stream().min(Double::compare).orElseThrow(),
                 millis.stream().max(Double::compare).orElseThrow());
     }
 
     @Test
     @Tag("slow")
-    void transactions_that_hang_on_a_lost_host_are_ended_and_the_pool_leads_to_its_successor(Incident incident)
+    void transactions_that_hang_on_a_lost_host_are_terminated_and_the_pool_follows_the_new_primary(Incident incident)
             throws IOException, SQLException {
         LocalCluster cluster = incident.cluster();
         try (FollowedPool pool = new FollowedPool(cluster)) {
-            ForeignProgram follower = pool.startFollower();
+            ExternalProgram follower = pool.startFollower();
             pool.startPgBouncer(follower);
             try (Connection hanging = begin(pool)) {
                 cluster.succeed("freeze", incident.primary(), "host");
 
-                pool.awaitWords(follower, "ended all connections of database app");
+                pool.awaitOutput(follower, "ended all connections of database app");
                 assertThatThrownBy(hanging::commit).isInstanceOf(SQLException.class);
                 pool.awaitServer(awaitSuccessor(incident));
             } finally {
@@ -157,7 +157,7 @@ class PgBouncerIT {
     void a_follower_that_is_killed_leaves_no_pause(Incident incident) throws IOException, SQLException {
         duringPause(incident, List.of(), (pool, follower) -> {
             follower.signal("KILL");
-            pool.awaitWords(follower, "its guard has resumed PgBouncer");
+            pool.awaitOutput(follower, "its guard has resumed PgBouncer");
             pool.startFollower();
             pool.awaitServer(awaitSuccessor(incident));
         });
@@ -169,7 +169,7 @@ class PgBouncerIT {
         duringPause(incident, List.of("--drain=3s", "--max-pause=4s"), (pool, follower) -> {
             follower.signal("STOP");
             try {
-                pool.awaitWords(follower, "its guard has resumed PgBouncer");
+                pool.awaitOutput(follower, "its guard has resumed PgBouncer");
             } finally {
                 follower.signal("CONT");
             }
@@ -189,11 +189,11 @@ class PgBouncerIT {
 
     @Test
     @Tag("slow")
-    void a_switchover_that_is_called_off_leaves_no_pause(Incident incident) throws IOException, SQLException {
+    void an_aborted_switchover_leaves_no_pause(Incident incident) throws IOException, SQLException {
         String target = incident.standbys().get(0);
         duringPause(incident, List.of(), (pool, follower) -> {
             incident.cluster().crash(target, "host");
-            pool.awaitWords(follower, "resumed after");
+            pool.awaitOutput(follower, "resumed after");
             pool.awaitServer(incident.primary());
             assertThat(incident.cluster().status().epoch())
                     .isEqualTo(incident.before().epoch());
@@ -205,7 +205,7 @@ class PgBouncerIT {
     @Tag("slow")
     void the_stop_of_the_primarys_node_fails_no_transaction(Incident incident) throws IOException, SQLException {
         try (FollowedPool pool = new FollowedPool(incident.cluster())) {
-            ForeignProgram follower = pool.startFollower();
+            ExternalProgram follower = pool.startFollower();
             pool.startPgBouncer(follower);
             try (ServerProbe session = new ServerProbe(pool.jdbcUrl(FollowedPool.SOON))) {
                 assertThat(session.value("SELECT 1")).isEqualTo("1");
@@ -225,16 +225,16 @@ class PgBouncerIT {
     }
 
     private interface Fault {
-        void strike(FollowedPool pool, ForeignProgram follower) throws IOException;
+        void inject(FollowedPool pool, ExternalProgram follower) throws IOException;
     }
 
     /** Injects a fault while PgBouncer is paused for a switchover. An open transaction prolongs the pause. */
     private static void duringPause(Incident incident, List<String> options, Fault fault)
             throws IOException, SQLException {
         try (FollowedPool pool = new FollowedPool(incident.cluster())) {
-            ForeignProgram follower =
+            ExternalProgram follower =
                     pool.startFollower((options.isEmpty() ? List.of("--drain=10s") : options).toArray(String[]::new));
-            ForeignProgram pgBouncer = pool.startPgBouncer(follower);
+            ExternalProgram pgBouncer = pool.startPgBouncer(follower);
             Connection open = begin(pool);
             try {
                 CompletableFuture<ProgramRun> switchover = CompletableFuture.supplyAsync(() -> ask(
@@ -243,11 +243,11 @@ class PgBouncerIT {
                         "--yes",
                         "--to",
                         incident.standbys().get(0)));
-                pool.awaitWords(pgBouncer, PAUSED);
+                pool.awaitOutput(pgBouncer, PAUSED);
 
-                fault.strike(pool, follower);
+                fault.inject(pool, follower);
 
-                assertThat(switchover).succeedsWithin(LocalCluster.STANDS);
+                assertThat(switchover).succeedsWithin(LocalCluster.STARTUP_TIMEOUT);
                 String log = pgBouncer.describe();
                 assertThat(log.lastIndexOf(RESUMED)).as(log).isGreaterThan(log.lastIndexOf(PAUSED));
             } finally {
@@ -281,7 +281,7 @@ class PgBouncerIT {
         List<String> endpoints = cluster.names().stream()
                 .map(name -> "127.0.0.1:" + cluster.apiPort(name))
                 .toList();
-        return Question.ask(cluster.directory, String.join(",", endpoints), arguments);
+        return InProcessClusterctl.run(cluster.directory, String.join(",", endpoints), arguments);
     }
 
     private static void awaitTransactions(FollowedPool pool) throws SQLException {
@@ -297,7 +297,7 @@ class PgBouncerIT {
         }
     }
 
-    private static List<Double> numbers(ForeignProgram program, String pattern) {
+    private static List<Double> numbers(ExternalProgram program, String pattern) {
         return Pattern.compile(pattern)
                 .matcher(program.describe())
                 .results()

@@ -63,7 +63,7 @@ record Pgbench(String uri, Path logs) {
                 Files.delete(file);
             }
         }
-        return Pairs.median(millis);
+        return PairedMeasurements.median(millis);
     }
 
     private static List<String> load(Duration time) {

@@ -22,20 +22,20 @@ final class PgbenchDatabase implements AutoCloseable {
     private static final String TRANSACTIONS = "200";
 
     private final Path folder;
-    private final HandStart server;
+    private final ManualPgCtl server;
 
-    private PgbenchDatabase(Path folder, HandStart server) {
+    private PgbenchDatabase(Path folder, ManualPgCtl server) {
         this.folder = folder;
         this.server = server;
     }
 
     /** Creates the database, runs some transactions, and stops the server. */
-    static PgbenchDatabase make() throws IOException {
+    static PgbenchDatabase create() throws IOException {
         Path folder = Files.createTempDirectory("quorate").toRealPath();
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
         Path home = ServerAccount.newDirectory(folder);
-        HandStart server =
-                new HandStart(LocalCluster.postgresPrograms(), home.resolve("data"), PortBases.free(1) + 1, home);
+        ManualPgCtl server =
+                new ManualPgCtl(LocalCluster.postgresPrograms(), home.resolve("data"), PortBases.free(1) + 1, home);
         PgbenchDatabase database = new PgbenchDatabase(folder, server);
         try {
             database.fill(home);

@@ -19,14 +19,14 @@ class PriorityIT {
     private static final ClusterShape RISING = new ClusterShape(3, false, Map.of("n1", 40, "n3", 60));
 
     @RegisterExtension
-    static final SharedCluster CLUSTER = SharedCluster.ofThisClass(RISING);
+    static final SharedCluster CLUSTER = SharedCluster.forThisClass(RISING);
 
     @Test
-    void among_standbys_that_hold_equally_much_the_one_with_the_higher_priority_is_promoted(Incident incident)
+    void promotes_the_higher_priority_among_standbys_at_the_same_position(Incident incident)
             throws SQLException {
         LocalCluster cluster = incident.cluster();
         String preferred = incident.standbys().get(1);
-        InsertLoad load = endedLoad(incident);
+        InsertLoad load = finishedLoad(incident);
         cluster.awaitThat(
                 "all nodes are at the same WAL position",
                 Incident.STREAMS,
@@ -42,12 +42,12 @@ class PriorityIT {
     void a_standby_that_alone_holds_the_last_acknowledged_rows_is_promoted_though_its_priority_is_lower(
             Incident incident) throws SQLException {
         LocalCluster cluster = incident.cluster();
-        String holds = incident.standbys().get(0);
+        String mostAdvanced = incident.standbys().get(0);
         String preferred = incident.standbys().get(1);
         try (InsertLoad load = incident.load()) {
             cluster.crash(preferred, "host");
             incident.awaitRows("rows that " + preferred + " lacks", load);
-            try (ReplayBlock block = ReplayBlock.on(cluster, holds)) {
+            try (ReplayBlock block = ReplayBlock.on(cluster, mostAdvanced)) {
                 incident.awaitRows("rows that are not replayed", load);
                 assertThat(block.unreplayedBytes()).isPositive();
                 cluster.crash(incident.primary(), "host");
@@ -59,11 +59,11 @@ class PriorityIT {
             incident.awaitRows("rows on the new primary", load);
             Duration rejoin = incident.start(incident.primary());
             incident.report("lower priority has more WAL (" + seen.text() + ")", load, rejoin);
-            assertThat(incident.nextHolder()).isEqualTo(holds);
+            assertThat(incident.nextHolder()).isEqualTo(mostAdvanced);
         }
     }
 
-    private static InsertLoad endedLoad(Incident incident) throws SQLException {
+    private static InsertLoad finishedLoad(Incident incident) throws SQLException {
         try (InsertLoad load = incident.load()) {
             incident.awaitRows("some rows", load);
             return load;

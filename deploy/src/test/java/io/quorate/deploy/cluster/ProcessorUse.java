@@ -18,15 +18,15 @@ import java.util.concurrent.TimeUnit;
  * parallel does not make them finish sooner.
  */
 final class ProcessorUse implements AutoCloseable {
-    private static final long BETWEEN_LOOKS_MILLIS = 20;
+    private static final long SAMPLE_INTERVAL_MILLIS = 20;
 
-    private final NavigableMap<Long, Ticks> seen = new ConcurrentSkipListMap<>();
+    private final NavigableMap<Long, Ticks> samples = new ConcurrentSkipListMap<>();
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
-    private final Future<?> looking;
+    private final Future<?> sampling;
 
     ProcessorUse() {
-        look();
-        looking = thread.scheduleWithFixedDelay(this::look, 0, BETWEEN_LOOKS_MILLIS, TimeUnit.MILLISECONDS);
+        sample();
+        sampling = thread.scheduleWithFixedDelay(this::sample, 0, SAMPLE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /**
@@ -62,17 +62,17 @@ final class ProcessorUse implements AutoCloseable {
 
     /** Returns the utilization between the last samples taken before the two {@link System#nanoTime} values. */
     double percentBusy(long from, long until) {
-        if (looking.isDone()) {
+        if (sampling.isDone()) {
             throw new IllegalStateException("CPU sampling has stopped");
         }
-        return seen.floorEntry(until)
+        return samples.floorEntry(until)
                 .getValue()
-                .percentBusySince(seen.floorEntry(from).getValue());
+                .percentBusySince(samples.floorEntry(from).getValue());
     }
 
-    private void look() {
+    private void sample() {
         try (BufferedReader lines = Files.newBufferedReader(Path.of("/proc/stat"))) {
-            seen.put(System.nanoTime(), Ticks.of(lines.readLine()));
+            samples.put(System.nanoTime(), Ticks.of(lines.readLine()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -49,13 +49,13 @@ record ProgramRun(int exitCode, String stdout, String stderr) {
                         .redirectOutput(stdout.toFile())
                         .redirectError(stderr.toFile())
                         .start();
-                Runnable onExit = () -> end(process);
+                Runnable onExit = () -> kill(process);
                 Leftovers.add(onExit);
-                boolean hasEnded = hasEnded(process, deadline);
-                Leftovers.forget(onExit);
+                boolean hasExited = hasExited(process, deadline);
+                Leftovers.unregister(onExit);
                 ProgramRun run = new ProgramRun(
-                        hasEnded ? process.exitValue() : -1, Files.readString(stdout), Files.readString(stderr));
-                if (!hasEnded) {
+                        hasExited ? process.exitValue() : -1, Files.readString(stdout), Files.readString(stderr));
+                if (!hasExited) {
                     throw new AssertionError(command + " did not exit within " + deadline + ": " + run.output());
                 }
                 return run;
@@ -69,13 +69,13 @@ record ProgramRun(int exitCode, String stdout, String stderr) {
     }
 
     /** Kills the process and its descendants, which may hold the lock of a cluster that is about to be removed. */
-    private static void end(Process process) {
+    private static void kill(Process process) {
         Stream.concat(process.descendants(), Stream.of(process.toHandle()))
                 .toList()
                 .forEach(ProcessHandle::destroyForcibly);
     }
 
-    private static boolean hasEnded(Process process, Duration deadline) {
+    private static boolean hasExited(Process process, Duration deadline) {
         try {
             return process.waitFor(deadline.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {

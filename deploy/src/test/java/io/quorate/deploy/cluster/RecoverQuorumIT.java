@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 class RecoverQuorumIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration COMMAND = Duration.ofMinutes(1);
     private static final long FIRST_EPOCH_AFTER = 1_000_000_000;
     private static final int OK = 0;
@@ -30,12 +30,12 @@ class RecoverQuorumIT {
     private static final int REFUSED = 5;
 
     @Test
-    void the_survivor_has_all_that_was_acknowledged_and_those_that_were_lost_stay_fenced_when_they_return()
+    void the_survivor_has_all_acknowledged_writes_and_returning_lost_nodes_stay_fenced()
             throws Exception {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
-            ClusterStatus before = cluster.awaitWhole(PATIENCE);
+            ClusterStatus before = cluster.awaitHealthy(TIMEOUT);
             String primary = before.primary().orElseThrow();
-            List<String> standbys = cluster.dataNamesBut(primary);
+            List<String> standbys = cluster.dataNamesExcept(primary);
             String survivor = standbys.get(0);
             List<String> lost = List.of(standbys.get(1), primary);
             Set<Long> acknowledged;
@@ -44,35 +44,35 @@ class RecoverQuorumIT {
                 cluster.crash(standbys.get(1), "host");
                 cluster.await(
                         "only " + survivor + " is a synchronous standby",
-                        PATIENCE,
+                        TIMEOUT,
                         now -> now.established().equals(Optional.of(List.of(survivor))));
-                awaitMore(cluster, load);
+                awaitMoreRows(cluster, load);
                 cluster.crash(primary, "host");
-                cluster.await("the quorum is lost", PATIENCE, now -> !now.isQuorum());
+                cluster.await("the quorum is lost", TIMEOUT, now -> !now.isQuorum());
                 acknowledged = load.acknowledgements().ids();
                 table = load.table();
 
                 recover(cluster, survivor, lost);
 
-                awaitMore(cluster, load);
+                awaitMoreRows(cluster, load);
                 acknowledged = load.acknowledgements().ids();
             }
-            assertAllThere(cluster, survivor, table, acknowledged);
+            assertHasAllRows(cluster, survivor, table, acknowledged);
             assertThat(cluster.status().epoch()).isGreaterThan(FIRST_EPOCH_AFTER);
 
-            assertLeftBehind(cluster, lost);
+            assertRejected(cluster, lost);
             assertThat(cluster.status().primary()).contains(survivor);
-            takeIn(cluster, lost.get(0), survivor);
-            assertAllThere(cluster, survivor, table, acknowledged);
-            assertAllThere(cluster, lost.get(0), table, acknowledged);
+            rejoin(cluster, lost.get(0), survivor);
+            assertHasAllRows(cluster, survivor, table, acknowledged);
+            assertHasAllRows(cluster, lost.get(0), table, acknowledged);
         }
     }
 
     @Test
-    void it_is_done_from_one_place_while_the_survivors_agent_runs() throws Exception {
+    void clusterctl_recovers_the_quorum_while_the_surviving_agent_runs() throws Exception {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
-            String primary = cluster.awaitWhole(PATIENCE).primary().orElseThrow();
-            List<String> standbys = cluster.dataNamesBut(primary);
+            String primary = cluster.awaitHealthy(TIMEOUT).primary().orElseThrow();
+            List<String> standbys = cluster.dataNamesExcept(primary);
             String survivor = standbys.get(0);
             List<String> lost = List.of(primary, standbys.get(1));
             String names = String.join(",", lost);
@@ -81,7 +81,7 @@ class RecoverQuorumIT {
             cluster.crashHosts(lost);
             cluster.await(
                     "there is no leader, and all lost nodes are unreachable",
-                    PATIENCE,
+                    TIMEOUT,
                     now -> !now.isQuorum()
                             && now.coordinator().equals("unknown")
                             && lost.stream().allMatch(name -> now.state(name).equals("unreachable")));
@@ -99,23 +99,23 @@ class RecoverQuorumIT {
         }
     }
 
-    private static void assertClusterctl(LocalCluster cluster, int exitCode, String said, String... options) {
+    private static void assertClusterctl(LocalCluster cluster, int exitCode, String expectedOutput, String... options) {
         List<String> arguments = new ArrayList<>(List.of("recover-quorum"));
         arguments.addAll(List.of(options));
         ProgramRun run = cluster.run("clusterctl", arguments.toArray(String[]::new));
         assertThat(run.exitCode()).as(run.output()).isEqualTo(exitCode);
-        assertThat(run.output()).contains(said);
+        assertThat(run.output()).contains(expectedOutput);
     }
 
     /**
      * Starts the lost nodes together, so that they form a majority of the former voters, and checks that they are
      * rejected.
      */
-    private static void assertLeftBehind(LocalCluster cluster, List<String> lost) throws Exception {
+    private static void assertRejected(LocalCluster cluster, List<String> lost) throws Exception {
         lost.forEach(cluster::start);
         for (String name : lost) {
             Path exit = cluster.node(name).resolve("agent.exit");
-            cluster.awaitThat(name + " is refused", PATIENCE, () -> Files.exists(exit));
+            cluster.awaitThat(name + " is refused", TIMEOUT, () -> Files.exists(exit));
             assertThat(Files.readString(exit).strip()).isEqualTo(Integer.toString(REFUSED));
             assertThat(Files.readString(cluster.node(name).resolve("log/agent.log")))
                     .contains("the quorum was recovered without this node (recovery 1)");
@@ -126,7 +126,7 @@ class RecoverQuorumIT {
     }
 
     /** Adds a member of the former Raft group to the recovered group. */
-    private static void takeIn(LocalCluster cluster, String name, String survivor) {
+    private static void rejoin(LocalCluster cluster, String name, String survivor) {
         cluster.succeed(
                 "clusterctl",
                 "member",
@@ -139,7 +139,7 @@ class RecoverQuorumIT {
         assertThat(join.exitCode()).as(join.output()).isEqualTo(OK);
         cluster.crash(name, "host");
         cluster.start(name);
-        cluster.await(name + " streams", PATIENCE, now -> now.isStreaming(name));
+        cluster.await(name + " streams", TIMEOUT, now -> now.isStreaming(name));
     }
 
     private static void recover(LocalCluster cluster, String survivor, List<String> lost) {
@@ -165,20 +165,20 @@ class RecoverQuorumIT {
         assertThat(order).exists();
         System.out.println(done.output());
         cluster.start(survivor);
-        cluster.await("writable again", PATIENCE, now -> now.primary().equals(Optional.of(survivor)));
+        cluster.await("writable again", TIMEOUT, now -> now.primary().equals(Optional.of(survivor)));
     }
 
-    private static void awaitMore(LocalCluster cluster, InsertLoad load) {
+    private static void awaitMoreRows(LocalCluster cluster, InsertLoad load) {
         int seen = load.count();
-        cluster.awaitThat("rows after " + seen + "; " + load.lastFailure(), PATIENCE, () -> load.count() > seen + 20);
+        cluster.awaitThat("rows after " + seen + "; " + load.lastFailure(), TIMEOUT, () -> load.count() > seen + 20);
     }
 
     /**
      * Waits until the node has all acknowledged rows. A streaming standby may still have to replay WAL that it has
      * received.
      */
-    private static void assertAllThere(LocalCluster cluster, String name, String table, Set<Long> acknowledged) {
-        cluster.awaitThat(name + " has all acknowledged rows", PATIENCE, () -> {
+    private static void assertHasAllRows(LocalCluster cluster, String name, String table, Set<Long> acknowledged) {
+        cluster.awaitThat(name + " has all acknowledged rows", TIMEOUT, () -> {
             try (ServerProbe probe = cluster.probe(name)) {
                 return probe.ids(table).containsAll(acknowledged);
             }

@@ -14,16 +14,16 @@ import org.junit.jupiter.api.Test;
 /** Takes a cluster to the transaction ID wraparound limit, changes its primary there, and repairs it. */
 @Tag("slow")
 class RefusingPrimaryIT {
-    private static final Duration PATIENCE = LocalCluster.STANDS;
+    private static final Duration TIMEOUT = LocalCluster.STARTUP_TIMEOUT;
     private static final String CAUSE = "PostgreSQL refuses writes to avoid transaction ID wraparound";
 
     @Test
     void wraparound_is_reported_everywhere_and_causes_no_failover_and_prevents_none()
             throws IOException, InterruptedException {
-        try (LocalCluster cluster = LocalCluster.up(3, FoundedCluster.REPEATED_FAILOVERS)) {
+        try (LocalCluster cluster = LocalCluster.up(3, ClusterTemplate.REPEATED_FAILOVERS)) {
             cluster.succeed("clusterctl", "settings", "set", "max_prepared_transactions=2");
             cluster.succeed("clusterctl", "restart", "--pending", "--yes");
-            ClusterStatus before = cluster.awaitWhole(PATIENCE);
+            ClusterStatus before = cluster.awaitHealthy(TIMEOUT);
             String first = before.primary().orElseThrow();
             reachLimit(cluster, first);
 
@@ -31,17 +31,17 @@ class RefusingPrimaryIT {
             assertThat(cluster.status().epoch()).isEqualTo(before.epoch());
 
             cluster.succeed("clusterctl", "switchover", "--yes");
-            String second = cluster.awaitWhole(PATIENCE).primary().orElseThrow();
+            String second = cluster.awaitHealthy(TIMEOUT).primary().orElseThrow();
             assertThat(second).isNotEqualTo(first);
             assertRefusal(cluster, second);
 
             cluster.crash(second, "host");
             cluster.await(
                     "a failover",
-                    PATIENCE,
+                    TIMEOUT,
                     now -> now.primary().filter(name -> !name.equals(second)).isPresent());
             cluster.start(second);
-            String third = cluster.awaitWhole(PATIENCE).primary().orElseThrow();
+            String third = cluster.awaitHealthy(TIMEOUT).primary().orElseThrow();
             assertRefusal(cluster, third);
 
             cluster.succeed("psql", third, "-c", "ROLLBACK PREPARED 'forgotten'", "-c", "VACUUM");
@@ -76,7 +76,7 @@ class RefusingPrimaryIT {
                 .contains("wraparound");
         cluster.await(
                 "the cause",
-                PATIENCE,
+                TIMEOUT,
                 now -> now.problemsOf(primary).stream().anyMatch(text -> text.startsWith(CAUSE)));
 
         ProgramRun check = cluster.run("clusterctl", "check", "--nagios", "primary");
@@ -103,6 +103,6 @@ class RefusingPrimaryIT {
         return HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .build()
-                .send(HttpRequest.newBuilder(uri).timeout(PATIENCE).build(), HttpResponse.BodyHandlers.ofString());
+                .send(HttpRequest.newBuilder(uri).timeout(TIMEOUT).build(), HttpResponse.BodyHandlers.ofString());
     }
 }

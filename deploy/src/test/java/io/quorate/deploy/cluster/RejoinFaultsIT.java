@@ -18,8 +18,8 @@ class RejoinFaultsIT {
     @Test
     void a_standby_that_has_half_a_record_follows_without_a_rewind() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
-            String former = cluster.awaitWhole(STEP).primary().orElseThrow();
-            List<String> standbys = cluster.dataNamesBut(former);
+            String former = cluster.awaitHealthy(STEP).primary().orElseThrow();
+            List<String> standbys = cluster.dataNamesExcept(former);
             List<AgentLog> logs =
                     standbys.stream().map(cluster::node).map(AgentLog::of).toList();
             try (ServerProbe probe = cluster.probe(former)) {
@@ -56,7 +56,7 @@ class RejoinFaultsIT {
     @Test
     void a_rewind_is_resumed_after_its_host_crashed_and_reinit_interrupts_it() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
-            String former = cluster.awaitWhole(STEP).primary().orElseThrow();
+            String former = cluster.awaitHealthy(STEP).primary().orElseThrow();
             AgentLog log = AgentLog.of(cluster.node(former));
             crashWithUnsentWal(cluster, former);
             cluster.start(former);
@@ -74,7 +74,7 @@ class RejoinFaultsIT {
 
             cluster.succeed("clusterctl", "--timeout=120", "reinit", former, "--yes");
 
-            cluster.awaitWhole(STEP);
+            cluster.awaitHealthy(STEP);
             assertThat(log.contains("CLONE")).as("%s", log.since()).isTrue();
         }
     }

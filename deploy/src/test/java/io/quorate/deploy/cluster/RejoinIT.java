@@ -19,23 +19,23 @@ class RejoinIT {
     private static final String WAL_ON_DISK = "SELECT pg_current_wal_flush_lsn()";
 
     @Test
-    void a_primary_with_rows_that_nobody_else_has_is_rewound_before_it_follows(Incident incident) throws SQLException {
+    void a_primary_with_unreplicated_rows_is_rewound_before_it_follows(Incident incident) throws SQLException {
         LocalCluster cluster = incident.cluster();
         String primary = incident.primary();
         try (InsertLoad load = incident.load();
                 ServerProbe probe = cluster.probe(primary)) {
             incident.awaitRows("rows that all nodes have", load);
             cluster.crashHosts(incident.standbys());
-            CompletableFuture<String> lonely = insertAlone(cluster, primary, load.table(), probe);
+            CompletableFuture<String> unreplicated = insertUnreplicated(cluster, primary, load.table(), probe);
             cluster.crash(primary, "host");
-            assertThat(lonely.join()).as("the result that the inserting client received").isNotEqualTo("inserted");
+            assertThat(unreplicated.join()).as("the result that the inserting client received").isNotEqualTo("inserted");
             AgentLog log = AgentLog.of(cluster.node(primary));
             incident.standbys().forEach(cluster::start);
             incident.awaitSuccessor(load);
             Duration rejoin = incident.start(primary);
             assertThat(log.contains("REWIND")).as("rewound: " + log.since()).isTrue();
             incident.report("diverged, rewound", load, rejoin);
-            assertNobodyHas(cluster, ServerProbe.ROW, load.table());
+            assertNoNodeHas(cluster, ServerProbe.ROW, load.table());
         }
     }
 
@@ -43,13 +43,13 @@ class RejoinIT {
      * Starts an insert and returns when the row is on the primary's disk. The future completes with the result that the
      * client later receives.
      */
-    private static CompletableFuture<String> insertAlone(
+    private static CompletableFuture<String> insertUnreplicated(
             LocalCluster cluster, String primary, String table, ServerProbe probe) throws SQLException {
         String before = probe.value(WAL_ON_DISK);
         CompletableFuture<String> answer = CompletableFuture.supplyAsync(
                 () -> {
                     try (ServerProbe client = new ServerProbe(cluster.jdbcUrlOf(primary, Incident.WRITABLE))) {
-                        return client.refusalOfRow(table);
+                        return client.tryInsert(table);
                     }
                 },
                 command -> new Thread(command, "lonely-client").start());
@@ -77,7 +77,7 @@ class RejoinIT {
         }
     }
 
-    private static void assertNobodyHas(LocalCluster cluster, long row, String table) throws SQLException {
+    private static void assertNoNodeHas(LocalCluster cluster, long row, String table) throws SQLException {
         for (String name : cluster.names()) {
             try (ServerProbe probe = cluster.probe(name)) {
                 assertThat(probe.ids(table)).as("on " + name).doesNotContain(row);

@@ -40,7 +40,7 @@ class RejoinUnderLoadIT {
     @Timeout(value = 2, unit = TimeUnit.HOURS)
     void the_former_primary_streams_again_without_a_clone_after_every_failover(@TempDir Path logs) throws Exception {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
-            cluster.awaitWhole(LocalCluster.STANDS);
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
             cluster.succeed(
                     "clusterctl",
                     Stream.concat(Stream.of("--timeout=60", "settings", "set"), SETTINGS.stream())
@@ -60,7 +60,7 @@ class RejoinUnderLoadIT {
 
     /** Returns whether the former primary was rewound. */
     private static boolean failOver(LocalCluster cluster, Load load, int round) throws SQLException {
-        String former = cluster.awaitWhole(STEP).primary().orElseThrow();
+        String former = cluster.awaitHealthy(STEP).primary().orElseThrow();
         try (ServerProbe probe = cluster.probe(former)) {
             cluster.awaitThat(
                     "a checkpoint spans segments",
@@ -74,7 +74,7 @@ class RejoinUnderLoadIT {
         load.keepRunning();
         long start = System.nanoTime();
         cluster.start(former);
-        cluster.await(former + " streams again", STEP, status -> load.keepRunning() && status.isWhole(2));
+        cluster.await(former + " streams again", STEP, status -> load.keepRunning() && status.isHealthy(2));
         boolean isRewound = log.contains("REWIND");
         System.out.printf(
                 "round %d: %s streams %d s after its start, rewound: %b%n",
@@ -86,17 +86,17 @@ class RejoinUnderLoadIT {
     }
 
     private static void assertSameBalances(LocalCluster cluster) throws SQLException {
-        String primary = cluster.awaitWhole(STEP).primary().orElseThrow();
-        try (ServerProbe ofPrimary = cluster.probe(primary)) {
-            for (String standby : cluster.dataNamesBut(primary)) {
+        String primary = cluster.awaitHealthy(STEP).primary().orElseThrow();
+        try (ServerProbe primaryProbe = cluster.probe(primary)) {
+            for (String standby : cluster.dataNamesExcept(primary)) {
                 try (ServerProbe probe = cluster.probe(standby)) {
                     cluster.awaitThat(
                             standby + " has the balances of the primary",
                             STEP,
-                            () -> requireNonNull(probe.value(BALANCES)).equals(ofPrimary.value(BALANCES)));
+                            () -> requireNonNull(probe.value(BALANCES)).equals(primaryProbe.value(BALANCES)));
                 }
             }
-            assertThat(Stream.of(requireNonNull(ofPrimary.value(BALANCES)).split(" ", -1))
+            assertThat(Stream.of(requireNonNull(primaryProbe.value(BALANCES)).split(" ", -1))
                             .distinct())
                     .as("accounts, branches and history have the same sum")
                     .hasSize(1);

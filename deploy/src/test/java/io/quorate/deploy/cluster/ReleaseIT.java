@@ -18,10 +18,10 @@ class ReleaseIT {
     private static final Duration SOON = Duration.ofSeconds(60);
 
     @Test
-    void the_last_primarys_data_are_an_ordinary_servers_and_all_others_stay_read_only()
+    void the_last_primary_becomes_a_standalone_server_and_all_others_stay_read_only()
             throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
-            Incident incident = Incident.in(cluster, new FigureTable());
+            Incident incident = Incident.in(cluster, new MeasurementTable());
             String absent = incident.standbys().get(0);
             String standby = incident.standbys().get(1);
             InsertLoad load = incident.load();
@@ -33,28 +33,28 @@ class ReleaseIT {
                 incident.awaitRows("rows without " + absent, load);
             }
 
-            release(cluster, incident.primary(), standby);
+            detach(cluster, incident.primary(), standby);
 
-            HandStart owners = HandStart.on(cluster, incident.primary());
-            HandStart copys = HandStart.on(cluster, standby);
+            ManualPgCtl standalone = ManualPgCtl.on(cluster, incident.primary());
+            ManualPgCtl copy = ManualPgCtl.on(cluster, standby);
             try {
-                assertThat(owners.start().exitCode()).isZero();
-                assertThat(copys.start().exitCode()).isZero();
-                assertHolds(cluster, incident.primary(), load);
+                assertThat(standalone.start().exitCode()).isZero();
+                assertThat(copy.start().exitCode()).isZero();
+                assertWritableWithAllRows(cluster, incident.primary(), load);
                 assertReadOnly(cluster, standby);
                 startAgents(cluster, incident.primary(), standby, absent);
-                assertHolds(cluster, incident.primary(), load);
+                assertWritableWithAllRows(cluster, incident.primary(), load);
                 assertReadOnly(cluster, standby);
                 assertReadOnly(cluster, absent);
             } finally {
-                owners.stop();
-                copys.stop();
+                standalone.stop();
+                copy.stop();
             }
         }
     }
 
     /** Detaches the cluster and checks that no process remains on the nodes that were running. */
-    private static void release(LocalCluster cluster, String primary, String standby) {
+    private static void detach(LocalCluster cluster, String primary, String standby) {
         ProgramRun run = cluster.run("clusterctl", "detach", "--yes");
 
         assertThat(run.exitCode()).as(run.output()).isZero();
@@ -106,7 +106,7 @@ class ReleaseIT {
         } finally {
             assertThat(NodeProcesses.signal("CONT", checkpointer)).isTrue();
         }
-        ClusterStatus status = cluster.awaitWhole(SOON);
+        ClusterStatus status = cluster.awaitHealthy(SOON);
         assertThat(status.primary()).contains(primary);
         assertThat(processes.postmaster()).isEqualTo(postmaster);
     }
@@ -115,7 +115,7 @@ class ReleaseIT {
         return Files.exists(cluster.node(node).resolve("supervisor.pid"));
     }
 
-    private static void assertHolds(LocalCluster cluster, String node, InsertLoad load) throws SQLException {
+    private static void assertWritableWithAllRows(LocalCluster cluster, String node, InsertLoad load) throws SQLException {
         try (ServerProbe probe = cluster.probe(node)) {
             assertThat(probe.isWritable()).as(node + " is writable").isTrue();
             assertThat(probe.ids(load.table()))
@@ -133,12 +133,12 @@ class ReleaseIT {
     }
 
     /** Checks that a restarted agent logs the reason and exits without changing anything. */
-    private static void assertRefusal(LocalCluster cluster, String node, String words) throws IOException {
+    private static void assertRefusal(LocalCluster cluster, String node, String expectedMessage) throws IOException {
         Path exit = cluster.node(node).resolve("agent.exit");
         ProgramRun unused = cluster.run("start", node);
         cluster.awaitThat("the agent of " + node + " refuses to start", SOON, () -> Files.exists(exit));
         assertThat(Files.readString(exit).strip()).isEqualTo("5");
         assertThat(LocalCluster.end(cluster.node(node).resolve("log/agent.log")))
-                .contains(words);
+                .contains(expectedMessage);
     }
 }

@@ -62,7 +62,7 @@ final class ReleasedCluster implements AutoCloseable {
         ProgramRun tar = ProgramRun.of(Map.of(), COMMAND, List.of("tar", "xJpf", archive, "-C", folder.toString()));
         assertThat(tar.exitCode()).as(tar.output()).isZero();
         for (String node : ClusterShape.ofData(3).names()) {
-            DataLife.goesOnIn(directoryIn(folder).resolve(node));
+            DataIncarnation.carryOver(directoryIn(folder).resolve(node));
         }
         return new ReleasedCluster(folder);
     }

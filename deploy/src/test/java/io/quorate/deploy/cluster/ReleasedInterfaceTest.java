@@ -7,7 +7,7 @@ import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import io.quorate.agent.cli.AgentCli;
 import io.quorate.agent.cli.AgentLauncher;
-import io.quorate.agent.cli.DataDirectoryWork;
+import io.quorate.agent.cli.DataDirectoryOperations;
 import io.quorate.client.cli.ClusterctlMain;
 import io.quorate.deploy.cluster.ReleasedInterface.Kind;
 import io.quorate.proto.v1.FoundCluster;
@@ -86,7 +86,7 @@ class ReleasedInterfaceTest {
     static Map<String, CommandSpec> commands() {
         PrintWriter discarded = new PrintWriter(Writer.nullWriter());
         AgentCli agent = new AgentCli(
-                unused(AgentLauncher.class), unused(DataDirectoryWork.class), Map.of(), discarded, discarded);
+                unused(AgentLauncher.class), unused(DataDirectoryOperations.class), Map.of(), discarded, discarded);
         Map<String, CommandSpec> commands = new HashMap<>();
         collect("quorate-agent", agent.commandModel(), commands);
         collect("clusterctl", ClusterctlMain.commandModel(), commands);

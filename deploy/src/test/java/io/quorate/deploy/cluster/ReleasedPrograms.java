@@ -12,7 +12,7 @@ import java.util.Map;
 
 /** Builds the distribution of an earlier version from its commit. The checkout must contain the Git history. */
 final class ReleasedPrograms {
-    private static final Duration BUILDING = Duration.ofMinutes(20);
+    private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
 
     private ReleasedPrograms() {}
 
@@ -33,7 +33,7 @@ final class ReleasedPrograms {
         String build = "git -c safe.directory='*' -C '" + checkout + "' archive " + commit + " | tar x && mvn -q"
                 + (Files.isDirectory(local) ? " --offline" : "") + " -DskipTests -pl deploy -am package";
         ProgramRun run = ProgramRun.of(
-                environment, BUILDING, List.of("bash", "-o", "pipefail", "-c", "cd '" + sources + "' && " + build));
+                environment, BUILD_TIMEOUT, List.of("bash", "-o", "pipefail", "-c", "cd '" + sources + "' && " + build));
         assertThat(run.exitCode())
                 .as("building " + commit + ": " + run.output())
                 .isZero();
@@ -45,7 +45,7 @@ final class ReleasedPrograms {
         Path home = Files.createDirectory(folder.resolve("unpacked"));
         ProgramRun run = ProgramRun.of(
                 Map.of(),
-                BUILDING,
+                BUILD_TIMEOUT,
                 List.of("tar", "xzf", archive.toString(), "--strip-components=1", "-C", home.toString()));
         assertThat(run.exitCode()).as(run.output()).isZero();
         return home.resolve("bin/clusterctl");

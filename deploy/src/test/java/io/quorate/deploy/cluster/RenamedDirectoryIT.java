@@ -24,7 +24,7 @@ class RenamedDirectoryIT {
     private static final Duration COMMAND = Duration.ofMinutes(1);
 
     /** What exists at the original path after the rename. */
-    private enum Instead {
+    private enum Replacement {
         NOTHING,
         AN_EMPTY_DIRECTORY,
         A_COPY
@@ -32,20 +32,20 @@ class RenamedDirectoryIT {
 
     /** Covers the case in which the replacement could be mistaken for the original directory. */
     @Test
-    void a_primary_whose_directory_is_replaced_by_a_copy_is_ended_and_the_node_comes_back(Incident incident)
+    void a_primary_whose_directory_is_replaced_by_a_copy_is_killed_and_the_node_rejoins(Incident incident)
             throws SQLException, IOException {
-        renameUnderRunningPrimary(Instead.A_COPY, incident);
+        renameUnderRunningPrimary(Replacement.A_COPY, incident);
     }
 
     @Tag("slow")
     @ParameterizedTest
     @EnumSource(names = "A_COPY", mode = EnumSource.Mode.EXCLUDE)
-    void a_primary_whose_directory_is_renamed_is_ended_and_the_node_comes_back(Instead instead, Incident incident)
+    void a_primary_whose_directory_is_renamed_is_killed_and_the_node_rejoins(Replacement replacement, Incident incident)
             throws SQLException, IOException {
-        renameUnderRunningPrimary(instead, incident);
+        renameUnderRunningPrimary(replacement, incident);
     }
 
-    private static void renameUnderRunningPrimary(Instead instead, Incident incident) throws SQLException, IOException {
+    private static void renameUnderRunningPrimary(Replacement replacement, Incident incident) throws SQLException, IOException {
         LocalCluster cluster = incident.cluster();
         String primary = incident.primary();
         AgentLog log = AgentLog.of(cluster.node(primary));
@@ -55,17 +55,17 @@ class RenamedDirectoryIT {
             incident.awaitRows("rows before", load);
             long postmaster = cluster.processes(primary).postmaster();
             Path data = cluster.data(primary);
-            if (instead == Instead.A_COPY) {
+            if (replacement == Replacement.A_COPY) {
                 copyAsAfterACrash(cluster, primary, copyOf(data));
             }
             long renamed = System.nanoTime();
             Path elsewhere = Files.move(data, data.resolveSibling("elsewhere-" + renamed));
-            replace(data, instead);
+            replace(data, replacement);
             incident.awaitSuccessor(load);
-            assertThat(isWorking(postmaster)).as("the old primary's server").isFalse();
+            assertThat(isRunning(postmaster)).as("the old primary's server").isFalse();
             Duration rejoin = incident.awaitStreaming(primary, renamed);
             watch.assertOneAfterTheOther();
-            incident.report("data directory renamed, then " + instead, old.with(load), rejoin);
+            incident.report("data directory renamed, then " + replacement, old.with(load), rejoin);
             assertThat(log.since()).anyMatch(line -> line.contains("renamed, removed or covered"));
             assertThat(elsewhere.resolve("standby.signal")).isDirectory();
         }
@@ -73,7 +73,7 @@ class RenamedDirectoryIT {
 
     @Tag("slow")
     @Test
-    void guards_end_it_at_the_deadline_when_the_agent_is_frozen(Incident incident) throws SQLException, IOException {
+    void guards_kill_the_primary_at_the_deadline_when_the_agent_is_frozen(Incident incident) throws SQLException, IOException {
         LocalCluster cluster = incident.cluster();
         String primary = incident.primary();
         try (InsertLoad load = incident.load();
@@ -84,9 +84,9 @@ class RenamedDirectoryIT {
             cluster.succeed("freeze", primary, "agent");
             Path data = cluster.data(primary);
             Files.move(data, data.resolveSibling("elsewhere-" + System.nanoTime()));
-            replace(data, Instead.AN_EMPTY_DIRECTORY);
+            replace(data, Replacement.AN_EMPTY_DIRECTORY);
             incident.awaitSuccessor(load);
-            assertThat(isWorking(postmaster)).as("the old primary's server").isFalse();
+            assertThat(isRunning(postmaster)).as("the old primary's server").isFalse();
             long thaw = System.nanoTime();
             cluster.succeed("thaw", primary);
             Duration rejoin = incident.awaitStreaming(primary, thaw);
@@ -95,8 +95,8 @@ class RenamedDirectoryIT {
         }
     }
 
-    private static void replace(Path data, Instead instead) throws IOException {
-        switch (instead) {
+    private static void replace(Path data, Replacement replacement) throws IOException {
+        switch (replacement) {
             case NOTHING -> {}
             case AN_EMPTY_DIRECTORY -> succeed(List.of("mkdir", "-m", "700", data.toString()));
             case A_COPY -> Files.move(copyOf(data), data);
@@ -128,7 +128,7 @@ class RenamedDirectoryIT {
     /**
      * Returns true if the process is running. An exited process has no working directory, even while it is a zombie.
      */
-    private static boolean isWorking(long pid) {
+    private static boolean isRunning(long pid) {
         return Files.exists(Path.of("/proc", Long.toString(pid), "cwd"));
     }
 

@@ -33,7 +33,7 @@ class RepositoryFaultsIT {
     void start() throws IOException {
         folder = ServerAccount.newDirectory(Path.of(System.getProperty("java.io.tmpdir", "/tmp")));
         cluster = LocalCluster.up(3, BackupRepository.LONG_LEASE);
-        cluster.awaitWhole(LocalCluster.STANDS);
+        cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
     }
 
     @AfterEach
@@ -112,7 +112,7 @@ class RepositoryFaultsIT {
         awaitProblem("invalid page checksums in " + index);
         assertThat(cluster.run("clusterctl", "backup", "verify").stderr()).contains(index);
         String verifier =
-                cluster.dataNamesBut(primary()).stream().sorted().findFirst().orElseThrow();
+                cluster.dataNamesExcept(primary()).stream().sorted().findFirst().orElseThrow();
         awaitProblem("did not pass its proof");
         cluster.stop(verifier);
         awaitProblem("has not reported for");
@@ -172,7 +172,7 @@ class RepositoryFaultsIT {
                         .start()
                         .waitFor())
                 .isZero();
-        String standby = cluster.dataNamesBut(primary()).get(1);
+        String standby = cluster.dataNamesExcept(primary()).get(1);
         Files.writeString(marker, cluster.node(standby) + "/\n");
         cluster.succeed("clusterctl", "backup", "now");
 

@@ -24,7 +24,7 @@ class RestartIT {
     void an_agent_that_is_restarted_at_once_adopts_its_postgresql_and_no_write_waits()
             throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(3, CLUSTER)) {
-            FigureTable figures = new FigureTable();
+            MeasurementTable figures = new MeasurementTable();
             Incident incident = Incident.in(cluster, figures);
             long postmaster = cluster.processes(incident.primary()).postmaster();
             try (InsertLoad load = incident.load()) {
@@ -40,8 +40,8 @@ class RestartIT {
                         LEASE,
                         () -> guards.deadline().compareTo(latest) > 0);
                 incident.awaitRows("rows under the new agent", load);
-                ClusterStatus after = cluster.awaitWhole(Incident.STREAMS);
-                Figure figure = incident.report(
+                ClusterStatus after = cluster.awaitHealthy(Incident.STREAMS);
+                FaultMeasurement figure = incident.report(
                         "agent restarted (" + log.startUp().orElseThrow().toMillis() + " ms)", load, Duration.ZERO);
                 System.out.print(figures.text());
                 assertThat(after.primary()).contains(incident.primary());

@@ -30,18 +30,18 @@ class RestoreIT {
         return cluster.run("clusterctl", "restore", "--to=" + state, "--yes");
     }
 
-    private static void restored(LocalCluster cluster, String state) {
+    private static void assertRestores(LocalCluster cluster, String state) {
         ProgramRun run = restore(cluster, state);
         assertThat(run.exitCode()).as(() -> run.output() + cluster.describe()).isZero();
     }
 
-    private Path directoryOfServer() throws IOException {
+    private Path newServerDirectory() throws IOException {
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
         return ServerAccount.newDirectory(folder);
     }
 
     @Test
-    void what_cannot_be_restored_leaves_the_present_data_in_use_and_says_what_can() throws IOException {
+    void an_impossible_target_leaves_the_current_data_in_use_and_suggests_a_valid_one() throws IOException {
         LocalCluster cluster = LocalCluster.up(1, Map.of());
         try (BackupRepository backups = new BackupRepository(cluster)) {
             backups.turnOn();
@@ -59,7 +59,7 @@ class RestoreIT {
             assertThat(refusal).contains("drops the database shop", "PostgreSQL is in use as before");
             assertThat(backups.sql(ROWS)).isEqualTo("1 2 3");
 
-            restored(cluster, refusal.replaceFirst("(?s).*--to '([^']+)'.*", "$1"));
+            assertRestores(cluster, refusal.replaceFirst("(?s).*--to '([^']+)'.*", "$1"));
             assertThat(backups.sql(ROWS)).isEqualTo("1");
             assertThat(backups.sql("SELECT datconnlimit FROM pg_database WHERE datname = 'shop'"))
                     .isEqualTo("-1");
@@ -67,38 +67,38 @@ class RestoreIT {
     }
 
     @Test
-    void tablespaces_come_back_beside_the_present_ones_and_so_does_the_way_back() throws IOException {
+    void tablespaces_are_restored_next_to_the_current_ones_and_the_restore_can_be_undone() throws IOException {
         LocalCluster cluster = LocalCluster.up(1, Map.of());
         try (BackupRepository backups = new BackupRepository(cluster)) {
-            backups.sql("CREATE TABLESPACE early LOCATION '" + directoryOfServer() + "'");
+            backups.sql("CREATE TABLESPACE early LOCATION '" + newServerDirectory() + "'");
             backups.sql("CREATE TABLE t TABLESPACE early AS SELECT 1 AS id");
             backups.turnOn();
             backups.sql("INSERT INTO t VALUES (2)");
             String before = backups.sql("SELECT now()");
             backups.sql("INSERT INTO t VALUES (3)");
             backups.awaitArchived();
-            int made = backups.labels().size();
-            backups.sql("CREATE TABLESPACE late LOCATION '" + directoryOfServer() + "'");
+            int backupCount = backups.labels().size();
+            backups.sql("CREATE TABLESPACE late LOCATION '" + newServerDirectory() + "'");
             cluster.awaitThat(
-                    "the tablespace has a backup", LONG, () -> backups.labels().size() > made);
+                    "the tablespace has a backup", LONG, () -> backups.labels().size() > backupCount);
 
-            restored(cluster, before);
+            assertRestores(cluster, before);
             assertThat(backups.sql(ROWS)).isEqualTo("1 2");
             cluster.awaitThat(
-                    "the restored data has a backup", LONG, () -> backups.labels().size() > made + 1);
+                    "the restored data has a backup", LONG, () -> backups.labels().size() > backupCount + 1);
 
             cluster.succeed("clusterctl", "upgrade-server", "--back", "--yes");
             assertThat(backups.sql(ROWS)).isEqualTo("1 2 3");
             cluster.awaitThat(
-                    "the data from before the restore has a new backup", LONG, () -> backups.labels().size() > made + 2);
+                    "the data from before the restore has a new backup", LONG, () -> backups.labels().size() > backupCount + 2);
             backups.sql("INSERT INTO t VALUES (4)");
-            restored(cluster, "latest");
+            assertRestores(cluster, "latest");
             assertThat(backups.sql(ROWS)).isEqualTo("1 2 3 4");
         }
     }
 
     @Test
-    void an_archive_that_is_stuck_is_an_alarm_and_costs_a_restore_no_row() throws IOException {
+    void a_stuck_archive_raises_an_alarm_and_a_restore_still_loses_no_row() throws IOException {
         LocalCluster cluster = LocalCluster.up(1, Map.of());
         try (BackupRepository backups = new BackupRepository(cluster)) {
             backups.turnOn();
@@ -125,9 +125,9 @@ class RestoreIT {
             // contain it.
             cluster.succeed("clusterctl", "settings", "set", "archive_command=true");
             backups.sql("INSERT INTO t VALUES (3)");
-            restored(cluster, "latest");
+            assertRestores(cluster, "latest");
             assertThat(backups.sql(ROWS)).isEqualTo("1 2 3");
-            restored(cluster, before);
+            assertRestores(cluster, before);
             assertThat(backups.sql(ROWS)).isEqualTo("1 2");
         }
     }
@@ -143,7 +143,7 @@ class RestoreIT {
         "data.quorate-incoming/postmaster.pid, agent",
         "data.quorate-incoming/postmaster.pid, host"
     })
-    void an_agent_that_is_killed_in_a_restore_leaves_one_whole_state(String sign, String part) throws IOException {
+    void an_agent_killed_during_a_restore_leaves_consistent_data(String marker, String part) throws IOException {
         LocalCluster cluster = LocalCluster.up(1, Map.of());
         try (BackupRepository backups = new BackupRepository(cluster)) {
             backups.turnOn();
@@ -152,18 +152,18 @@ class RestoreIT {
             String before = backups.sql("SELECT now()");
             backups.sql("INSERT INTO t VALUES (2)");
 
-            CompletableFuture<ProgramRun> broken = CompletableFuture.supplyAsync(() -> restore(cluster, before));
+            CompletableFuture<ProgramRun> interrupted = CompletableFuture.supplyAsync(() -> restore(cluster, before));
             cluster.awaitThat(
-                    sign + " exists",
+                    marker + " exists",
                     LONG,
-                    () -> Files.exists(cluster.node("n1").resolve(sign)));
+                    () -> Files.exists(cluster.node("n1").resolve(marker)));
             cluster.crash("n1", part);
-            assertThat(broken.join().exitCode()).isNotZero();
+            assertThat(interrupted.join().exitCode()).isNotZero();
             cluster.start("n1");
-            cluster.awaitWhole(LONG);
+            cluster.awaitHealthy(LONG);
 
             assertThat(backups.sql(ROWS)).isEqualTo("1 2");
-            restored(cluster, before);
+            assertRestores(cluster, before);
             assertThat(backups.sql(ROWS)).isEqualTo("1");
         }
     }
@@ -179,10 +179,10 @@ class RestoreIT {
             String absent = cluster.status().primary().orElseThrow();
             cluster.crash(absent, "host");
 
-            restored(cluster, before);
+            assertRestores(cluster, before);
             backups.sql("INSERT INTO t VALUES (3)");
             cluster.start(absent);
-            cluster.awaitWhole(LONG);
+            cluster.awaitHealthy(LONG);
             cluster.succeed("clusterctl", "switchover", "--to", absent, "--yes");
 
             assertThat(backups.sql(ROWS)).isEqualTo("1 3");
@@ -190,7 +190,7 @@ class RestoreIT {
     }
 
     @Test
-    void a_cluster_that_is_founded_on_a_backup_has_its_settings_and_goes_on_with_its_archive() throws IOException {
+    void a_cluster_created_from_a_backup_keeps_its_settings_and_continues_its_archive() throws IOException {
         LocalCluster lost = LocalCluster.up(1, Map.of());
         try (BackupRepository backups = new BackupRepository(lost)) {
             lost.succeed("clusterctl", "settings", "set", "work_mem=7MB", "--add-slot", "barman");
@@ -206,9 +206,9 @@ class RestoreIT {
 
             ProgramRun run = lost.restoreData("n1", repository, stanza);
             assertThat(run.exitCode()).as(run::output).isZero();
-            Path data = Files.move(lost.data("n1"), directoryOfServer().resolve("data"));
+            Path data = Files.move(lost.data("n1"), newServerDirectory().resolve("data"));
             try (LocalCluster next = LocalCluster.adopting(data, 1)) {
-                next.awaitWhole(LONG);
+                next.awaitHealthy(LONG);
                 assertThat(sql(next, "SELECT current_setting('work_mem'), to_regrole('clerk')"))
                         .isEqualTo("7MB|clerk");
                 next.awaitThat(

@@ -28,7 +28,7 @@ class RestoreTargetsIT {
         return cluster.run("clusterctl", arguments.toArray(String[]::new));
     }
 
-    private static JsonNode restored(LocalCluster cluster, String... options) {
+    private static JsonNode assertRestores(LocalCluster cluster, String... options) {
         ProgramRun run = restore(cluster, options);
         assertThat(run.exitCode()).as(() -> run.output() + cluster.describe()).isZero();
         return run.json();
@@ -39,8 +39,8 @@ class RestoreTargetsIT {
         LocalCluster cluster = LocalCluster.up(1, Map.of());
         try (BackupRepository backups = new BackupRepository(cluster)) {
             backups.turnOn();
-            List<String> made = backups.labels();
-            String first = made.get(made.size() - 1);
+            List<String> initialBackups = backups.labels();
+            String first = initialBackups.get(initialBackups.size() - 1);
             backups.sql("CREATE TABLE t AS SELECT 1 AS id");
             String xid = backups.sql("INSERT INTO t VALUES (2) RETURNING pg_current_xact_id()");
             backups.sql("INSERT INTO t VALUES (3)");
@@ -51,7 +51,7 @@ class RestoreTargetsIT {
             String insert = "INSERT INTO t SELECT 9 FROM pg_control_system() WHERE system_identifier = "
                     + backups.sql("SELECT system_identifier FROM pg_control_system()") + " RETURNING id";
             CompletableFuture<JsonNode> running =
-                    CompletableFuture.supplyAsync(() -> restored(cluster, "--to=name:it's time"));
+                    CompletableFuture.supplyAsync(() -> assertRestores(cluster, "--to=name:it's time"));
             while (!running.isDone()) {
                 Instant before = Instant.now();
                 if (!cluster.run("psql", "PRIMARY", "-AtXqc", insert)
@@ -71,41 +71,41 @@ class RestoreTargetsIT {
             assertThat(result.at("/loss/transactions").asInt()).isGreaterThanOrEqualTo(lost);
             assertThat(Instant.parse(result.at("/loss/until").asText())).isAfter(acknowledged);
 
-            cluster.awaitThat("the restored data has a backup", LONG, () -> !made.containsAll(backups.labels()));
+            cluster.awaitThat("the restored data has a backup", LONG, () -> !initialBackups.containsAll(backups.labels()));
             String repeated = backups.sql("SELECT pg_create_restore_point('it''s time')");
             assertThat(restore(cluster, "--to=name:it's time").stderr())
                     .contains("ambiguous", "--to lsn:" + lsn, "--to lsn:" + repeated);
-            restored(cluster, "--to=xid:" + xid, "--inclusive", "--backup=" + first);
+            assertRestores(cluster, "--to=xid:" + xid, "--inclusive", "--backup=" + first);
             assertThat(backups.sql(ROWS)).isEqualTo("1 2");
         }
     }
 
     @Test
-    void a_time_at_which_other_data_were_in_use_never_returns_the_data_that_came_back_later() throws IOException {
+    void a_time_target_restores_the_data_that_was_in_use_at_that_time() throws IOException {
         LocalCluster cluster = LocalCluster.up(1, Map.of());
         try (BackupRepository backups = new BackupRepository(cluster)) {
             backups.turnOn();
-            List<String> made = backups.labels();
-            String first = made.get(made.size() - 1);
+            List<String> initialBackups = backups.labels();
+            String first = initialBackups.get(initialBackups.size() - 1);
             backups.sql("CREATE TABLE t AS SELECT 1 AS id");
             String before = backups.sql("SELECT now()");
             backups.sql("INSERT INTO t VALUES (2)");
-            restored(cluster, "--to=" + before);
-            cluster.awaitThat("the restored data has a backup", LONG, () -> !made.containsAll(backups.labels()));
+            assertRestores(cluster, "--to=" + before);
+            cluster.awaitThat("the restored data has a backup", LONG, () -> !initialBackups.containsAll(backups.labels()));
             backups.sql("INSERT INTO t VALUES (3)");
-            String ofRestoredData = backups.sql("SELECT now()");
+            String timeInRestoredData = backups.sql("SELECT now()");
             backups.sql("INSERT INTO t VALUES (4)");
             cluster.succeed("clusterctl", "restore", "--undo", "--yes");
             backups.sql("INSERT INTO t VALUES (5)");
             String afterUndo = backups.sql("SELECT now()");
             backups.sql("INSERT INTO t VALUES (6)");
 
-            assertThat(restore(cluster, "--to=" + ofRestoredData, "--backup=" + first)
+            assertThat(restore(cluster, "--to=" + timeInRestoredData, "--backup=" + first)
                             .stderr())
                     .contains("the data of that period have no backup");
-            restored(cluster, "--to=" + afterUndo);
+            assertRestores(cluster, "--to=" + afterUndo);
             assertThat(backups.sql(ROWS)).isEqualTo("1 2 5");
-            restored(cluster, "--to=" + ofRestoredData);
+            assertRestores(cluster, "--to=" + timeInRestoredData);
             assertThat(backups.sql(ROWS)).isEqualTo("1 3");
         }
     }

@@ -31,7 +31,7 @@ class RestoreUndoIT {
         return run;
     }
 
-    private void restored(LocalCluster cluster, String option) {
+    private void assertRestores(LocalCluster cluster, String option) {
         ProgramRun run = restore(cluster, option);
         assertThat(run.exitCode()).as(() -> run.output() + cluster.describe()).isZero();
     }
@@ -60,17 +60,17 @@ class RestoreUndoIT {
             backups.sql("INSERT INTO t VALUES (3)");
             backups.awaitArchived();
 
-            restored(cluster, "--to=" + first);
+            assertRestores(cluster, "--to=" + first);
             List<Path> retained = files(location);
             assertThat(retained).isNotEmpty();
             ProgramRun refused = restore(cluster, "--to=" + second);
             assertThat(files(location)).isEqualTo(retained);
             assertThat(refused.stderr()).contains("tablespace", "PostgreSQL is in use as before");
 
-            Path aside = Files.move(retained.get(0), folder.resolve("aside"));
+            Path moved = Files.move(retained.get(0), folder.resolve("aside"));
             assertThat(restore(cluster, "--undo").stderr()).contains("relation files in " + location + " are missing");
-            Files.move(aside, retained.get(0));
-            restored(cluster, "--undo");
+            Files.move(moved, retained.get(0));
+            assertRestores(cluster, "--undo");
             assertThat(backups.sql(ROWS)).isEqualTo("1 2 3");
             assertThat(backups.sql("SELECT id FROM late")).isEqualTo("7");
         }
@@ -96,9 +96,9 @@ class RestoreUndoIT {
                     List.of("--undo", "1 2 3"),
                     List.of("--to=" + second, "1 2"),
                     List.of("--undo", "1 2 3"))) {
-                restored(cluster, step.get(0));
+                assertRestores(cluster, step.get(0));
                 assertThat(backups.sql(ROWS)).as(step.get(0)).isEqualTo(step.get(1));
-                cluster.awaitWhole(LONG);
+                cluster.awaitHealthy(LONG);
             }
             assertThat(restore(cluster, "--undo").stderr()).contains("there is no restore to undo");
 

@@ -21,7 +21,7 @@ class RollingRestartIT {
     private static final String SETTING = "max_files_per_process";
 
     @Test
-    void a_setting_that_waits_for_a_restart_is_in_force_everywhere_after_one_that_rolls(Incident incident)
+    void a_setting_pending_restart_is_in_effect_everywhere_after_a_rolling_restart(Incident incident)
             throws IOException, SQLException {
         LocalCluster cluster = incident.cluster();
         String value = cluster.probe(incident.primary()).value("SHOW " + SETTING);
@@ -43,7 +43,7 @@ class RollingRestartIT {
                     .endsWith(String.join(", ", incident.standbys()) + ", " + incident.primary() + "\n");
             System.out.print(restart.output());
             incident.awaitRows("rows on the new primary", load);
-            Figure figure = incident.report("rolling restart", load, Duration.ZERO);
+            FaultMeasurement figure = incident.report("rolling restart", load, Duration.ZERO);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch() + 1);
         }
         for (String node : cluster.names()) {
@@ -58,7 +58,7 @@ class RollingRestartIT {
 
     @Tag("slow")
     @Test
-    void a_standby_that_does_not_come_back_ends_the_roll_and_the_others_go_on(Incident incident)
+    void a_standby_that_fails_to_start_stops_the_rolling_restart_and_the_others_keep_running(Incident incident)
             throws IOException, SQLException {
         LocalCluster cluster = incident.cluster();
         List<String> standbys = incident.standbys();
@@ -74,7 +74,7 @@ class RollingRestartIT {
                     .startsWith("restart stopped at " + standbys.get(0))
                     .endsWith("left as they were: " + standbys.get(1) + ", " + incident.primary() + "\n");
             assertThat(restart.output()).contains("it was stopped, and has not come back", SETTING);
-            Figure figure = incident.report("a restart that stopped", load, Duration.ZERO);
+            FaultMeasurement figure = incident.report("a restart that stopped", load, Duration.ZERO);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch());
         }
     }
@@ -90,7 +90,7 @@ class RollingRestartIT {
             System.out.printf("restarted in place: %d ms%n", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
 
             incident.awaitRows("rows after the restart", load);
-            Figure figure = incident.report("primary restarted in place", load, Duration.ZERO);
+            FaultMeasurement figure = incident.report("primary restarted in place", load, Duration.ZERO);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch());
         }
         assertThat(cluster.status().primary()).contains(incident.primary());
@@ -98,7 +98,7 @@ class RollingRestartIT {
     }
 
     @Test
-    void a_standby_that_is_cloned_anew_streams_again_and_its_old_data_is_kept(Incident incident)
+    void a_rebuilt_standby_streams_again_and_its_old_data_is_retained(Incident incident)
             throws IOException, SQLException {
         LocalCluster cluster = incident.cluster();
         String standby = incident.standbys().get(0);
@@ -110,16 +110,16 @@ class RollingRestartIT {
             System.out.print(reinit.output());
             assertThat(reinit.stdout()).startsWith("reinit of " + standby + " done");
             assertThat(data.resolve("base/old")).doesNotExist();
-            Figure figure = incident.report("standby rebuilt", load, Duration.ZERO);
+            FaultMeasurement figure = incident.report("standby rebuilt", load, Duration.ZERO);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch());
         }
-        List<Path> aside;
-        try (var beside = Files.list(cluster.node(standby))) {
-            aside = beside.filter(each -> each.getFileName().toString().startsWith(data.getFileName() + ".moved"))
+        List<Path> retained;
+        try (var siblings = Files.list(cluster.node(standby))) {
+            retained = siblings.filter(each -> each.getFileName().toString().startsWith(data.getFileName() + ".moved"))
                     .toList();
         }
-        assertThat(aside).anyMatch(each -> Files.exists(each.resolve("base/old")));
-        for (Path each : aside) {
+        assertThat(retained).anyMatch(each -> Files.exists(each.resolve("base/old")));
+        for (Path each : retained) {
             LocalCluster.remove(each);
         }
         ProgramRun refusal = cluster.run("clusterctl", "reinit", incident.primary(), "--dry-run");

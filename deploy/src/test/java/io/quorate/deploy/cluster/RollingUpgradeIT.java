@@ -19,18 +19,18 @@ import org.junit.jupiter.api.io.TempDir;
 class RollingUpgradeIT {
     private static final String FIRST_RELEASE = "e4f5f91";
     private static final String RELEASE_WITH_BACKUPS = "d5d084c2";
-    private static final Duration AGENT = Duration.ofSeconds(60);
+    private static final Duration AGENT_TIMEOUT = Duration.ofSeconds(60);
     private static final String NEXT_FORMAT = "format 6 of the log";
 
     @TempDir
     static Path folder;
 
-    private final FigureTable figures = new FigureTable();
+    private final MeasurementTable figures = new MeasurementTable();
 
     @Test
     void clients_notice_one_switchover_and_the_next_format_waits_for_the_last_agent() throws IOException, SQLException {
         Path released = ReleasedPrograms.build(FIRST_RELEASE, folder);
-        try (LocalCluster cluster = LocalCluster.foundWith(released, 3)) {
+        try (LocalCluster cluster = LocalCluster.createWith(released, 3)) {
             Incident upgrade = Incident.in(cluster, figures);
             try (InsertLoad load = upgrade.load()) {
                 upgrade.awaitRows("rows before", load);
@@ -42,7 +42,7 @@ class RollingUpgradeIT {
                 // The old agent may be the Raft leader for a few seconds, and it does not report this problem.
                 cluster.await(
                         "the status names the last old agent",
-                        AGENT,
+                        AGENT_TIMEOUT,
                         now -> now.problems().stream()
                                 .anyMatch(problem -> problem.contains("to understand format")
                                         && problem.contains(upgrade.primary())));
@@ -55,21 +55,21 @@ class RollingUpgradeIT {
                 // There may briefly be no Raft leader, in which case the events are reported without a quorum.
                 cluster.awaitThat(
                         "the next format is used",
-                        AGENT,
+                        AGENT_TIMEOUT,
                         () -> cluster.run("clusterctl", "events").stdout().contains(NEXT_FORMAT));
                 assertSessions(load, 2);
-                takeOverToTls(cluster);
+                migrateToTls(cluster);
                 assertSessions(load, 2);
                 upgrade.report("agents replaced, then migrated to TLS", load, Duration.ZERO);
             }
-            staysAwayWithTheOldRelease(cluster, released, upgrade.primary());
+            assertOldVersionRefusesToStart(cluster, released, upgrade.primary());
         }
     }
 
     @Test
     void backups_continue_while_old_and_new_agents_run_side_by_side() throws IOException, SQLException {
         Path released = ReleasedPrograms.build(RELEASE_WITH_BACKUPS, folder);
-        LocalCluster cluster = LocalCluster.foundWith(released, 3);
+        LocalCluster cluster = LocalCluster.createWith(released, 3);
         try (BackupRepository repository = new BackupRepository(cluster)) {
             repository.turnOn();
             List<String> releasedBackups = repository.labels();
@@ -106,7 +106,7 @@ class RollingUpgradeIT {
                 ReleasedPrograms.unpackClusterctl(ReleasedPrograms.build(RELEASE_WITH_BACKUPS, folder), folder);
         try (LocalCluster cluster = LocalCluster.up(3, Map.of())) {
             String primary = cluster.status().primary().orElseThrow();
-            List<String> standbys = cluster.dataNamesBut(primary);
+            List<String> standbys = cluster.dataNamesExcept(primary);
             String target = standbys.get(0);
             // With priority 0 no standby is promoted automatically, so only the command can fail over.
             for (String standby : standbys) {
@@ -115,13 +115,13 @@ class RollingUpgradeIT {
             cluster.crash(primary, "host");
             cluster.awaitThat(
                     "the failover is allowed",
-                    AGENT,
+                    AGENT_TIMEOUT,
                     () -> cluster.run("clusterctl", "failover", "--to", target, "--dry-run")
                                     .exitCode()
                             == 0);
             cluster.succeed("clusterctl", "failover", "--to", target, "--yes");
             cluster.start(primary);
-            cluster.awaitWhole(AGENT);
+            cluster.awaitHealthy(AGENT_TIMEOUT);
 
             assertThat(cluster.history().findValuesAsText("reason_code")).endsWith("forced_failover");
             // These sentences belong to the released program, so they never change.
@@ -140,7 +140,7 @@ class RollingUpgradeIT {
                 "CLUSTERCTL_ACCESS",
                         cluster.node(node).resolve("state/tls/operator.pem").toString());
         String script = "\"$0\" status --watch=1 --timeout=30 | sed '/^epochs:/q'";
-        return ProgramRun.of(environment, AGENT, List.of("bash", "-c", script, clusterctl.toString()))
+        return ProgramRun.of(environment, AGENT_TIMEOUT, List.of("bash", "-c", script, clusterctl.toString()))
                 .output();
     }
 
@@ -151,7 +151,7 @@ class RollingUpgradeIT {
     }
 
     /** Migrates all nodes to TLS, with the primary last. */
-    private static void takeOverToTls(LocalCluster cluster) throws IOException {
+    private static void migrateToTls(LocalCluster cluster) throws IOException {
         List<String> nodes = new ArrayList<>(cluster.names());
         String primary = cluster.status().primary().orElseThrow();
         nodes.remove(primary);
@@ -167,17 +167,17 @@ class RollingUpgradeIT {
     private static void replaceAgent(LocalCluster cluster, String node) throws IOException {
         AgentLog log = AgentLog.of(cluster.node(node));
         cluster.restartAgent(node);
-        cluster.awaitThat("the agent of " + node + " runs", AGENT, log::isRunning);
-        cluster.awaitWhole(AGENT);
+        cluster.awaitThat("the agent of " + node + " runs", AGENT_TIMEOUT, log::isRunning);
+        cluster.awaitHealthy(AGENT_TIMEOUT);
     }
 
-    private static void staysAwayWithTheOldRelease(LocalCluster cluster, Path released, String node)
+    private static void assertOldVersionRefusesToStart(LocalCluster cluster, Path released, String node)
             throws IOException {
-        cluster.installUnasked(released);
+        cluster.installWithoutClientAccess(released);
         AgentLog log = AgentLog.of(cluster.node(node));
         cluster.restartAgent(node);
         cluster.awaitThat(
-                "an agent of the old version refuses to start", AGENT, () -> log.contains("written by a newer agent"));
+                "an agent of the old version refuses to start", AGENT_TIMEOUT, () -> log.contains("written by a newer agent"));
         cluster.install(UnpackedPrograms.ofThisRun().programs());
         List<String> others = new ArrayList<>(cluster.names());
         others.remove(node);

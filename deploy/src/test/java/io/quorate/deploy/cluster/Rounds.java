@@ -26,14 +26,14 @@ final class Rounds implements ArgumentsProvider {
     }
 
     /** Returns a random number generator that is seeded with the round number. */
-    static Random draws(int round) {
+    static Random randomFor(int round) {
         Random random = new Random(round);
         // Skip the first value, because adjacent seeds produce similar first values.
         random.nextInt();
         return random;
     }
 
-    static Duration draw(Random random, Duration from, Duration to) {
+    static Duration randomDuration(Random random, Duration from, Duration to) {
         return from.plusMillis(random.nextInt((int) to.minus(from).toMillis()));
     }
 }

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 
 /** Scrapes {@code /metrics} of all agents of a cluster once per second and keeps the samples for promtool. */
 final class Scrapes implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -52,7 +52,7 @@ final class Scrapes implements AutoCloseable {
         URI uri = URI.create("http://127.0.0.1:" + cluster.httpPort(node) + "/metrics");
         try {
             return http.send(
-                            HttpRequest.newBuilder(uri).timeout(PATIENCE).build(), HttpResponse.BodyHandlers.ofString())
+                            HttpRequest.newBuilder(uri).timeout(TIMEOUT).build(), HttpResponse.BodyHandlers.ofString())
                     .body();
         } catch (IOException down) {
             return "";

@@ -11,7 +11,7 @@ import java.util.List;
  * use {@code postgres}, as {@code deploy/local} does.
  */
 final class ServerAccount {
-    private static final String OF_ROOT = "postgres";
+    private static final String USER_INSTEAD_OF_ROOT = "postgres";
 
     private ServerAccount() {}
 
@@ -20,7 +20,7 @@ final class ServerAccount {
     }
 
     static String name() {
-        return isRoot() ? OF_ROOT : System.getProperty("user.name", "");
+        return isRoot() ? USER_INSTEAD_OF_ROOT : System.getProperty("user.name", "");
     }
 
     /** Creates a directory that this user owns. */
@@ -37,9 +37,9 @@ final class ServerAccount {
         if (!isRoot()) {
             return command;
         }
-        List<String> whole =
-                new ArrayList<>(List.of("setpriv", "--reuid=" + OF_ROOT, "--regid=" + OF_ROOT, "--init-groups", "--"));
-        whole.addAll(command);
-        return whole;
+        List<String> wrapped =
+                new ArrayList<>(List.of("setpriv", "--reuid=" + USER_INSTEAD_OF_ROOT, "--regid=" + USER_INSTEAD_OF_ROOT, "--init-groups", "--"));
+        wrapped.addAll(command);
+        return wrapped;
     }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A client of one node's PostgreSQL server, regardless of the server's role. This class is not thread-safe. */
 final class ServerProbe implements AutoCloseable {
-    /** The ID that {@link #refusalOfRow} tries to insert. */
+    /** The ID that {@link #tryInsert} tries to insert. */
     static final long ROW = -1;
 
     /**
@@ -26,7 +26,7 @@ final class ServerProbe implements AutoCloseable {
     /** The time to wait for a new primary, which appears in the status shortly before it accepts connections. */
     private static final Duration ADMISSION = Duration.ofSeconds(10);
 
-    private static final String CLOSED = "28000";
+    private static final String CONNECTION_REJECTED = "28000";
 
     private final String url;
     private @Nullable Connection connection;
@@ -80,7 +80,7 @@ final class ServerProbe implements AutoCloseable {
             try {
                 return idsNow(table);
             } catch (SQLException e) {
-                if (!CLOSED.equals(e.getSQLState()) || System.nanoTime() - end >= 0) {
+                if (!CONNECTION_REJECTED.equals(e.getSQLState()) || System.nanoTime() - end >= 0) {
                     throw e;
                 }
             }
@@ -102,7 +102,7 @@ final class ServerProbe implements AutoCloseable {
     }
 
     /** Tries to insert a row and returns the server's error message, or "inserted" if there was no error. */
-    String refusalOfRow(String table) {
+    String tryInsert(String table) {
         try (Statement statement = connection().createStatement()) {
             statement.executeUpdate("INSERT INTO " + table + " VALUES (" + ROW + ")");
             return "inserted";

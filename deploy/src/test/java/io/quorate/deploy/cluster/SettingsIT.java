@@ -22,13 +22,13 @@ class SettingsIT {
             Map.of("QUORATE_LEASE_DURATION", "15s", LocalCluster.POSTGRESQL, LocalCluster.LATER_VERSION);
 
     @Test
-    void settings_and_slots_hold_on_every_node_and_after_a_failover_and_what_breaks_something_is_refused()
+    void settings_and_slots_apply_on_every_node_and_survive_a_failover_and_harmful_values_are_rejected()
             throws IOException {
         try (LocalCluster cluster = LocalCluster.up(3, CLUSTER)) {
-            cluster.awaitWhole(LocalCluster.STANDS);
-            refuses(cluster, "port=1", "port cannot be set");
-            refuses(cluster, "work_mem=12XB", "work_mem");
-            refuses(cluster, "wal_level=minimal", "no standby could follow");
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
+            assertRejected(cluster, "port=1", "port cannot be set");
+            assertRejected(cluster, "work_mem=12XB", "work_mem");
+            assertRejected(cluster, "wal_level=minimal", "no standby could follow");
 
             setForAll(cluster);
             cluster.succeed("clusterctl", "restart", "--pending", "--yes");
@@ -38,24 +38,24 @@ class SettingsIT {
             assertThat(pendingRestarts(cluster)).isEmpty();
 
             addSlot(cluster);
-            restartPrimaryFirstWithMore(cluster);
+            raiseLimitAndRestartPrimaryFirst(cluster);
             for (String node : cluster.names()) {
-                cluster.awaitThat(node + " has a valid slot", LocalCluster.STANDS, () -> hasSoundSlot(cluster, node));
+                cluster.awaitThat(node + " has a valid slot", LocalCluster.STARTUP_TIMEOUT, () -> hasValidSlot(cluster, node));
             }
 
             String next = failOver(cluster);
             awaitValue(cluster, next, "work_mem", "12MB");
-            assertThat(answer(cluster, next, "SELECT plugin FROM pg_replication_slots WHERE slot_name = 'changes'"))
+            assertThat(query(cluster, next, "SELECT plugin FROM pg_replication_slots WHERE slot_name = 'changes'"))
                     .isEqualTo("test_decoding");
             assertThat(cluster.run("clusterctl", "events").output()).doesNotContain("made anew");
         }
     }
 
     @Test
-    void fewer_connections_hold_on_every_node_after_a_restart_also_when_the_primary_is_lost_in_its_midst()
+    void a_lower_max_connections_takes_effect_everywhere_even_if_the_primary_is_lost_during_the_restart()
             throws IOException {
         try (LocalCluster cluster = LocalCluster.up(3, CLUSTER)) {
-            cluster.awaitWhole(LocalCluster.STANDS);
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
             cluster.succeed(
                     "clusterctl", "--timeout=60", "settings", "set", "max_connections=60", "--add-hba", TRUSTED);
             String first = cluster.status().primary().orElseThrow();
@@ -65,21 +65,21 @@ class SettingsIT {
 
             awaitValue(cluster, failOver(cluster), "max_connections", "100");
             cluster.start(first);
-            cluster.awaitWhole(LocalCluster.STANDS);
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
             cluster.awaitThat(
                     first + " runs with the same value as the new primary again",
-                    LocalCluster.STANDS,
+                    LocalCluster.STARTUP_TIMEOUT,
                     () -> pendingRestarts(cluster).equals(List.of("100 60", "100 60", "100 60")));
             // That may have needed a restart. Until the node is a synchronous standby again, writes depend on the other
             // standby.
-            cluster.awaitWhole(LocalCluster.STANDS);
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
 
             cluster.succeed("clusterctl", "restart", "--pending", "--yes");
             for (String node : cluster.names()) {
                 awaitValue(cluster, node, "max_connections", "60");
             }
             assertThat(pendingRestarts(cluster)).isEmpty();
-            cluster.awaitWhole(LocalCluster.STANDS);
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
         }
     }
 
@@ -111,11 +111,11 @@ class SettingsIT {
                 "clusterctl", "--timeout=60", "settings", "set", "--add-slot", "changes:postgres:test_decoding");
         cluster.awaitThat(
                 "both standbys have a copy of the slot pending restart",
-                LocalCluster.STANDS,
+                LocalCluster.STARTUP_TIMEOUT,
                 () -> pendingRestarts(cluster).equals(List.of("missing copied", "missing copied")));
     }
 
-    private static boolean hasSoundSlot(LocalCluster cluster, String node) throws IOException {
+    private static boolean hasValidSlot(LocalCluster cluster, String node) throws IOException {
         return Files.readString(cluster.node(node).resolve("state/postgres/slots.txt"))
                 .matches("(?s).*\nchanges [0-9]+\n");
     }
@@ -124,22 +124,22 @@ class SettingsIT {
      * Raises max_connections and restarts the primary first. PostgreSQL pauses replay on standbys that have a lower
      * value than their primary, so no standby could take over unless the agents restart them.
      */
-    private static void restartPrimaryFirstWithMore(LocalCluster cluster) {
+    private static void raiseLimitAndRestartPrimaryFirst(LocalCluster cluster) {
         cluster.succeed("clusterctl", "--timeout=60", "settings", "set", "max_connections=140");
         String primary = cluster.status().primary().orElseThrow();
         cluster.succeed("clusterctl", "restart", primary, "--in-place", "--yes");
         for (String node : cluster.names()) {
             cluster.awaitThat(
                     node + " has been restarted automatically",
-                    LocalCluster.STANDS,
+                    LocalCluster.STARTUP_TIMEOUT,
                     () -> "140".equals(value(cluster, node, "max_connections")));
         }
-        cluster.awaitWhole(LocalCluster.STANDS);
+        cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
     }
 
     /** Crashes the primary's host and returns the new primary. */
     private static String failOver(LocalCluster cluster) {
-        Incident incident = Incident.in(cluster, new FigureTable());
+        Incident incident = Incident.in(cluster, new MeasurementTable());
         cluster.crash(incident.primary(), "host");
         return cluster.await(
                         "another primary",
@@ -153,7 +153,7 @@ class SettingsIT {
                 .orElseThrow();
     }
 
-    private static void refuses(LocalCluster cluster, String assignment, String reason) {
+    private static void assertRejected(LocalCluster cluster, String assignment, String reason) {
         ProgramRun run = cluster.run("clusterctl", "--timeout=60", "settings", "set", assignment);
         assertThat(run.output()).contains(reason);
         assertThat(run.exitCode()).isEqualTo(2);
@@ -182,13 +182,13 @@ class SettingsIT {
      * added pg_hba.conf rule accepts.
      */
     private static String value(LocalCluster cluster, String node, String parameter) {
-        return answer(cluster, node, "SELECT current_setting('" + parameter + "')");
+        return query(cluster, node, "SELECT current_setting('" + parameter + "')");
     }
 
-    private static String answer(LocalCluster cluster, String node, String question) {
+    private static String query(LocalCluster cluster, String node, String sql) {
         String url = cluster.jdbcUrlOf(node, Incident.WRITABLE).replaceAll("password=[^&]*", "password=wrong");
         try (ServerProbe probe = new ServerProbe(url)) {
-            return String.valueOf(probe.value(question));
+            return String.valueOf(probe.value(sql));
         } catch (SQLException e) {
             return String.valueOf(e.getMessage());
         }

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
  * A JUnit extension that shares one three-node cluster between test classes, because creating a cluster takes longer
  * than most tests. A test with an {@link Incident} parameter starts once the cluster is healthy, whatever the previous
  * test did to it. After the last test the cluster is removed and the measurements are printed. A class that needs
- * different nodes registers {@link #ofThisClass its own} extension.
+ * different nodes registers {@link #forThisClass its own} extension.
  */
 final class SharedCluster implements AfterEachCallback, AfterAllCallback, ParameterResolver, InvocationInterceptor {
     private final Optional<ClusterShape> own;
@@ -38,7 +38,7 @@ final class SharedCluster implements AfterEachCallback, AfterAllCallback, Parame
      * Creates an extension for a static field with {@code RegisterExtension}. Its cluster is removed after the class
      * has run.
      */
-    static SharedCluster ofThisClass(ClusterShape shape) {
+    static SharedCluster forThisClass(ClusterShape shape) {
         return new SharedCluster(Optional.of(shape));
     }
 
@@ -51,7 +51,7 @@ final class SharedCluster implements AfterEachCallback, AfterAllCallback, Parame
         context.getExecutionException().ifPresent(failure -> {
             LocalCluster cluster = running(context).cluster();
             System.out.println(context.getDisplayName() + " failed; the cluster was\n" + cluster.describe());
-            cluster.mend();
+            cluster.repair();
         });
     }
 
@@ -60,7 +60,7 @@ final class SharedCluster implements AfterEachCallback, AfterAllCallback, Parame
     public void interceptTestTemplateMethod(
             Invocation<@Nullable Void> invocation, ReflectiveInvocationContext<Method> call, ExtensionContext context)
             throws Throwable {
-        FigureTable figures = running(context).figures;
+        MeasurementTable figures = running(context).figures;
         int before = figures.size();
         invocation.proceed();
         ArgumentsSource source = call.getExecutable().getAnnotation(ArgumentsSource.class);
@@ -106,7 +106,7 @@ final class SharedCluster implements AfterEachCallback, AfterAllCallback, Parame
     /** A running cluster, which the JUnit store closes at the end of the run. */
     private static final class Running implements AutoCloseable {
         private final Optional<ClusterShape> own;
-        private final FigureTable figures = new FigureTable();
+        private final MeasurementTable figures = new MeasurementTable();
         private LocalCluster cluster;
 
         private Running(Optional<ClusterShape> own) {
@@ -118,8 +118,8 @@ final class SharedCluster implements AfterEachCallback, AfterAllCallback, Parame
             long start = System.nanoTime();
             try {
                 LocalCluster started = own.isPresent()
-                        ? LocalCluster.found(own.get())
-                        : FoundedCluster.like(ClusterShape.ofData(3)).shared();
+                        ? LocalCluster.create(own.get())
+                        : ClusterTemplate.like(ClusterShape.ofData(3)).shared();
                 System.out.printf(
                         "%s in %s: %d ms%n",
                         started.shape,
@@ -133,7 +133,7 @@ final class SharedCluster implements AfterEachCallback, AfterAllCallback, Parame
 
         /** Returns the cluster. Starts a new one if a class that needed its own copy has stopped the previous one. */
         private LocalCluster cluster() {
-            if (cluster.hasEnded()) {
+            if (cluster.isClosed()) {
                 cluster = start();
             }
             return cluster;

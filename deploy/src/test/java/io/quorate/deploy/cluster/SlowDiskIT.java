@@ -43,9 +43,9 @@ class SlowDiskIT {
                     "max_wal_size=8GB",
                     "checkpoint_timeout=30min");
             cluster.succeed("clusterctl", "restart", "--pending", "--yes");
-            String primary = cluster.awaitWhole(HEALTHY).primary().orElseThrow();
+            String primary = cluster.awaitHealthy(HEALTHY).primary().orElseThrow();
             dirtyOneGigabyte(cluster);
-            long epoch = cluster.awaitWhole(HEALTHY).epoch();
+            long epoch = cluster.awaitHealthy(HEALTHY).epoch();
 
             InsertLoad load = InsertLoad.start(cluster.jdbcUrl());
             ProgramRun switchover;
@@ -59,7 +59,7 @@ class SlowDiskIT {
             assertThat(switchover.output())
                     .contains(primary + " gave up the lease")
                     .doesNotContain("expire");
-            ClusterStatus after = cluster.awaitWhole(HEALTHY);
+            ClusterStatus after = cluster.awaitHealthy(HEALTHY);
             assertThat(after.epoch()).isEqualTo(epoch + 1);
             assertThat(longestPause(load.acknowledgements().all(), epoch)).isLessThan(LONGEST_PAUSE);
             try (ServerProbe probe = cluster.probe(after.primary().orElseThrow())) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("slow")
 class StopNodeIT {
     @Test
-    void a_primary_hands_over_and_nothing_of_a_stopped_node_is_left_or_comes_back_by_itself(Incident incident)
+    void a_stopped_primary_hands_over_and_no_process_of_a_stopped_node_remains_or_restarts(Incident incident)
             throws SQLException {
         LocalCluster cluster = incident.cluster();
         String primary = incident.primary();

@@ -37,9 +37,9 @@ class StrangerIT {
     /** The default of {@code lease.duration}, which the files written by {@code up} use. */
     private static final Duration LEASE = Duration.ofSeconds(6);
 
-    private static final int CROWD = 200;
+    private static final int CONNECTIONS_PER_PORT = 200;
     /** No data, an incomplete TLS record, an HTTP/1 request, and a TLS record that exceeds the maximum length. */
-    private static final List<byte[]> NOISE = List.of(
+    private static final List<byte[]> GARBAGE = List.of(
             new byte[0],
             new byte[] {0x16, 3, 1, 2, 0, 1},
             "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII),
@@ -109,15 +109,15 @@ class StrangerIT {
     }
 
     @Test
-    void strangers_get_health_checks_and_metrics_and_nothing_else(Incident incident, @TempDir Path directory)
+    void unauthenticated_clients_get_only_health_checks_and_metrics(Incident incident, @TempDir Path directory)
             throws Exception {
-        List<Stranger> strangers =
-                List.of(Stranger.withoutCertificate(), Stranger.ofAnotherCluster(CLUSTER, directory));
+        List<UnauthenticatedClient> clients =
+                List.of(UnauthenticatedClient.withoutCertificate(), UnauthenticatedClient.ofAnotherCluster(CLUSTER, directory));
 
-        String table = questions(incident.cluster()).entrySet().stream()
-                .map(question -> question.getKey() + "\n"
-                        + strangers.stream()
-                                .map(question.getValue())
+        String table = requests(incident.cluster()).entrySet().stream()
+                .map(request -> request.getKey() + "\n"
+                        + clients.stream()
+                                .map(request.getValue())
                                 .distinct()
                                 .map(answer -> "  " + answer + "\n")
                                 .collect(Collectors.joining()))
@@ -128,7 +128,7 @@ class StrangerIT {
 
     /** Covers all methods, including those that change the cluster and those that only agents call. */
     @Test
-    void no_method_of_the_agents_answers_a_stranger(Incident incident) {
+    void every_agent_method_rejects_an_unauthenticated_client(Incident incident) {
         int port = incident.cluster().apiPort(NODE);
         Set<String> answers = Stream.of(
                         ClusterServiceGrpc.getServiceDescriptor(),
@@ -136,40 +136,40 @@ class StrangerIT {
                         PoolServiceGrpc.getServiceDescriptor())
                 .flatMap(service -> service.getMethods().stream())
                 .map(MethodDescriptor::getFullMethodName)
-                .map(method -> Stranger.withoutCertificate().grpc(port, method))
+                .map(method -> UnauthenticatedClient.withoutCertificate().grpc(port, method))
                 .collect(Collectors.toSet());
 
         assertThat(answers).hasSize(1).first().asString().startsWith("UNAUTHENTICATED ");
     }
 
     @Test
-    void a_crowd_at_the_agents_ports_costs_the_primary_no_renewal(Incident incident) throws IOException, SQLException {
+    void many_unauthenticated_connections_do_not_prevent_lease_renewal(Incident incident) throws IOException, SQLException {
         LocalCluster cluster = incident.cluster();
         String primary = incident.primary();
-        List<Socket> crowd = new ArrayList<>();
+        List<Socket> connections = new ArrayList<>();
         try (InsertLoad load = incident.load()) {
             for (int port : List.of(cluster.raftPort(primary), cluster.apiPort(primary), cluster.httpPort(primary))) {
-                for (int i = 0; i < CROWD; i++) {
+                for (int i = 0; i < CONNECTIONS_PER_PORT; i++) {
                     Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
-                    crowd.add(socket);
-                    socket.getOutputStream().write(NOISE.get(i % NOISE.size()));
+                    connections.add(socket);
+                    socket.getOutputStream().write(GARBAGE.get(i % GARBAGE.size()));
                 }
             }
             // A single missed renewal is harmless, so wait for a whole lease duration.
-            incident.awaitMoment(LEASE.plusSeconds(1));
+            incident.awaitDelay(LEASE.plusSeconds(1));
             incident.awaitRows("rows while the connections are open", load);
             assertThat(load.sessions()).as(load.lastFailure()).isEqualTo(1);
         } finally {
-            for (Socket socket : crowd) {
+            for (Socket socket : connections) {
                 socket.close();
             }
         }
-        assertThat(cluster.awaitWhole(Incident.STREAMS).epoch())
+        assertThat(cluster.awaitHealthy(Incident.STREAMS).epoch())
                 .isEqualTo(incident.before().epoch());
     }
 
     @Test
-    void no_log_holds_a_key_or_a_password(Incident incident) throws IOException {
+    void no_log_contains_a_key_or_a_password(Incident incident) throws IOException {
         LocalCluster cluster = incident.cluster();
         List<String> secrets = new ArrayList<>();
         for (String name : List.of("replication.password", "application.password", "authority.key")) {
@@ -200,28 +200,28 @@ class StrangerIT {
         return lines;
     }
 
-    private static Map<String, Function<Stranger, String>> questions(LocalCluster cluster) {
+    private static Map<String, Function<UnauthenticatedClient, String>> requests(LocalCluster cluster) {
         String raft = "127.0.0.1:" + cluster.raftPort(NODE);
         String api = "127.0.0.1:" + cluster.apiPort(NODE);
         String http = "127.0.0.1:" + cluster.httpPort(NODE);
         int postgres = cluster.postgresPort(NODE);
-        Map<String, Function<Stranger, String>> questions = new LinkedHashMap<>();
-        questions.put("raft: curl http://", who -> who.curl("http://" + raft));
-        questions.put("raft: curl https://", who -> who.curl("https://" + raft));
-        questions.put("raft: gRPC in plaintext", who -> who.grpcInPlaintext(cluster.raftPort(NODE), STATUS));
-        questions.put("raft: gRPC", who -> who.grpc(cluster.raftPort(NODE), STATUS));
-        questions.put("api: curl http://", who -> who.curl("http://" + api));
-        questions.put("api: curl https://", who -> who.curl("https://" + api));
-        questions.put("api: gRPC in plaintext", who -> who.grpcInPlaintext(cluster.apiPort(NODE), STATUS));
-        questions.put("api: gRPC", who -> who.grpc(cluster.apiPort(NODE), STATUS));
-        questions.put("http: curl, /liveness", who -> who.curl("http://" + http + "/liveness"));
-        questions.put("http: curl, /metrics", who -> who.curl("http://" + http + "/metrics"));
-        questions.put("http: curl, /cluster", who -> who.curl("http://" + http + "/cluster"));
-        questions.put("http: curl, a switchover", who -> who.curl("http://" + http + "/switchover", "-d", "{}"));
-        questions.put("postgresql: curl https://", who -> who.curl("https://127.0.0.1:" + postgres));
+        Map<String, Function<UnauthenticatedClient, String>> requests = new LinkedHashMap<>();
+        requests.put("raft: curl http://", client -> client.curl("http://" + raft));
+        requests.put("raft: curl https://", who -> who.curl("https://" + raft));
+        requests.put("raft: gRPC in plaintext", who -> who.grpcInPlaintext(cluster.raftPort(NODE), STATUS));
+        requests.put("raft: gRPC", who -> who.grpc(cluster.raftPort(NODE), STATUS));
+        requests.put("api: curl http://", who -> who.curl("http://" + api));
+        requests.put("api: curl https://", who -> who.curl("https://" + api));
+        requests.put("api: gRPC in plaintext", who -> who.grpcInPlaintext(cluster.apiPort(NODE), STATUS));
+        requests.put("api: gRPC", who -> who.grpc(cluster.apiPort(NODE), STATUS));
+        requests.put("http: curl, /liveness", who -> who.curl("http://" + http + "/liveness"));
+        requests.put("http: curl, /metrics", who -> who.curl("http://" + http + "/metrics"));
+        requests.put("http: curl, /cluster", who -> who.curl("http://" + http + "/cluster"));
+        requests.put("http: curl, a switchover", who -> who.curl("http://" + http + "/switchover", "-d", "{}"));
+        requests.put("postgresql: curl https://", who -> who.curl("https://127.0.0.1:" + postgres));
         for (String role : List.of("app", "postgres", "quorate_replication")) {
-            questions.put("postgresql: psql as " + role, who -> who.psql(postgres, role, "prefer"));
+            requests.put("postgresql: psql as " + role, who -> who.psql(postgres, role, "prefer"));
         }
-        return questions;
+        return requests;
     }
 }

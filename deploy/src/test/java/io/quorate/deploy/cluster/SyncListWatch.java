@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Polls {@code synchronous_standby_names} on one server every few milliseconds, on its own thread. */
 final class SyncListWatch implements AutoCloseable {
-    private static final Duration PAUSE = Duration.ofMillis(3);
-    private static final Duration END = Duration.ofSeconds(30);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(3);
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(30);
 
     // Guarded by this.
     private final List<String> seen = new ArrayList<>();
@@ -57,7 +57,7 @@ final class SyncListWatch implements AutoCloseable {
         try (ServerProbe probe = cluster.probe(node)) {
             while (!isClosed) {
                 note(list(probe));
-                LockSupport.parkNanos(PAUSE.toNanos());
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             }
         }
     }
@@ -82,7 +82,7 @@ final class SyncListWatch implements AutoCloseable {
     public void close() {
         isClosed = true;
         try {
-            thread.join(END.toMillis());
+            thread.join(JOIN_TIMEOUT.toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -38,22 +38,22 @@ class SyncRaceIT {
             throws SQLException {
         LocalCluster cluster = incident.cluster();
         long seed = Long.getLong(SEED, round);
-        Random draws = Rounds.draws(Math.toIntExact(seed));
-        String part = PARTS.get(draws.nextInt(PARTS.size()));
+        Random random = Rounds.randomFor(Math.toIntExact(seed));
+        String part = PARTS.get(random.nextInt(PARTS.size()));
         try (InsertLoad load = incident.load();
                 Loads others = Loads.start(cluster.jdbcUrl(), CLIENTS);
                 Loads old = incident.loadsOnPrimary(1);
                 SyncListWatch list = SyncListWatch.on(cluster, incident.primary());
-                StandbyTroubles troubles = StandbyTroubles.begin(cluster, incident.standbys(), draws.nextLong())) {
-            String moment = awaitMoment(list, draws);
+                StandbyFaults faults = StandbyFaults.begin(cluster, incident.standbys(), random.nextLong())) {
+            String moment = awaitMoment(list, random);
             String listThen = list.current();
             cluster.run("crash", incident.primary(), part);
             System.out.printf("seed %d: killed the %s of %s %s%n", seed, part, incident.primary(), moment);
-            troubles.awaitEnd();
-            System.out.printf("seed %d: lists %s; %s%n", seed, list.seen(), troubles.told());
-            incident.awaitMoment(Rounds.draw(draws, Duration.ZERO, LONGEST_ABSENCE));
-            troubles.heal();
-            cluster.awaitWhole(LocalCluster.STANDS);
+            faults.awaitEnd();
+            System.out.printf("seed %d: lists %s; %s%n", seed, list.seen(), faults.actions());
+            incident.awaitDelay(Rounds.randomDuration(random, Duration.ZERO, LONGEST_ABSENCE));
+            faults.heal();
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
             incident.awaitRows("rows after the recovery, seed " + seed, load);
             String text = "sync race, seed " + seed + " (" + part + " " + moment + ", list '" + listThen + "')";
             List<InsertLoad> all = others.with(load);
@@ -67,12 +67,12 @@ class SyncRaceIT {
      * Waits either until shortly after an observed change of the list or until a random moment, and returns a
      * description of that moment.
      */
-    private static String awaitMoment(SyncListWatch list, Random draws) {
-        boolean isOnSight = draws.nextInt(3) > 0;
-        int change = 1 + draws.nextInt(3);
-        Duration moment = Rounds.draw(draws, Duration.ZERO, RACE);
-        Duration after = Rounds.draw(draws, Duration.ZERO, RIGHT_AFTER);
-        if (!isOnSight) {
+    private static String awaitMoment(SyncListWatch list, Random random) {
+        boolean isAfterChange = random.nextInt(3) > 0;
+        int change = 1 + random.nextInt(3);
+        Duration moment = Rounds.randomDuration(random, Duration.ZERO, RACE);
+        Duration after = Rounds.randomDuration(random, Duration.ZERO, RIGHT_AFTER);
+        if (!isAfterChange) {
             list.awaitChanges(Integer.MAX_VALUE, moment);
             return "after " + moment.toMillis() + " ms";
         }

@@ -17,9 +17,9 @@ final class TlsChangeover {
      * The problem texts that ask for an agent restart. The two differ because the last report of an agent is still
      * shown for a few seconds after it exits.
      */
-    static final String HAS_AUTHORITY = "has an authority by now: restart it";
+    static final String HAS_CA = "has an authority by now: restart it";
 
-    static final String ALL_TAKE_TLS = "all of them take TLS by now: restart it";
+    static final String ALL_ACCEPT_TLS = "all of them take TLS by now: restart it";
 
     private final LocalCluster cluster;
 
@@ -33,18 +33,18 @@ final class TlsChangeover {
      * @param nodes the nodes with the primary last. Its agent must be back before its lease expires.
      */
     void run(List<String> nodes) throws IOException {
-        makeAuthority();
+        createCertificateAuthority();
         for (String node : nodes) {
             restartAgent(node);
         }
         for (String node : nodes) {
-            awaitProblem(node, ALL_TAKE_TLS);
+            awaitProblem(node, ALL_ACCEPT_TLS);
             restartAgent(node);
         }
-        awaitOver(nodes);
+        awaitComplete(nodes);
     }
 
-    void makeAuthority() {
+    void createCertificateAuthority() {
         Path secrets = cluster.directory.resolve("secrets");
         ProgramRun made = ProgramRun.of(
                 Map.of("JAVA_HOME", System.getProperty("java.home", "")),
@@ -57,12 +57,12 @@ final class TlsChangeover {
         assertThat(made.stdout()).contains("kept ", "made " + secrets.resolve("authority.key"));
     }
 
-    void awaitProblem(String node, String words) {
-        cluster.awaitThat("status says that " + node + " " + words, AGENT, () -> hasProblem(node, words));
+    void awaitProblem(String node, String text) {
+        cluster.awaitThat("status says that " + node + " " + text, AGENT, () -> hasProblem(node, text));
     }
 
-    private boolean hasProblem(String node, String words) {
-        return cluster.status().problemsOf(node).stream().anyMatch(problem -> problem.contains(words));
+    private boolean hasProblem(String node, String text) {
+        return cluster.status().problemsOf(node).stream().anyMatch(problem -> problem.contains(text));
     }
 
     void restartAgent(String node) throws IOException {
@@ -80,11 +80,11 @@ final class TlsChangeover {
 
     private void awaitBack(String node, AgentLog log) {
         cluster.awaitThat("the agent of " + node + " runs", AGENT, log::isRunning);
-        cluster.awaitWhole(AGENT);
+        cluster.awaitHealthy(AGENT);
     }
 
     /** Waits until these nodes accept only TLS connections and no restart is pending. */
-    void awaitOver(List<String> nodes) {
+    void awaitComplete(List<String> nodes) {
         for (String node : nodes) {
             Path file = cluster.node(node).resolve("state/speaks-tls");
             cluster.awaitThat(

@@ -21,11 +21,11 @@ class TlsChangeoverIT {
     private static final Map<String, String> LEASE = Map.of("QUORATE_LEASE_DURATION", "20s");
 
     @Test
-    void agents_go_over_to_tls_one_by_one_and_no_client_notices() throws IOException, SQLException {
+    void agents_migrate_to_tls_one_by_one_and_no_client_notices() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(3, LEASE)) {
-            cluster.awaitWhole(LocalCluster.STANDS);
-            forgetTls(cluster);
-            Incident change = Incident.in(cluster, new FigureTable());
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
+            removeTls(cluster);
+            Incident change = Incident.in(cluster, new MeasurementTable());
             assertThat(askWithoutTls(cluster).exitCode()).isZero();
             try (InsertLoad load = change.load()) {
                 change.awaitRows("rows before", load);
@@ -51,11 +51,11 @@ class TlsChangeoverIT {
      * asks for it.
      */
     @Test
-    void agents_that_are_killed_in_any_phase_lose_no_row_and_the_change_goes_on() throws IOException, SQLException {
+    void killing_agents_in_any_phase_loses_no_row_and_the_migration_continues() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(3, LEASE)) {
-            cluster.awaitWhole(LocalCluster.STANDS);
-            forgetTls(cluster);
-            Incident change = Incident.in(cluster, new FigureTable());
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
+            removeTls(cluster);
+            Incident change = Incident.in(cluster, new MeasurementTable());
             try (InsertLoad load = change.load();
                     WritableWatch watch = WritableWatch.on(cluster)) {
                 TlsChangeover changeover = new TlsChangeover(cluster);
@@ -66,23 +66,23 @@ class TlsChangeoverIT {
                     changeover.killAgent(change.primary());
                 };
 
-                changeover.makeAuthority();
-                cluster.names().forEach(node -> changeover.awaitProblem(node, TlsChangeover.HAS_AUTHORITY));
+                changeover.createCertificateAuthority();
+                cluster.names().forEach(node -> changeover.awaitProblem(node, TlsChangeover.HAS_CA));
                 kill.accept("all speak plaintext");
-                changeover.awaitProblem(third, TlsChangeover.HAS_AUTHORITY);
+                changeover.awaitProblem(third, TlsChangeover.HAS_CA);
                 kill.accept("some accept TLS");
-                changeover.awaitProblem(third, TlsChangeover.HAS_AUTHORITY);
+                changeover.awaitProblem(third, TlsChangeover.HAS_CA);
                 changeover.restartAgent(third);
 
-                cluster.names().forEach(node -> changeover.awaitProblem(node, TlsChangeover.ALL_TAKE_TLS));
+                cluster.names().forEach(node -> changeover.awaitProblem(node, TlsChangeover.ALL_ACCEPT_TLS));
                 kill.accept("all accept TLS");
-                changeover.awaitProblem(third, TlsChangeover.ALL_TAKE_TLS);
+                changeover.awaitProblem(third, TlsChangeover.ALL_ACCEPT_TLS);
                 kill.accept("some dial TLS");
-                changeover.awaitProblem(third, TlsChangeover.ALL_TAKE_TLS);
+                changeover.awaitProblem(third, TlsChangeover.ALL_ACCEPT_TLS);
                 changeover.restartAgent(third);
 
                 kill.accept("all dial TLS");
-                changeover.awaitOver(cluster.names());
+                changeover.awaitComplete(cluster.names());
                 kill.accept("plaintext is refused");
 
                 watch.assertOneAfterTheOther();
@@ -93,7 +93,7 @@ class TlsChangeoverIT {
     }
 
     /** Removes all TLS state, as if agents without TLS support had created the cluster. */
-    private static void forgetTls(LocalCluster cluster) throws IOException {
+    private static void removeTls(LocalCluster cluster) throws IOException {
         cluster.succeed("down");
         for (String name : List.of("authority.pem", "authority.key")) {
             Files.delete(cluster.directory.resolve("secrets").resolve(name));
@@ -104,7 +104,7 @@ class TlsChangeoverIT {
             LocalCluster.remove(state.resolve("tls"));
         }
         cluster.succeed("up");
-        cluster.awaitWhole(LocalCluster.STANDS);
+        cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
     }
 
     private static ProgramRun askWithoutTls(LocalCluster cluster) {

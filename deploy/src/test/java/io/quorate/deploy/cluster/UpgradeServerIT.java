@@ -34,18 +34,18 @@ class UpgradeServerIT {
     Path folder;
 
     @Test
-    void writers_go_on_in_the_next_release_or_in_the_old_one_when_that_fails_and_there_is_a_way_back()
+    void writers_continue_after_a_failed_and_a_successful_upgrade_and_the_upgrade_can_be_rolled_back()
             throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(3, Map.of("QUORATE_POSTGRES_BINARIES", binaries()))) {
-            cluster.awaitWhole(LocalCluster.STANDS);
-            String release = sql(cluster, "SHOW server_version_num");
-            assertThat(release).doesNotStartWith(LATER);
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
+            String version = sql(cluster, "SHOW server_version_num");
+            assertThat(version).doesNotStartWith(LATER);
             sql(cluster, "CREATE ROLE reader LOGIN PASSWORD 'secret'");
             sql(cluster, "ALTER ROLE reader SET search_path = orders");
-            namesWhatTheNextReleaseDoesNotKnow(cluster);
+            reportsParametersUnknownToTheNewVersion(cluster);
             String roles = sql(cluster, ROLES);
 
-            Acknowledgements written = upgradeUnderWriters(cluster, release);
+            Acknowledgements written = upgradeUnderWriters(cluster, version);
             assertThat(idsOn(cluster)).containsAll(written.ids());
             assertThat(sql(cluster, "SHOW server_version_num")).startsWith(LATER);
             assertThat(sql(cluster, "SHOW work_mem")).isEqualTo("17MB");
@@ -54,27 +54,27 @@ class UpgradeServerIT {
                 assertThat(cluster.data(node).resolve("PG_VERSION")).hasContent(LATER);
             }
 
-            returnsOnTheNodeThatHasTheOldData(cluster);
-            assertThat(sql(cluster, "SHOW server_version_num")).isEqualTo(release);
+            rollsBackOnTheNodeThatHasTheOldData(cluster);
+            assertThat(sql(cluster, "SHOW server_version_num")).isEqualTo(version);
             assertThat(sql(cluster, ROLES)).isEqualTo(roles);
         }
     }
 
-    private Acknowledgements upgradeUnderWriters(LocalCluster cluster, String release)
+    private Acknowledgements upgradeUnderWriters(LocalCluster cluster, String version)
             throws IOException, SQLException {
         try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl(), TABLE)) {
-            goesOnAsBeforeWhenItFails(cluster, load);
-            assertThat(sql(cluster, "SHOW server_version_num")).isEqualTo(release);
+            keepsTheOldVersionIfTheUpgradeFails(cluster, load);
+            assertThat(sql(cluster, "SHOW server_version_num")).isEqualTo(version);
 
             cluster.succeed("clusterctl", "upgrade-server", "--to", LATER, "--yes");
             awaitMoreRows(cluster, load);
-            cluster.awaitWhole(CLONES);
+            cluster.awaitHealthy(CLONES);
             awaitMoreRows(cluster, load);
             return load.acknowledgements();
         }
     }
 
-    private static void namesWhatTheNextReleaseDoesNotKnow(LocalCluster cluster) {
+    private static void reportsParametersUnknownToTheNewVersion(LocalCluster cluster) {
         cluster.succeed("clusterctl", "settings", "set", "work_mem=17MB", "vacuum_defer_cleanup_age=7");
         assertThat(cluster.run("clusterctl", "upgrade-server", "--to", LATER, "--check")
                         .output())
@@ -85,7 +85,7 @@ class UpgradeServerIT {
                 .contains("is possible");
     }
 
-    private void goesOnAsBeforeWhenItFails(LocalCluster cluster, InsertLoad load) throws IOException {
+    private void keepsTheOldVersionIfTheUpgradeFails(LocalCluster cluster, InsertLoad load) throws IOException {
         awaitMoreRows(cluster, load);
         Path broken = Files.createFile(folder.resolve("broken"));
         assertThat(cluster.run("clusterctl", "upgrade-server", "--to", LATER, "--yes")
@@ -93,26 +93,26 @@ class UpgradeServerIT {
                 .contains("exit code 1", "no more today", "PostgreSQL is in use as before");
         Files.delete(broken);
         awaitMoreRows(cluster, load);
-        cluster.awaitWhole(LocalCluster.STANDS);
+        cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
     }
 
-    private static void returnsOnTheNodeThatHasTheOldData(LocalCluster cluster) {
+    private static void rollsBackOnTheNodeThatHasTheOldData(LocalCluster cluster) {
         String upgraded = cluster.status().primary().orElseThrow();
         cluster.succeed("clusterctl", "switchover", "--yes");
-        cluster.awaitWhole(LocalCluster.STANDS);
+        cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
         String first = "switchover --to " + upgraded;
         assertThat(cluster.run("clusterctl", "upgrade-server", "--back", "--yes")
                         .output())
                 .contains(first);
         cluster.succeed("clusterctl", "switchover", "--to", upgraded, "--yes");
-        cluster.awaitWhole(LocalCluster.STANDS);
+        cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
         cluster.succeed("clusterctl", "upgrade-server", "--back", "--yes");
-        cluster.awaitWhole(CLONES);
+        cluster.awaitHealthy(CLONES);
     }
 
     private static void awaitMoreRows(LocalCluster cluster, InsertLoad load) {
         int before = load.count();
-        cluster.awaitThat("the client writes", LocalCluster.STANDS, () -> load.count() > before + 50);
+        cluster.awaitThat("the client writes", LocalCluster.STARTUP_TIMEOUT, () -> load.count() > before + 50);
     }
 
     /**

@@ -17,16 +17,16 @@ final class Waiting {
 
     /** Waits until the condition holds, and otherwise fails with the description of the cluster. */
     static void until(String what, Duration deadline, Callable<Boolean> condition, Supplier<String> description) {
-        AtomicLong lastLook = new AtomicLong();
+        AtomicLong lastPollNanos = new AtomicLong();
         try {
             Awaitility.await(what)
                     .atMost(deadline)
                     .pollDelay(Duration.ZERO)
-                    .pollInterval((count, previous) -> pauseAfter(Duration.ofNanos(lastLook.get())))
+                    .pollInterval((count, previous) -> pauseAfter(Duration.ofNanos(lastPollNanos.get())))
                     .until(() -> {
                         long begun = System.nanoTime();
                         boolean holds = condition.call();
-                        lastLook.set(System.nanoTime() - begun);
+                        lastPollNanos.set(System.nanoTime() - begun);
                         return holds;
                     });
         } catch (ConditionTimeoutException e) {
@@ -39,7 +39,7 @@ final class Waiting {
      * Returns the pause after a poll. A poll that starts a program takes CPU time from the awaited work, so such polls
      * get a third of the time.
      */
-    private static Duration pauseAfter(Duration look) {
-        return Duration.ofNanos(Math.max(POLL.toNanos(), Math.min(2 * look.toNanos(), LONGEST_PAUSE.toNanos())));
+    private static Duration pauseAfter(Duration pollDuration) {
+        return Duration.ofNanos(Math.max(POLL.toNanos(), Math.min(2 * pollDuration.toNanos(), LONGEST_PAUSE.toNanos())));
     }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 class WitnessIT {
     @RegisterExtension
-    static final SharedCluster CLUSTER = SharedCluster.ofThisClass(ClusterShape.TWO_AND_A_WITNESS);
+    static final SharedCluster CLUSTER = SharedCluster.forThisClass(ClusterShape.TWO_AND_A_WITNESS);
 
     private static final String WITNESS =
             ClusterShape.TWO_AND_A_WITNESS.witness().orElseThrow();
@@ -28,7 +28,7 @@ class WitnessIT {
      * Longer than the lease, a Raft election and the choice of a candidate together. A node that is not primary by then
      * was not eligible.
      */
-    private static final Duration NOBODY = Duration.ofSeconds(10);
+    private static final Duration NO_PROMOTION_WAIT = Duration.ofSeconds(10);
 
     @Test
     void a_lost_primary_is_replaced_when_the_witness_coordinates(Incident whole) throws SQLException {
@@ -52,7 +52,7 @@ class WitnessIT {
             ClusterStatus alone = awaitAlone(cluster);
             assertThat(alone.primary()).contains(standby(incident));
             Duration rejoin = incident.start(incident.primary());
-            Figure figure = report(incident, "host killed, " + seen.text(), load, rejoin);
+            FaultMeasurement figure = report(incident, "host killed, " + seen.text(), load, rejoin);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch() + 1);
             figure.assertGapBelow(AFTER_EXPIRY);
             incident.assertLastReason("the lease of " + incident.primary() + " expired");
@@ -64,7 +64,7 @@ class WitnessIT {
 
     @Tag("slow")
     @Test
-    void without_its_witness_the_primary_goes_on_and_with_the_witness_it_goes_on_without_its_standby(Incident incident)
+    void the_primary_continues_without_either_the_witness_or_the_standby(Incident incident)
             throws SQLException {
         LocalCluster cluster = incident.cluster();
         try (InsertLoad load = incident.load()) {
@@ -77,14 +77,14 @@ class WitnessIT {
             assertThat(cluster.run("clusterctl", "status").exitCode()).isEqualTo(5);
             incident.awaitRows("rows without the witness", load);
             cluster.start(WITNESS);
-            cluster.awaitWhole(Incident.STREAMS);
+            cluster.awaitHealthy(Incident.STREAMS);
 
             // This change needs a majority, and only two of the three nodes are left, so the witness has voted.
             cluster.crash(standby(incident), "host");
             awaitAlone(cluster);
             incident.awaitRows("rows of the primary alone", load);
             Duration rejoin = incident.start(standby(incident));
-            Figure figure = report(incident, "witness killed, then standby", load, rejoin);
+            FaultMeasurement figure = report(incident, "witness killed, then standby", load, rejoin);
             assertThat(figure.epoch())
                     .as("no failover")
                     .isEqualTo(incident.before().epoch());
@@ -100,7 +100,7 @@ class WitnessIT {
             assertThat(run.exitCode()).as(run.output()).isEqualTo(1);
             assertThat(run.stderr()).contains("refused: ", WITNESS + " is a witness: it has no PostgreSQL");
         }
-        ClusterStatus after = cluster.awaitWhole(Incident.STREAMS);
+        ClusterStatus after = cluster.awaitHealthy(Incident.STREAMS);
         assertThat(after.primary()).contains(incident.primary());
         assertThat(after.epoch()).isEqualTo(incident.before().epoch());
         assertNeverPrimary(WITNESS, incident);
@@ -114,7 +114,7 @@ class WitnessIT {
         try (InsertLoad load = incident.load()) {
             cluster.crashHosts(List.of(incident.primary(), WITNESS));
             try (WritableWatch watch = WritableWatch.on(cluster)) {
-                incident.awaitMoment(NOBODY);
+                incident.awaitDelay(NO_PROMOTION_WAIT);
                 assertThat(watch.count())
                         .as("answers of a writable server without a majority")
                         .isZero();
@@ -143,7 +143,7 @@ class WitnessIT {
             cluster.start(standby(incident));
             cluster.await("two of three, and no primary", Incident.WRITABLE, WitnessIT::hasQuorumAndNoPrimary);
             assertThat(cluster.isWithin(
-                            NOBODY, now -> now.epoch() > incident.before().epoch()))
+                            NO_PROMOTION_WAIT, now -> now.epoch() > incident.before().epoch()))
                     .as("a node becomes primary without the acknowledged rows")
                     .isFalse();
             cluster.start(incident.primary());
@@ -201,9 +201,9 @@ class WitnessIT {
         return now.isQuorum() && now.primary().isEmpty();
     }
 
-    private static Figure report(Incident incident, String fault, InsertLoad load, Duration rejoin)
+    private static FaultMeasurement report(Incident incident, String fault, InsertLoad load, Duration rejoin)
             throws SQLException {
-        Figure figure = incident.report(fault, load, rejoin);
+        FaultMeasurement figure = incident.report(fault, load, rejoin);
         assertNeverPrimary(WITNESS, incident);
         return figure;
     }

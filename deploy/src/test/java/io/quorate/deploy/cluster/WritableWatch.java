@@ -14,7 +14,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class WritableWatch implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(10);
-    private static final Duration END = Duration.ofSeconds(30);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
     private final List<Answer> writable = Collections.synchronizedList(new ArrayList<>());
     private final List<Thread> threads;
@@ -73,7 +73,7 @@ final class WritableWatch implements AutoCloseable {
         isClosed = true;
         for (Thread thread : threads) {
             try {
-                thread.join(END.toMillis());
+                thread.join(STOP_TIMEOUT.toMillis());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

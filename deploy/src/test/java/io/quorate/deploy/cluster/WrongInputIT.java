@@ -44,7 +44,7 @@ class WrongInputIT {
     }
 
     @Test
-    void a_right_file_is_accepted() throws IOException {
+    void a_valid_file_is_accepted() throws IOException {
         ProgramRun run = check(home.yaml(), "--machine");
         assertThat(run.exitCode()).as(run.output()).isZero();
     }
@@ -61,7 +61,7 @@ class WrongInputIT {
                 "peers:         | 'lease: {margin: 100ms}\npeers:' | lease.margin",
                 "peers:         | 'durability: always\npeers:' | durability"
             })
-    void a_wrong_file_is_refused_by_the_name_of_what_is_wrong(String right, String wrong, String name)
+    void an_invalid_file_is_rejected_with_the_name_of_the_invalid_item(String right, String wrong, String name)
             throws IOException {
         String text = home.yaml().replace(right, wrong);
         home.write(text);
@@ -93,13 +93,13 @@ class WrongInputIT {
     }
 
     @Test
-    void a_data_directory_of_somebody_else_is_named_with_its_owner() throws IOException {
+    void a_data_directory_of_another_user_is_reported_with_its_owner() throws IOException {
         String text = home.yaml().replace(home.data().toString(), "/usr/share");
         assertRefused(check(text, "--machine"), PRECONDITION, "postgres.data", "belongs to root");
     }
 
     @Test
-    void endpoints_that_nobody_answers_are_named() {
+    void unreachable_endpoints_are_named() {
         String endpoint = "127.0.0.1:" + home.apiPort(2);
         assertRefused(run("clusterctl", "--endpoints", endpoint, "status"), NO_QUORUM, endpoint);
         assertRefused(run("clusterctl", "--endpoints", endpoint, "switchover", "--yes"), NO_QUORUM, endpoint);
@@ -108,9 +108,9 @@ class WrongInputIT {
         assertRefused(run("clusterctl", "--endpoints", endpoint, "swichover"), USAGE, "swichover");
     }
 
-    private static void assertRefused(ProgramRun run, int exitCode, String... words) {
+    private static void assertRefused(ProgramRun run, int exitCode, String... texts) {
         assertThat(run.exitCode()).as(run.output()).isEqualTo(exitCode);
-        assertThat(run.stderr()).contains(words).doesNotContain("Exception", "\tat ");
+        assertThat(run.stderr()).contains(texts).doesNotContain("Exception", "\tat ");
         assertThat(run.stdout()).isEmpty();
     }
 

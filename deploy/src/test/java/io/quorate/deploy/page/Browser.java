@@ -32,7 +32,7 @@ import org.awaitility.core.ConditionTimeoutException;
 public final class Browser implements AutoCloseable {
     private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
     private static final Path PICTURES = Path.of(System.getProperty("basedir", ""), "target", "page-pictures");
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final List<String> OPTIONS = List.of(
             "--headless",
@@ -50,7 +50,7 @@ public final class Browser implements AutoCloseable {
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final Process driver;
-    private final Thread onExit = new Thread(this::end);
+    private final Thread onExit = new Thread(this::kill);
     private String address;
 
     /** A screen size and color scheme on which a page is checked. */
@@ -111,7 +111,7 @@ public final class Browser implements AutoCloseable {
 
     private void begin(Path program) {
         Awaitility.await("chromedriver listens")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .ignoreException(UncheckedIOException.class)
                 .until(() -> send(request("/status").GET()).path("ready").asBoolean());
         Map<String, Object> wanted = Map.of(
@@ -168,19 +168,19 @@ public final class Browser implements AutoCloseable {
         return String.join("\n", texts(selector));
     }
 
-    public void awaitText(String selector, String words) {
-        await(selector + " says '" + words + "'", () -> text(selector).contains(words));
+    public void awaitText(String selector, String expected) {
+        await(selector + " says '" + expected + "'", () -> text(selector).contains(expected));
     }
 
     /** Waits for the condition, and otherwise fails with the text of the page. */
     public void await(String what, Callable<Boolean> condition) {
         try {
             Awaitility.await(what)
-                    .atMost(PATIENCE)
+                    .atMost(TIMEOUT)
                     .pollInterval(Duration.ofMillis(200))
                     .until(condition);
         } catch (ConditionTimeoutException e) {
-            throw new AssertionError("timed out waiting for: " + what + "\n" + text("body") + "\n" + complaints(), e);
+            throw new AssertionError("timed out waiting for: " + what + "\n" + text("body") + "\n" + consoleErrors(), e);
         }
     }
 
@@ -200,14 +200,14 @@ public final class Browser implements AutoCloseable {
      * Returns the script errors and content security policy violations since the last call. Network errors, such as an
      * agent that does not answer, are ignored.
      */
-    public List<String> complaints() {
-        List<String> complaints = new ArrayList<>();
+    public List<String> consoleErrors() {
+        List<String> consoleErrors = new ArrayList<>();
         for (JsonNode entry : post("/se/log", Map.of("type", "browser"))) {
             if (!entry.path("source").asText().equals("network")) {
-                complaints.add(entry.path("message").asText());
+                consoleErrors.add(entry.path("message").asText());
             }
         }
-        return complaints;
+        return consoleErrors;
     }
 
     public void use(Screen screen) {
@@ -223,7 +223,7 @@ public final class Browser implements AutoCloseable {
      * Asserts on each screen that the page does not overflow horizontally and uses the requested color scheme. Saves a
      * screenshot of each to {@code target/page-pictures}.
      */
-    public void lookOnAllScreens(String name) throws IOException {
+    public void checkOnAllScreens(String name) throws IOException {
         Files.createDirectories(PICTURES);
         for (Screen screen : Screen.values()) {
             use(screen);
@@ -238,7 +238,7 @@ public final class Browser implements AutoCloseable {
                     .asInt();
             assertThat(red < 128 ? "dark" : "light").isEqualTo(screen.scheme);
         }
-        assertThat(complaints()).isEmpty();
+        assertThat(consoleErrors()).isEmpty();
     }
 
     private JsonNode devTools(String command, Map<String, Object> parameters) {
@@ -251,7 +251,7 @@ public final class Browser implements AutoCloseable {
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create(address + path)).timeout(PATIENCE);
+        return HttpRequest.newBuilder(URI.create(address + path)).timeout(TIMEOUT);
     }
 
     private JsonNode send(HttpRequest.Builder request) {
@@ -272,16 +272,16 @@ public final class Browser implements AutoCloseable {
     @Override
     public void close() {
         Runtime.getRuntime().removeShutdownHook(onExit);
-        end();
+        kill();
     }
 
     /** Kills the browser and waits for it to exit, because its directory is removed next. */
-    private void end() {
+    private void kill() {
         List<ProcessHandle> all = Stream.concat(driver.descendants(), Stream.of(driver.toHandle()))
                 .toList();
         all.forEach(ProcessHandle::destroyForcibly);
         Awaitility.await("the browser has exited")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(() -> all.stream()
                         .allMatch(process -> process.info().command().isEmpty()));
     }

@@ -36,7 +36,7 @@ class MonitoringFilesTest {
     }
 
     @Test
-    void rules_and_panels_ask_only_for_metrics_that_there_are() throws IOException {
+    void rules_and_panels_query_only_existing_metrics() throws IOException {
         String manual = Files.readString(MonitoringFiles.DEPLOY.resolve("docs/monitoring.md"));
         List<String> queries = new ArrayList<>(MonitoringFiles.queries());
         MonitoringFiles.rules().forEach(rule -> queries.add(rule.path("expr").asText()));

@@ -36,14 +36,14 @@ class OddPageIT {
 
     @Test
     void markup_in_names_stays_text_and_a_command_is_copied() throws IOException, ListenException {
-        try (MadeUpCluster cluster = new MadeUpCluster(MARKUP);
+        try (FakeCluster cluster = new FakeCluster(MARKUP);
                 Browser browser = Browser.start(directory)) {
             cluster.change(state -> state.change()
                     .pause(new PauseState(PauseState.Kind.PAUSED, 0, MARKUP))
                     .build());
             cluster.decide(List.of(new LoggedDecision(
                     NODE_A, ClusterStates.EPOCH, "O01", "refuses " + MARKUP, List.of(MARKUP), MARKUP, 0)));
-            cluster.says(
+            cluster.updateStatus(
                     NODE_A,
                     it -> it.setHttpUrl("javascript:document.title='run'//").setOperation(MARKUP));
             browser.open(cluster.listen());
@@ -58,14 +58,14 @@ class OddPageIT {
             assertThat(browser.run("return document.title").asText()).endsWith(MARKUP);
             browser.click("#problems button");
             assertThat(browser.clipboard()).isEqualTo("clusterctl resume");
-            browser.lookOnAllScreens("markup");
+            browser.checkOnAllScreens("markup");
         }
     }
 
     @Test
     void all_events_of_fifty_nodes_can_be_read_and_one_stays_open_while_more_come()
             throws IOException, ListenException {
-        try (MadeUpCluster cluster = new MadeUpCluster("fifty");
+        try (FakeCluster cluster = new FakeCluster("fifty");
                 Browser browser = Browser.start(directory)) {
             List<NodeId> nodes = IntStream.rangeClosed(4, 50)
                     .mapToObj(number -> new NodeId("database-in-the-far-west-no-" + number))
@@ -98,26 +98,26 @@ class OddPageIT {
                             .toList());
             assertThat(browser.text("details[open]"))
                     .contains("Rule N50: a primary is recorded", "PostgreSQL is in recovery");
-            browser.lookOnAllScreens("fifty-nodes");
+            browser.checkOnAllScreens("fifty-nodes");
         }
     }
 
     @Test
-    void no_wrong_clock_has_a_part_in_an_age() throws IOException, ListenException {
+    void ages_do_not_depend_on_wrong_clocks() throws IOException, ListenException {
         // Start the browser first, because the oldest event must already exist when the agent starts.
         try (Browser browser = Browser.start(directory);
-                MadeUpCluster cluster = new MadeUpCluster("orders")) {
-            cluster.says(
+                FakeCluster cluster = new FakeCluster("orders")) {
+            cluster.updateStatus(
                     NODE_A,
                     it -> it.setBackups(BackupFigures.newBuilder()
                             .setWanted(true)
                             .setProofAgeMs(Duration.ofHours(5).toMillis())));
             cluster.decide(List.of(follows(NODE_C, NIGHT)));
-            cluster.pass(Duration.ofSeconds(10));
+            cluster.advanceTime(Duration.ofSeconds(10));
             cluster.decide(List.of(
                     follows(NODE_A, Instant.now().plus(YEAR)),
                     follows(NODE_C, Instant.now().minus(YEAR))));
-            cluster.pass(Duration.ofMinutes(3).plusSeconds(5));
+            cluster.advanceTime(Duration.ofMinutes(3).plusSeconds(5));
             browser.runFirst("const right = Date.now; Date.now = () => right() + "
                     + YEAR.multipliedBy(3).toMillis());
             browser.open(cluster.listen());
@@ -128,11 +128,11 @@ class OddPageIT {
             assertThat(browser.text("#backups")).contains("Last proved backup 5 h ago");
             assertThat(browser.text("h1")).isEqualTo("node-a accepts writes");
             assertThat(browser.text("#left")).matches("[0-4]\\.\\d s left");
-            browser.lookOnAllScreens("wrong-clocks");
+            browser.checkOnAllScreens("wrong-clocks");
         }
     }
 
-    private static LoggedDecision follows(NodeId node, Instant told) {
+    private static LoggedDecision follows(NodeId node, Instant time) {
         return new LoggedDecision(
                 node,
                 ClusterStates.EPOCH,
@@ -140,6 +140,6 @@ class OddPageIT {
                 "a primary is recorded and this node is in its line: follow it",
                 List.of("another node holds the lease", "PostgreSQL is in recovery"),
                 "",
-                told.toEpochMilli());
+                time.toEpochMilli());
     }
 }

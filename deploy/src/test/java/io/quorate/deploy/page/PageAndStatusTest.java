@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Shows the same cluster to the web page and to {@code clusterctl}, and checks that both use the shared summaries. */
 class PageAndStatusTest {
-    private final MadeUpCluster cluster = new MadeUpCluster("orders");
+    private final FakeCluster cluster = new FakeCluster("orders");
 
     @AfterEach
     void end() {
@@ -52,7 +52,7 @@ class PageAndStatusTest {
         return Stream.of(
                 situation("healthy", "yes", cluster -> {}),
                 situation("a standby lost", "yes", cluster -> cluster.silence(NODE_C)),
-                situation("a standby behind", "yes", cluster -> cluster.says(NODE_C, it -> it.setLsn(0x100_0000))),
+                situation("a standby behind", "yes", cluster -> cluster.updateStatus(NODE_C, it -> it.setLsn(0x100_0000))),
                 situation(
                         "paused",
                         "yes",
@@ -63,9 +63,9 @@ class PageAndStatusTest {
                         "not_known",
                         cluster -> List.of(NODE_A, NODE_C).forEach(cluster::silence)),
                 situation(
-                        "a lease that ran out", "no", cluster -> cluster.says(NODE_A, it -> it.setLeaseRemainingMs(0))),
+                        "a lease that ran out", "no", cluster -> cluster.updateStatus(NODE_A, it -> it.setLeaseRemainingMs(0))),
                 situation(
-                        "no client admitted", "no", cluster -> cluster.says(NODE_A, it -> it.setAdmitsClients(false))),
+                        "no client admitted", "no", cluster -> cluster.updateStatus(NODE_A, it -> it.setAdmitsClients(false))),
                 situation(
                         "not established",
                         "no",
@@ -75,42 +75,42 @@ class PageAndStatusTest {
                         "a suspected lease",
                         "not_known",
                         cluster -> cluster.change(state -> state.change()
-                                .lease(state.lease().map(Lease::doubted))
+                                .lease(state.lease().map(Lease::suspected))
                                 .build())),
                 situation(
                         "a primary that was not checked yet",
                         "not_known",
                         cluster ->
-                                cluster.says(NODE_A, it -> it.getHealthBuilder().setServerChecked(false))),
+                                cluster.updateStatus(NODE_A, it -> it.getHealthBuilder().setServerChecked(false))),
                 situation(
                         "a primary that refuses writes",
                         "no",
-                        cluster -> cluster.says(
+                        cluster -> cluster.updateStatus(
                                 NODE_A,
                                 it -> it.getHealthBuilder()
                                         .setServerChecked(true)
                                         .addFindingsBuilder()
                                         .setCode("xid_limit")
                                         .setDetail("database app"))),
-                situation("no lease holder", "no", PageAndStatusTest::vacate),
+                situation("no lease holder", "no", PageAndStatusTest::expireLease),
                 situation("strict without standbys", "no", cluster -> {
                     use(cluster, Durability.STRICT);
                     List.of(NODE_B, NODE_C)
-                            .forEach(node -> cluster.says(node, it -> it.setState(NodeState.NODE_STATE_CATCHING_UP)));
+                            .forEach(node -> cluster.updateStatus(node, it -> it.setState(NodeState.NODE_STATE_CATCHING_UP)));
                 }));
     }
 
-    private static Arguments situation(String name, String writes, Consumer<MadeUpCluster> making) {
-        return Arguments.argumentSet(name, writes, making);
+    private static Arguments situation(String name, String writes, Consumer<FakeCluster> setup) {
+        return Arguments.argumentSet(name, writes, setup);
     }
 
-    private static void vacate(MadeUpCluster cluster) {
+    private static void expireLease(FakeCluster cluster) {
         cluster.change(state -> ClusterStates.quorum(ClusterStates.expired()));
-        cluster.says(NODE_A, it -> it.setRole(NodeRole.NODE_ROLE_UNSPECIFIED).setState(NodeState.NODE_STATE_STOPPED));
-        cluster.says(NODE_C, it -> it.addProblems("PostgreSQL does not answer"));
+        cluster.updateStatus(NODE_A, it -> it.setRole(NodeRole.NODE_ROLE_UNSPECIFIED).setState(NodeState.NODE_STATE_STOPPED));
+        cluster.updateStatus(NODE_C, it -> it.addProblems("PostgreSQL does not answer"));
     }
 
-    private static void use(MadeUpCluster cluster, Durability durability) {
+    private static void use(FakeCluster cluster, Durability durability) {
         ClusterSettings usual = ClusterSettings.DEFAULT;
         ClusterSettings settings = new ClusterSettings(
                 usual.leaseDuration(), usual.leaseMargin(), usual.renewalInterval(), durability, 1, 1 << 20);
@@ -119,8 +119,8 @@ class PageAndStatusTest {
 
     @ParameterizedTest
     @MethodSource("situations")
-    void both_tell_the_same_writer_problems_and_nodes(String writes, Consumer<MadeUpCluster> making) {
-        making.accept(cluster);
+    void both_report_the_same_primary_problems_and_nodes(String writes, Consumer<FakeCluster> setup) {
+        setup.accept(cluster);
         JsonNode page = cluster.document("now.json");
         ClusterStatus status = cluster.status();
 
@@ -166,7 +166,7 @@ class PageAndStatusTest {
             ASYNC  | 2          | the lease of node-a expired        | 512 | writes
             ASYNC  | 2          | switchover from node-a to node-b   | 0   | nothing
             """)
-    void both_tell_the_same_loss(Durability durability, long epoch, String reason, long lostBytes, String loss) {
+    void both_report_the_same_data_loss(Durability durability, long epoch, String reason, long lostBytes, String loss) {
         use(cluster, durability);
         Promotion next = new Promotion(
                 new Epoch(epoch),
@@ -196,17 +196,17 @@ class PageAndStatusTest {
     }
 
     @Test
-    void both_count_the_proof_of_a_node_that_is_gone() {
+    void both_count_the_backup_verification_of_an_unreachable_node() {
         BackupFigures.Builder wanted = BackupFigures.newBuilder().setWanted(true);
-        cluster.says(
+        cluster.updateStatus(
                 NODE_A,
                 it -> it.setBackups(wanted.clone().setBackupAgeMs(60_000).setProofAgeMs(900_000)));
-        cluster.says(NODE_C, it -> it.setBackups(wanted.clone().setProofAgeMs(30_000)));
+        cluster.updateStatus(NODE_C, it -> it.setBackups(wanted.clone().setProofAgeMs(30_000)));
         cluster.silence(NODE_C);
         JsonNode page = cluster.document("now.json").path("backups");
         BackupState status = BackupState.of(cluster.status()).orElseThrow();
 
-        assertThat(status.proofAge())
+        assertThat(status.verificationAge())
                 .contains(37_000L)
                 .contains(page.path("proof_age_ms").asLong());
         assertThat(status.backupAge()).contains(page.path("backup_age_ms").asLong());

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.agent.decision.ClusterAction;
 import io.quorate.agent.decision.ClusterRules;
 import io.quorate.agent.observation.CoordinatorView;
-import io.quorate.agent.observation.Hearing;
+import io.quorate.agent.observation.DetectorResult;
 import io.quorate.client.output.Style;
 import io.quorate.client.status.HistoryText;
 import io.quorate.client.status.StatusTable;
@@ -46,7 +46,7 @@ class PromotionCauseTest {
     private static final WalPosition END_OF_WAL = ClusterStates.position("0/3000100");
     private static final Duration LONG_AGO = Duration.ofMinutes(1);
 
-    private final MadeUpCluster cluster = new MadeUpCluster("orders");
+    private final FakeCluster cluster = new FakeCluster("orders");
 
     @AfterEach
     void close() {
@@ -115,7 +115,7 @@ class PromotionCauseTest {
         cluster.change(state -> ClusterStates.quorum(vacant));
         cluster.silence(NODE_A);
         for (NodeId standby : List.of(NODE_B, NODE_C)) {
-            cluster.says(
+            cluster.updateStatus(
                     standby,
                     status -> status.setState(NodeState.NODE_STATE_CATCHING_UP)
                             .clearUpstream()
@@ -134,7 +134,7 @@ class PromotionCauseTest {
                 LONG_AGO,
                 Duration.ZERO,
                 LONG_AGO,
-                Hearing.NONE,
+                DetectorResult.NONE,
                 false);
         assertThat(ClusterRules.decide(view).action())
                 .isInstanceOfSatisfying(ClusterAction.Propose.class, grant -> apply(grant.command()));

@@ -43,7 +43,7 @@ class TidyChecksTest {
                 "class A {\n  static {\n\n\n  }\n}",
                 "class A {\n  Object o = new Object() {\n  public String toString() {\n\n  return null;\n  }\n };\n}"
             })
-    void whatever_has_a_body_is_measured(String text) {
+    void measures_constructors_initializers_and_anonymous_class_methods(String text) {
         assertThat(findings(new MethodLength(3), file(MAIN + "A.java", text))).hasSize(1);
     }
 
@@ -63,7 +63,7 @@ class TidyChecksTest {
     }
 
     @Test
-    void a_foreign_name_is_allowed_as_it_is_and_no_further() {
+    void a_third_party_name_is_allowed_only_in_its_exact_form() {
         String word = words().findFirst().orElseThrow();
         String server = "post" + word;
         Check check = new BannedWords(List.of(word), List.of(server, "Post" + word, server + ".pid"));
@@ -77,7 +77,7 @@ class TidyChecksTest {
     }
 
     @Test
-    void banned_words_are_looked_for_in_scripts_without_an_ending_and_in_names_of_files() {
+    void detects_banned_words_in_scripts_without_an_extension_and_in_file_names() {
         String word = words().findFirst().orElseThrow();
         assertThat(findings(TidyTest.bannedWords(), file("deploy/up", "#!/bin/sh\n" + word)))
                 .hasSize(1);
@@ -87,7 +87,7 @@ class TidyChecksTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"'kill'", "'/bin/kill'", "'/usr/bin/ps'"})
-    void a_program_that_a_bare_machine_lacks_is_noticed(String program) {
+    void reports_a_program_that_a_minimal_installation_lacks(String program) {
         String call = "class A { Object a = List.of(\n" + program.replace('\'', '"') + "); }";
         assertThat(findings(new AbsentPrograms(), file("x/src/test/java/p/A.java", call)))
                 .extracting(Finding::line)
@@ -97,15 +97,15 @@ class TidyChecksTest {
     }
 
     @Test
-    void a_package_without_its_page_is_noticed() {
+    void reports_a_package_without_documentation() {
         SourceFile type = file(MAIN + "A.java", "");
         SourceFile test = file("x/src/test/java/p/ATest.java", "");
-        SourceFile page = file(MAIN + "package-info.java", "/** What. */ @NullMarked package p;");
+        SourceFile packageInfo = file(MAIN + "package-info.java", "/** What. */ @NullMarked package p;");
         assertThat(findings(new PackageInfo(), type, test)).hasSize(1);
-        assertThat(findings(new PackageInfo(), type, test, page)).isEmpty();
-        assertThat(findings(new PackageInfo(), type, file(page.path(), "package p;")))
+        assertThat(findings(new PackageInfo(), type, test, packageInfo)).isEmpty();
+        assertThat(findings(new PackageInfo(), type, file(packageInfo.path(), "package p;")))
                 .hasSize(1);
-        assertThat(findings(new PackageInfo(), file("y/src/main/java/p/A.java", ""), page))
+        assertThat(findings(new PackageInfo(), file("y/src/main/java/p/A.java", ""), packageInfo))
                 .as("the package-info.java of another module")
                 .hasSize(1);
     }
@@ -142,7 +142,7 @@ class TidyChecksTest {
                 "`[x](b.md)`",
                 "```\n[x](b.md)\n```"
             })
-    void a_link_that_leads_somewhere_is_not(String text) {
+    void accepts_a_valid_link(String text) {
         assertThat(findings(new MarkdownLinks(), readme(), file("docs/a.md", text)))
                 .isEmpty();
     }

@@ -36,22 +36,22 @@ class TidyTest {
     }
 
     @Test
-    void the_glossary_is_the_language() {
+    void no_banned_word_is_used() {
         assertTidy(bannedWords());
     }
 
     @Test
-    void every_package_is_explained() {
+    void every_package_is_documented() {
         assertTidy(new PackageInfo());
     }
 
     @Test
-    void links_lead_somewhere() {
+    void markdown_links_are_valid() {
         assertTidy(new MarkdownLinks());
     }
 
     @Test
-    void no_program_is_run_that_a_bare_machine_lacks() {
+    void no_program_is_run_that_a_minimal_installation_lacks() {
         assertTidy(new AbsentPrograms());
     }
 

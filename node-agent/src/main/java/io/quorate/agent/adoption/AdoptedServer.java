@@ -2,7 +2,7 @@ package io.quorate.agent.adoption;
 
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsRules;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.common.ProblemCode;
@@ -31,21 +31,21 @@ public final class AdoptedServer {
             + " ORDER BY slot_name";
 
     /** The interval between two examinations of a data directory in which no server is running. */
-    private static final Duration PAUSE = Duration.ofSeconds(2);
+    private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(2);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Supplier<Optional<String>> preflight;
-    private final BooleanSupplier isServerThere;
+    private final BooleanSupplier isServerRunning;
     private volatile Optional<String> obstacle = Optional.empty();
     private volatile boolean isNew;
     private boolean isExamined;
     private long examinedAt;
 
-    public AdoptedServer(ServerContext on, Supplier<Optional<String>> preflight, BooleanSupplier isServerThere) {
-        this.on = on;
+    public AdoptedServer(ServerContext context, Supplier<Optional<String>> preflight, BooleanSupplier isServerRunning) {
+        this.context = context;
         this.preflight = preflight;
-        this.isServerThere = isServerThere;
-        look();
+        this.isServerRunning = isServerRunning;
+        check();
     }
 
     /**
@@ -53,23 +53,23 @@ public final class AdoptedServer {
      * server running on it may stop. Blocks while the data is examined, which happens when it is first seen, and again
      * while adoption is prevented and no server is running there.
      */
-    public synchronized void look() {
-        boolean isBrought = !on.rejoin().isUnderWay()
-                && DataDirectoryLook.majorVersion(on.files().data()).isPresent()
-                && Files.notExists(on.files().config());
-        Optional<String> present = isBrought ? obstacle : Optional.empty();
-        if (isBrought && (!isExamined || (present.isPresent() && isDue()))) {
+    public synchronized void check() {
+        boolean hasExistingData = !context.rejoin().isUnderWay()
+                && DataDirectoryProbe.majorVersion(context.files().data()).isPresent()
+                && Files.notExists(context.files().config());
+        Optional<String> present = hasExistingData ? obstacle : Optional.empty();
+        if (hasExistingData && (!isExamined || (present.isPresent() && isDue()))) {
             present = preflight.get();
             examinedAt = System.nanoTime();
         }
-        isExamined = isBrought;
+        isExamined = hasExistingData;
         // Update in this order. Otherwise there would be a moment in which nothing prevents a bootstrap.
-        isNew = isBrought && present.isEmpty();
+        isNew = hasExistingData && present.isEmpty();
         obstacle = present;
     }
 
     private boolean isDue() {
-        return System.nanoTime() - examinedAt >= PAUSE.toNanos() && !isServerThere.getAsBoolean();
+        return System.nanoTime() - examinedAt >= RECHECK_INTERVAL.toNanos() && !isServerRunning.getAsBoolean();
     }
 
     /** Returns the reason why a cluster must not be created from this data, as of the last check. */
@@ -89,28 +89,28 @@ public final class AdoptedServer {
      * Returns the settings from the server's files, and stores the names of its replication slots. Must be called
      * before the agent first starts the server.
      *
-     * @param ofAll the cluster-wide settings that an operator has already made, which take precedence
+     * @param clusterWide the cluster-wide settings that an operator has already made, which take precedence
      * @throws IOException if a file cannot be read; the message names the file
      */
-    public AdoptedSettings settings(PostgresSettings ofAll) throws IOException {
-        AdoptedSettings adopted = AdoptedSettings.read(on, ofAll);
-        List<String> slots = AdoptedSettings.slots(on.files());
+    public AdoptedSettings settings(PostgresSettings clusterWide) throws IOException {
+        AdoptedSettings adopted = AdoptedSettings.read(context, clusterWide);
+        List<String> slots = AdoptedSettings.slots(context.files());
         if (!slots.isEmpty()) {
-            on.writer().makeDirectory(on.files().state());
-            on.writer().write(on.files().formerSlots(), String.join("\n", slots) + "\n");
+            context.writer().makeDirectory(context.files().state());
+            context.writer().write(context.files().formerSlots(), String.join("\n", slots) + "\n");
         }
         return adopted;
     }
 
     /** Shows the settings that were not adopted in this node's status, for a limited time. */
-    public void tell(List<String> left) {
-        left.forEach(text ->
-                on.problems().noteForAWhile(ProblemCode.SETTING_NOT_ADOPTED.remark("not adopted as a cluster-wide setting: " + text)));
+    public void reportSkipped(List<String> skipped) {
+        skipped.forEach(text ->
+                context.problems().noteTemporarily(ProblemCode.SETTING_NOT_ADOPTED.remark("not adopted as a cluster-wide setting: " + text)));
     }
 
     /** Returns true if some of the adopted server's slots are not recorded yet. */
     public boolean hasSlots() {
-        return Files.exists(on.files().formerSlots());
+        return Files.exists(context.files().formerSlots());
     }
 
     /**
@@ -119,10 +119,10 @@ public final class AdoptedServer {
      *
      * @return empty while the server cannot be queried
      */
-    public Optional<PostgresSettings> withSlots(PostgresSettings ofAll, Duration limit) throws IOException {
-        Path names = on.files().formerSlots();
-        List<PermanentSlot> slots = new ArrayList<>(ofAll.slots());
-        try (ServerSession session = on.sessions().open(Deadline.in(limit))) {
+    public Optional<PostgresSettings> withSlots(PostgresSettings clusterWide, Duration limit) throws IOException {
+        Path names = context.files().formerSlots();
+        List<PermanentSlot> slots = new ArrayList<>(clusterWide.slots());
+        try (ServerSession session = context.sessions().open(Deadline.in(limit))) {
             for (List<Optional<String>> row :
                     session.rows(SLOTS, Files.readString(names).strip().replace('\n', ' '))) {
                 PermanentSlot slot = new PermanentSlot(
@@ -134,23 +134,23 @@ public final class AdoptedServer {
         } catch (SQLException isDown) {
             return Optional.empty();
         }
-        return Optional.of(fitting(ofAll.withSlots(slots)));
+        return Optional.of(withoutFeedbackParameter(clusterWide.withSlots(slots)));
     }
 
     /**
      * Returns the slots that the server had before adoption and that are missing from these settings, because a
      * switchover came first or they were already lost.
      */
-    public List<String> lostSlots(PostgresSettings ofAll) throws IOException {
-        List<String> kept = ofAll.slots().stream().map(PermanentSlot::name).toList();
-        return Files.readString(on.files().formerSlots())
+    public List<String> lostSlots(PostgresSettings clusterWide) throws IOException {
+        List<String> kept = clusterWide.slots().stream().map(PermanentSlot::name).toList();
+        return Files.readString(context.files().formerSlots())
                 .lines()
                 .filter(name -> !name.isBlank() && !kept.contains(name))
                 .toList();
     }
 
     /** Removes hot_standby_feedback if there are logical slots, because it is then always on. */
-    private static PostgresSettings fitting(PostgresSettings settings) {
+    private static PostgresSettings withoutFeedbackParameter(PostgresSettings settings) {
         TreeMap<String, String> parameters = new TreeMap<>(settings.parameters());
         if (settings.hasLogicalSlots()) {
             parameters.remove(SettingsRules.FEEDBACK);
@@ -160,6 +160,6 @@ public final class AdoptedServer {
 
     /** Deletes the stored slot names, once the slots have become cluster-wide or cannot become so. */
     public void forgetSlots() throws IOException {
-        on.writer().delete(on.files().formerSlots());
+        context.writer().delete(context.files().formerSlots());
     }
 }

@@ -2,7 +2,7 @@ package io.quorate.agent.adoption;
 
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ConfigTree;
-import io.quorate.agent.postgres.config.FormerFiles;
+import io.quorate.agent.postgres.config.PreviousConfigFiles;
 import io.quorate.agent.postgres.config.HbaText;
 import io.quorate.agent.postgres.config.OwnedSettings;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -31,17 +31,17 @@ import java.util.stream.Stream;
  * data. It is read from files only, and from the same files before and during the adoption.
  *
  * @param settings the cluster-wide settings
- * @param places the source location of each parameter, by name
- * @param left the settings that are not adopted, each with the reason but without its value, which may be secret
+ * @param sources the source location of each parameter, by name
+ * @param skipped the settings that are not adopted, each with the reason but without its value, which may be secret
  * @param obstacles the reasons why the server cannot be adopted as it is
  */
 public record AdoptedSettings(
-        PostgresSettings settings, Map<String, String> places, List<String> left, List<String> obstacles) {
+        PostgresSettings settings, Map<String, String> sources, List<String> skipped, List<String> obstacles) {
     /**
      * The parameters that name paths private to one server. On another host, the same paths may belong to a different
      * server.
      */
-    private static final Set<String> OF_THIS_HOST = Set.of("external_pid_file", "stats_temp_directory");
+    private static final Set<String> HOST_SPECIFIC_PARAMETERS = Set.of("external_pid_file", "stats_temp_directory");
 
     private static final String SECRET =
             "the value appears to be a secret, which every user who can read the cluster-wide settings would see, so it applies to this node only." + " Add it to postgresql.user.conf on every other node as well, because the next primary needs it";
@@ -56,36 +56,36 @@ public record AdoptedSettings(
     /**
      * Reads the configuration of the server that is being adopted.
      *
-     * @param ofAll the cluster-wide settings that an operator has already made, which take precedence
+     * @param clusterWide the cluster-wide settings that an operator has already made, which take precedence
      * @throws IOException if a file cannot be read; the message names the file
      */
-    static AdoptedSettings read(ServerContext on, PostgresSettings ofAll) throws IOException {
+    static AdoptedSettings read(ServerContext context, PostgresSettings clusterWide) throws IOException {
         try {
-            return readAll(on, ofAll);
+            return readAll(context, clusterWide);
         } catch (IllegalArgumentException tooLong) {
-            throw new IOException(config(on) + ": " + tooLong.getMessage(), tooLong);
+            throw new IOException(config(context) + ": " + tooLong.getMessage(), tooLong);
         }
     }
 
-    private static AdoptedSettings readAll(ServerContext on, PostgresSettings ofAll) throws IOException {
-        Path copy = on.files().settingsCopy();
-        PostgresSettings earlier = joined(ofAll, SettingsCopy.read(copy).orElse(PostgresSettings.NONE));
-        UserFiles.requireLines(config(on));
+    private static AdoptedSettings readAll(ServerContext context, PostgresSettings clusterWide) throws IOException {
+        Path copy = context.files().settingsCopy();
+        PostgresSettings earlier = merge(clusterWide, SettingsCopy.read(copy).orElse(PostgresSettings.NONE));
+        UserFiles.requireLines(config(context));
         Draft draft = new Draft(earlier);
-        lines(on).forEach(draft::take);
+        lines(context).forEach(draft::take);
         earlier.parameters()
                 .forEach((name, value) -> draft.put(
-                        name, value, ofAll.parameters().containsKey(name) ? "cluster-wide setting" : copy.toString()));
-        int slots = slots(on.files()).size() + earlier.slots().size();
+                        name, value, clusterWide.parameters().containsKey(name) ? "cluster-wide setting" : copy.toString()));
+        int slots = slots(context.files()).size() + earlier.slots().size();
         if (slots > 0) {
-            draft.makeRoomFor(slots);
+            draft.ensureSlotCapacity(slots);
         }
-        draft.leaveRefused();
-        return draft.with(AdoptedLines.read(on, earlier), on.settings().userHba());
+        draft.skipDisallowed();
+        return draft.with(AdoptedHbaRules.read(context, earlier), context.settings().userHba());
     }
 
     /** Merges two sets of settings. The first takes precedence. */
-    private static PostgresSettings joined(PostgresSettings first, PostgresSettings second) {
+    private static PostgresSettings merge(PostgresSettings first, PostgresSettings second) {
         Map<String, String> parameters = new TreeMap<>(second.parameters());
         parameters.putAll(first.parameters());
         Map<String, PermanentSlot> slots = new TreeMap<>();
@@ -105,12 +105,12 @@ public record AdoptedSettings(
      * Returns the configuration lines in increasing order of precedence. If this node's own file exists, it overrides
      * the command line, because its author has seen the command line.
      */
-    private static List<ConfigTree.Line> lines(ServerContext on) throws IOException {
-        List<ConfigTree.Line> options = new FormerFiles(on.files()).options();
-        boolean isOwn = Files.exists(on.settings().userConfig());
+    private static List<ConfigTree.Line> lines(ServerContext context) throws IOException {
+        List<ConfigTree.Line> options = new PreviousConfigFiles(context.files()).options();
+        boolean isOwn = Files.exists(context.settings().userConfig());
         List<ConfigTree.Line> lines = new ArrayList<>(isOwn ? options : List.of());
-        lines.addAll(ConfigTree.linesOf(config(on)));
-        lines.addAll(ConfigTree.linesOf(on.files().data().resolve(ServerFiles.AUTO_CONFIG)));
+        lines.addAll(ConfigTree.linesOf(config(context)));
+        lines.addAll(ConfigTree.linesOf(context.files().data().resolve(ServerFiles.AUTO_CONFIG)));
         lines.addAll(isOwn ? List.of() : options);
         return lines;
     }
@@ -120,14 +120,14 @@ public record AdoptedSettings(
      *
      * @throws IOException if the server's previous file cannot be determined
      */
-    static Path config(ServerContext on) throws IOException {
-        Path own = on.settings().userConfig();
+    static Path config(ServerContext context) throws IOException {
+        Path own = context.settings().userConfig();
         if (Files.exists(own)) {
             return own;
         }
-        FormerFiles.Source former = new FormerFiles(on.files()).config();
-        if (!former.doubt().isEmpty()) {
-            throw new IOException(former.doubt() + ". Alternatively, copy the server's configuration to " + own);
+        PreviousConfigFiles.Source former = new PreviousConfigFiles(context.files()).config();
+        if (!former.uncertainty().isEmpty()) {
+            throw new IOException(former.uncertainty() + ". Alternatively, copy the server's configuration to " + own);
         }
         return former.file();
     }
@@ -150,8 +150,8 @@ public record AdoptedSettings(
     private static final class Draft {
         private final PostgresSettings earlier;
         private final Map<String, String> parameters = new TreeMap<>();
-        private final Map<String, String> places = new TreeMap<>();
-        private final Map<String, String> left = new TreeMap<>();
+        private final Map<String, String> sources = new TreeMap<>();
+        private final Map<String, String> skipped = new TreeMap<>();
 
         Draft(PostgresSettings earlier) {
             this.earlier = earlier;
@@ -164,16 +164,16 @@ public record AdoptedSettings(
                 return;
             }
             put(name, RawText.readable(raw), line.file() + ":" + line.number());
-            if (OF_THIS_HOST.contains(name)) {
-                leave(name, "the value is a path specific to this host, so it applies to this node only");
-            } else if (!RawText.isUtf8(raw) || !isForm(name, RawText.readable(raw))) {
-                leave(name, "the value is not plain UTF-8 text, as cluster-wide settings must be, so it applies to this node only");
+            if (HOST_SPECIFIC_PARAMETERS.contains(name)) {
+                skip(name, "the value is a path specific to this host, so it applies to this node only");
+            } else if (!RawText.isUtf8(raw) || !isValidParameter(name, RawText.readable(raw))) {
+                skip(name, "the value is not plain UTF-8 text, as cluster-wide settings must be, so it applies to this node only");
             } else if (!OwnedSettings.includes(name) && LikelySecrets.isParameter(name, RawText.readable(raw))) {
-                leave(name, SECRET);
+                skip(name, SECRET);
             }
         }
 
-        private static boolean isForm(String name, String value) {
+        private static boolean isValidParameter(String name, String value) {
             try {
                 return !new PostgresSettings(Map.of(name, value), List.of(), List.of())
                         .parameters()
@@ -183,22 +183,22 @@ public record AdoptedSettings(
             }
         }
 
-        void put(String name, String value, String place) {
-            left.remove(name);
+        void put(String name, String value, String source) {
+            skipped.remove(name);
             parameters.put(name, value);
-            places.put(name, place);
+            sources.put(name, source);
         }
 
-        private void leave(String name, String reason) {
-            left.put(name, name + " (" + places.get(name) + "): " + reason);
+        private void skip(String name, String reason) {
+            skipped.put(name, name + " (" + sources.get(name) + "): " + reason);
             parameters.remove(name);
-            places.remove(name);
+            sources.remove(name);
         }
 
-        void makeRoomFor(int slots) {
+        void ensureSlotCapacity(int slots) {
             int least = SettingsRules.OWN_SLOTS + slots;
             String configured = Optional.ofNullable(parameters.get(SLOTS))
-                    .or(() -> SettingsRules.instead(SLOTS))
+                    .or(() -> SettingsRules.replacementValue(SLOTS))
                     .orElse("");
             if (configured.matches("[0-9]{1,9}") && Integer.parseInt(configured) < least) {
                 put(SLOTS, String.valueOf(least), "raised for " + slots + " existing slots and for the slots of the nodes");
@@ -209,16 +209,16 @@ public record AdoptedSettings(
          * Removes the parameters that are not allowed, one at a time, because a rule may involve several. A value that
          * is only too low is replaced by a sufficient one.
          */
-        void leaveRefused() {
+        void skipDisallowed() {
             Optional<SettingsRules.Refusal> refusal = refusal();
             while (refusal.isPresent()) {
                 String name = refusal.get().parameter().orElseThrow();
-                boolean isFirst = !left.containsKey(name);
+                boolean isFirst = !skipped.containsKey(name);
                 // The entry starts with the name already.
-                leave(name, refusal.get().text().replaceFirst("^" + Pattern.quote(name + " "), ""));
-                SettingsRules.instead(name).filter(unused -> isFirst).ifPresent(enough -> {
+                skip(name, refusal.get().text().replaceFirst("^" + Pattern.quote(name + " "), ""));
+                SettingsRules.replacementValue(name).filter(unused -> isFirst).ifPresent(enough -> {
                     parameters.put(name, enough);
-                    places.put(name, "replaces a value that is not allowed on any node");
+                    sources.put(name, "replaces a value that is not allowed on any node");
                 });
                 refusal = refusal();
             }
@@ -241,9 +241,9 @@ public record AdoptedSettings(
          * @param own this node's own pg_hba.conf file; if it exists, rules that cannot be adopted do not prevent the
          *     adoption
          */
-        AdoptedSettings with(AdoptedLines lines, Path own) {
-            List<String> behind = new ArrayList<>(left.values());
-            behind.addAll(lines.left());
+        AdoptedSettings with(AdoptedHbaRules lines, Path own) {
+            List<String> notAdopted = new ArrayList<>(skipped.values());
+            notAdopted.addAll(lines.skipped());
             List<String> obstacles = new ArrayList<>(lines.obstacles());
             PostgresSettings settings = with(List.of(), lines.ident());
             try {
@@ -252,18 +252,18 @@ public record AdoptedSettings(
                 obstacles.add(lines.file() + ": " + tooLong.getMessage());
             }
             if (obstacles.isEmpty()) {
-                return new AdoptedSettings(settings, places, behind, List.of());
+                return new AdoptedSettings(settings, sources, notAdopted, List.of());
             }
             String reasons = shortened(obstacles);
             if (Files.exists(own)) {
-                behind.add(own + " applies to this node only, and every other node needs the same file: " + reasons);
+                notAdopted.add(own + " applies to this node only, and every other node needs the same file: " + reasons);
                 return new AdoptedSettings(
-                        with(List.of(HbaText.EACH_ITS_OWN), lines.ident()), places, behind, List.of());
+                        with(List.of(HbaText.PER_NODE_RULES_MARKER), lines.ident()), sources, notAdopted, List.of());
             }
             return new AdoptedSettings(
                     settings,
-                    places,
-                    behind,
+                    sources,
+                    notAdopted,
                     List.of(reasons + ". Correct this, or copy the pg_hba.conf rules to " + own + " on each node"));
         }
 

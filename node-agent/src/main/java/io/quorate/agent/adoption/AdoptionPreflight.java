@@ -4,12 +4,12 @@ import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.ServerEnd;
+import io.quorate.agent.postgres.config.ServerExitCheck;
 import io.quorate.agent.postgres.datadir.ControlData;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
-import io.quorate.agent.postgres.rejoin.DirectoryPlaces;
+import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -20,10 +20,10 @@ import java.util.Optional;
 
 /** Examines an existing, stopped data directory before Quorate adopts it. Nothing is changed. */
 public final class AdoptionPreflight {
-    private final ServerContext on;
+    private final ServerContext context;
 
     public AdoptionPreflight(ServerConfig settings, ServerAccount account, ServerProcesses processes) {
-        this.on = ServerContext.of(settings, account, processes);
+        this.context = ServerContext.of(settings, account, processes);
     }
 
     /**
@@ -33,18 +33,18 @@ public final class AdoptionPreflight {
     public AdoptionReport check(Duration deadline) {
         AdoptionReport.Draft draft = new AdoptionReport.Draft();
         try {
-            if (isWhole(draft)) {
+            if (isComplete(draft)) {
                 Deadline limit = Deadline.in(deadline);
                 boolean isRunning = checkServer(draft, limit);
                 checkOwner(draft, limit);
                 checkRecovery(draft);
-                ControlData control = on.programs().controlData(on.files().data(), limit);
+                ControlData control = context.programs().controlData(context.files().data(), limit);
                 if (!isRunning) {
                     checkShutdown(draft, control);
                 }
                 checkControlData(draft, control);
-                checkPlaces(draft);
-                new ConfigurationPreflight(on).check(draft, limit);
+                checkPaths(draft);
+                new ConfigurationPreflight(context).check(draft, limit);
             }
         } catch (IOException | OperationFailed e) {
             draft.refuse("could not examine the data directory: " + e.getMessage());
@@ -55,14 +55,14 @@ public final class AdoptionPreflight {
         return draft.report();
     }
 
-    private boolean isWhole(AdoptionReport.Draft draft) throws IOException {
-        Path data = on.files().data();
-        if (on.rejoin().isUnderWay()) {
-            draft.refuse("an operation on " + data + " has not finished: " + on.rejoin().operation().orElse("?"));
+    private boolean isComplete(AdoptionReport.Draft draft) throws IOException {
+        Path data = context.files().data();
+        if (context.rejoin().isUnderWay()) {
+            draft.refuse("an operation on " + data + " has not finished: " + context.rejoin().operation().orElse("?"));
             return false;
         }
-        if (DataDirectoryLook.majorVersion(data).isEmpty()
-                || Files.notExists(on.files().control())) {
+        if (DataDirectoryProbe.majorVersion(data).isEmpty()
+                || Files.notExists(context.files().control())) {
             draft.refuse(data + " is not a PostgreSQL data directory (PG_VERSION or global/pg_control is missing)");
             return false;
         }
@@ -72,23 +72,23 @@ public final class AdoptionPreflight {
     /** Checks the version and that no server is running. Returns true if a server is running in the data directory. */
     private boolean checkServer(AdoptionReport.Draft draft, Deadline deadline)
             throws OperationFailed, InterruptedException {
-        List<Long> running = new ServerEnd(on).running(deadline);
+        List<Long> running = new ServerExitCheck(context).running(deadline);
         if (!running.isEmpty()) {
-            draft.refuse("a server is running in " + on.files().data() + " (processes " + running + "); stop it with pg_ctl stop -m fast, and disable the service that starts it");
+            draft.refuse("a server is running in " + context.files().data() + " (processes " + running + "); stop it with pg_ctl stop -m fast, and disable the service that starts it");
         }
-        String version = on.programs().version(deadline);
-        Optional<Integer> major = DataDirectoryLook.majorVersion(on.files().data());
+        String version = context.programs().version(deadline);
+        Optional<Integer> major = DataDirectoryProbe.majorVersion(context.files().data());
         // A prerelease version has no dot, as in 19beta1.
         if (!version.matches(major.orElseThrow() + "\\D.*")) {
-            draft.refuse("the data directory is for PostgreSQL " + major.get() + ", but the programs in " + on.settings().binaries() + " are version " + version);
+            draft.refuse("the data directory is for PostgreSQL " + major.get() + ", but the programs in " + context.settings().binaries() + " are version " + version);
         }
         return !running.isEmpty();
     }
 
     private void checkOwner(AdoptionReport.Draft draft, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        String owner = String.valueOf(Files.getAttribute(on.files().data(), "unix:uid"));
-        String user = on.programs().osUserId(deadline);
+        String owner = String.valueOf(Files.getAttribute(context.files().data(), "unix:uid"));
+        String user = context.programs().osUserId(deadline);
         if (!owner.equals(user)) {
             draft.refuse("the data directory is owned by UID " + owner + ", but PostgreSQL will run as UID " + user + "; both must be the same");
         }
@@ -96,15 +96,15 @@ public final class AdoptionPreflight {
 
     private void checkRecovery(AdoptionReport.Draft draft) {
         for (String name : List.of("standby.signal", "recovery.signal")) {
-            if (Files.isRegularFile(on.files().data().resolve(name), LinkOption.NOFOLLOW_LINKS)) {
+            if (Files.isRegularFile(context.files().data().resolve(name), LinkOption.NOFOLLOW_LINKS)) {
                 draft.refuse(
                         "file " + name + " indicates a standby or an unfinished recovery; adopt the primary instead");
             }
         }
-        if (Files.exists(on.files().data().resolve("backup_label"))) {
+        if (Files.exists(context.files().data().resolve("backup_label"))) {
             draft.refuse("file backup_label indicates a restored backup that has never been started; start the server once" + " and stop it");
         }
-        if (on.fence().stands()) {
+        if (context.fence().isRaised()) {
             draft.warn("the standing fence is already in place: Quorate has managed this data directory before");
         } else {
             draft.change("the standing fence is added to the data directory: a manually started server is read-only" + " until the directory is detached from Quorate");
@@ -131,15 +131,15 @@ public final class AdoptionPreflight {
         draft.warn("unlogged tables are emptied by every restart, because every start goes through recovery");
     }
 
-    private void checkPlaces(AdoptionReport.Draft draft) throws IOException {
-        if (!DataDirectoryLook.isEmpty(on.files().data().resolve("pg_tblspc"))) {
+    private void checkPaths(AdoptionReport.Draft draft) throws IOException {
+        if (!DataDirectoryProbe.isEmpty(context.files().data().resolve("pg_tblspc"))) {
             draft.warn("the server has tablespaces: a clone creates them at the same paths, which must be free on every node");
         }
-        if (Files.isSymbolicLink(on.files().wal())) {
+        if (Files.isSymbolicLink(context.files().wal())) {
             draft.warn("pg_wal is a symbolic link: a clone keeps its WAL inside the data directory instead");
         }
         try {
-            new DirectoryPlaces(on).requireRenamable();
+            new DataDirectorySwap(context).requireRenamable();
         } catch (OperationFailed e) {
             draft.warn("this node's data directory cannot be replaced by a clone: " + e.getMessage());
         }

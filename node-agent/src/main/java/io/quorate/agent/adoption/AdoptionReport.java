@@ -7,16 +7,16 @@ import java.util.List;
  * Describes the consequences of adopting an existing data directory.
  *
  * @param shared the settings of this server that become cluster-wide
- * @param left the settings that do not, each with the reason
+ * @param skipped the settings that do not, each with the reason
  * @param changes what will be different under Quorate
  * @param warnings conditions that do not prevent the adoption, but that the operator should know about
  * @param refusals problems that must be fixed first; empty if the directory can be adopted
  */
 public record AdoptionReport(
-        List<String> shared, List<String> left, List<String> changes, List<String> warnings, List<String> refusals) {
+        List<String> shared, List<String> skipped, List<String> changes, List<String> warnings, List<String> refusals) {
     public AdoptionReport {
         shared = List.copyOf(shared);
-        left = List.copyOf(left);
+        skipped = List.copyOf(skipped);
         changes = List.copyOf(changes);
         warnings = List.copyOf(warnings);
         refusals = List.copyOf(refusals);
@@ -29,7 +29,7 @@ public record AdoptionReport(
     /** Collects the entries of a report. */
     static final class Draft {
         private final List<String> shared = new ArrayList<>();
-        private final List<String> left = new ArrayList<>();
+        private final List<String> skipped = new ArrayList<>();
         private final List<String> changes = new ArrayList<>();
         private final List<String> warnings = new ArrayList<>();
         private final List<String> refusals = new ArrayList<>();
@@ -38,8 +38,8 @@ public record AdoptionReport(
             shared.add(text);
         }
 
-        void leave(String text) {
-            left.add(text);
+        void skip(String text) {
+            skipped.add(text);
         }
 
         void change(String text) {
@@ -55,7 +55,7 @@ public record AdoptionReport(
         }
 
         AdoptionReport report() {
-            return new AdoptionReport(shared, left, changes, warnings, refusals);
+            return new AdoptionReport(shared, skipped, changes, warnings, refusals);
         }
     }
 }

@@ -3,7 +3,7 @@ package io.quorate.agent.adoption;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.config.ConfigTree;
-import io.quorate.agent.postgres.config.FormerFiles;
+import io.quorate.agent.postgres.config.PreviousConfigFiles;
 import io.quorate.agent.postgres.config.OwnedSettings;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -21,27 +21,27 @@ import java.util.List;
 final class ConfigurationPreflight {
     private static final String ABSOLUTE_PATH = ".*(^|[^\\w.])/\\w.*";
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    ConfigurationPreflight(ServerContext on) {
-        this.on = on;
+    ConfigurationPreflight(ServerContext context) {
+        this.context = context;
     }
 
     void check(AdoptionReport.Draft draft, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        ServerConfig settings = on.settings();
+        ServerConfig settings = context.settings();
         draft.change("the server listens on " + settings.host() + ":" + settings.port() + " and on a private socket in "
-                + on.files().socketDirectory() + "; applications connect by TCP");
-        FormerFiles former = new FormerFiles(on.files());
+                + context.files().socketDirectory() + "; applications connect by TCP");
+        PreviousConfigFiles former = new PreviousConfigFiles(context.files());
         checkSource(draft, settings.userConfig(), former.config());
         checkSource(draft, settings.userHba(), former.hba());
         checkFiles(draft, former.config().file(), deadline);
-        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+        AdoptedSettings adopted = AdoptedSettings.read(context, PostgresSettings.NONE);
         adopted.obstacles().forEach(draft::refuse);
-        adopted.left().forEach(draft::leave);
-        tellParameters(draft, adopted);
-        tellClients(draft, adopted.settings().hbaLines());
-        tellSlots(draft, adopted.settings());
+        adopted.skipped().forEach(draft::skip);
+        reportParameters(draft, adopted);
+        reportHbaRules(draft, adopted.settings().hbaLines());
+        reportMappingsAndSlots(draft, adopted.settings());
         draft.change("role " + UpstreamConfig.REPLICATION_ROLE + " is created (LOGIN, REPLICATION, and access to the four functions" + " that pg_rewind calls); if it exists, its password and attributes are set, and Quorate maintains them");
         draft.change(
                 "role " + ServerSessions.AGENT_ROLE + " is created (SUPERUSER, LOGIN); the agent uses it when role " + settings.superuser() + " is rejected, and no other client can log in with it");
@@ -52,12 +52,12 @@ final class ConfigurationPreflight {
         draft.warn("role " + settings.superuser() + " must be a superuser on this server, and database " + UpstreamConfig.DATABASE + " must exist");
     }
 
-    private static void checkSource(AdoptionReport.Draft draft, Path target, FormerFiles.Source former) {
+    private static void checkSource(AdoptionReport.Draft draft, Path target, PreviousConfigFiles.Source former) {
         Path source = former.file();
         if (Files.exists(target)) {
             draft.change(target + " already exists, and is used unchanged");
-        } else if (!former.doubt().isEmpty()) {
-            draft.warn(former.doubt());
+        } else if (!former.uncertainty().isEmpty()) {
+            draft.warn(former.uncertainty());
         } else if (Files.exists(source)) {
             draft.change(source + " is kept, but has no effect while Quorate manages the server; its content becomes" + " cluster-wide, and is changed with 'clusterctl settings'");
         } else {
@@ -71,17 +71,17 @@ final class ConfigurationPreflight {
      */
     private void checkFiles(AdoptionReport.Draft draft, Path former, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        for (ConfigTree.Line line : ConfigTree.linesOf(AdoptedSettings.config(on))) {
+        for (ConfigTree.Line line : ConfigTree.linesOf(AdoptedSettings.config(context))) {
             line.missing()
                     .ifPresent(missing -> draft.warn(line.file() + ":" + line.number() + " includes " + missing + ", which does not exist; copy it from the file's original location, or remove the line"));
         }
-        if (Files.exists(former) && Files.notExists(on.settings().userConfig())) {
-            ProgramRun run = on.programs().readConfiguration(former, "wal_level", deadline);
+        if (Files.exists(former) && Files.notExists(context.settings().userConfig())) {
+            ProgramRun run = context.programs().readConfiguration(former, "wal_level", deadline);
             if (!run.isSuccess()) {
                 draft.refuse("PostgreSQL rejects " + former + ": " + run.summary());
             }
         }
-        Path auto = on.files().data().resolve(ServerFiles.AUTO_CONFIG);
+        Path auto = context.files().data().resolve(ServerFiles.AUTO_CONFIG);
         for (ConfigTree.Line line : ConfigTree.linesOf(auto)) {
             String name = line.content().name();
             if (OwnedSettings.includes(name)) {
@@ -90,17 +90,17 @@ final class ConfigurationPreflight {
         }
     }
 
-    private void tellParameters(AdoptionReport.Draft draft, AdoptedSettings adopted) {
-        if (Files.exists(on.files().settingsCopy())) {
-            draft.warn(on.files().settingsCopy() + " contains the settings of the cluster that this data belonged to, which override the server's own files. Remove the file if" + " you do not want them");
+    private void reportParameters(AdoptionReport.Draft draft, AdoptedSettings adopted) {
+        if (Files.exists(context.files().settingsCopy())) {
+            draft.warn(context.files().settingsCopy() + " contains the settings of the cluster that this data belonged to, which override the server's own files. Remove the file if" + " you do not want them");
         }
         adopted.settings()
                 .parameters()
                 .forEach((name, value) -> draft.share(name + " = '" + value + "' ("
-                        + adopted.places().getOrDefault(name, "") + ")" + needs(name, value)));
+                        + adopted.sources().getOrDefault(name, "") + ")" + requirementNote(name, value)));
     }
 
-    private static String needs(String name, String value) {
+    private static String requirementNote(String name, String value) {
         if (name.endsWith("preload_libraries") && !value.isBlank()) {
             return "; install it on each node";
         }
@@ -116,7 +116,7 @@ final class ConfigurationPreflight {
         return value.matches(ABSOLUTE_PATH) ? "; this path must exist on each node" : "";
     }
 
-    private static void tellClients(AdoptionReport.Draft draft, List<String> lines) {
+    private static void reportHbaRules(AdoptionReport.Draft draft, List<String> lines) {
         for (String line : lines) {
             draft.share("pg_hba.conf: " + line);
             if (line.matches(".*\\strust(\\s.*)?")) {
@@ -132,11 +132,11 @@ final class ConfigurationPreflight {
         }
     }
 
-    private void tellSlots(AdoptionReport.Draft draft, PostgresSettings settings) throws IOException {
+    private void reportMappingsAndSlots(AdoptionReport.Draft draft, PostgresSettings settings) throws IOException {
         settings.identLines().forEach(line -> draft.share("pg_ident.conf: " + line));
         settings.slots()
                 .forEach(slot -> draft.share("slot " + slot.name() + " is recreated if it does not exist, in which case its consumer" + " needs a new copy of the data"));
-        for (String slot : AdoptedSettings.slots(on.files())) {
+        for (String slot : AdoptedSettings.slots(context.files())) {
             draft.share("slot " + slot + ": if it is unused, drop it before the adoption, because each node retains WAL for it");
         }
     }

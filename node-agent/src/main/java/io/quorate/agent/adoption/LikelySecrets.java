@@ -9,19 +9,19 @@ import java.util.regex.Pattern;
  * preferred, because an operator can still make such a setting cluster-wide explicitly.
  */
 final class LikelySecrets {
-    private static final String WORDS = "(?:pass|pwd|secret|token|credential|key)";
+    private static final String KEYWORDS = "(?:pass|pwd|secret|token|credential|key)";
 
     /** Excludes names that end in file, path or dir, because a file name is not a secret. */
     private static final String NO_FILE = "(?<!file|path|dir)";
 
-    private static final Pattern NAME = Pattern.compile(WORDS + "[\\w.]*" + NO_FILE + "$");
+    private static final Pattern NAME = Pattern.compile(KEYWORDS + "[\\w.]*" + NO_FILE + "$");
     private static final Set<String> HARMLESS = Set.of("password_encryption", "ssl_passphrase_command_supports_reload");
     private static final Pattern HARMLESS_VALUE = Pattern.compile("(?i)on|off|true|false|yes|no|[0-9]{0,3}");
 
     /** Matches a secret in a variable assignment, a command-line option, a URL or an HTTP header. */
     private static final Pattern VALUE = Pattern.compile("(?i)(?:(?:pass|pwd|secret|token|credential)[\\w.-]*" + NO_FILE
             + "|key)\\s*[=:]\\s*+(?!(?:yes|no)\\b)"
-            + "|(?:^|[\\s'\"])--?[\\w-]*" + WORDS + "[\\w-]*" + NO_FILE + "\\s+[^\\s-]"
+            + "|(?:^|[\\s'\"])--?[\\w-]*" + KEYWORDS + "[\\w-]*" + NO_FILE + "\\s+[^\\s-]"
             + "|://[^/\\s:@]*:[^/\\s@]+@"
             + "|\\s(?:-u|--user)[\\s=]*[^\\s:]+:\\S"
             + "|sshpass|bearer\\s|basic\\s");

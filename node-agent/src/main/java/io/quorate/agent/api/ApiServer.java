@@ -60,7 +60,7 @@ public final class ApiServer implements AutoCloseable {
         try {
             return new ApiServer(builder.build().start(), threads, executor);
         } catch (IOException e) {
-            threads.end();
+            threads.shutdown();
             executor.shutdownNow();
             throw new ListenException(address, setting, e);
         }
@@ -73,13 +73,13 @@ public final class ApiServer implements AutoCloseable {
 
     /**
      * Cancels all calls and frees the address. This method is idempotent and waits at most four seconds; see
-     * {@link NetworkThreads#awaitEnd}.
+     * {@link NetworkThreads#awaitShutdown}.
      */
     @Override
     public void close() {
         server.shutdownNow();
         try {
-            threads.awaitEnd(server, STOP_TIMEOUT);
+            threads.awaitShutdown(server, STOP_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -3,7 +3,7 @@ package io.quorate.agent.api;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.fencing.LoadReport;
 import io.quorate.agent.os.scheduling.ProtectionMethod;
-import io.quorate.agent.postgres.ServerFigures;
+import io.quorate.agent.postgres.ServerStatistics;
 import io.quorate.common.LegacyText;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Leadership;
@@ -35,9 +35,9 @@ public final class CheckCalls {
     private final NodeId self;
     private final ClusterLog log;
     private final Optional<WatchedServer> watched;
-    private final Optional<SharedLook<Integer>> guards;
-    private final Optional<SharedLook<ServerFigures>> server;
-    private final SharedLook<List<DiskFigures>> disks;
+    private final Optional<SharedProbe<Integer>> guards;
+    private final Optional<SharedProbe<ServerStatistics>> server;
+    private final SharedProbe<List<DiskFigures>> disks;
 
     /**
      * Creates the handler for this node.
@@ -45,7 +45,7 @@ public final class CheckCalls {
      * @param watched the statistics of the local server; empty on a witness
      */
     public CheckCalls(AgentConfig config, ClusterLog log, Optional<WatchedServer> watched) {
-        this(config.node(), log, watched, new DiskLook(config)::take);
+        this(config.node(), log, watched, new DiskSpaceProbe(config)::measure);
     }
 
     /**
@@ -58,10 +58,10 @@ public final class CheckCalls {
         this.log = log;
         this.watched = watched;
         this.guards = watched.map(each ->
-                new SharedLook<>("check-guards", () -> each.workingGuards().getAsInt()));
+                new SharedProbe<>("check-guards", () -> each.workingGuards().getAsInt()));
         this.server = watched.map(
-                each -> new SharedLook<>("check-server", () -> each.figures().ask(LIMIT)));
-        this.disks = new SharedLook<>("check-disks", disks);
+                each -> new SharedProbe<>("check-server", () -> each.figures().query(LIMIT)));
+        this.disks = new SharedProbe<>("check-disks", disks);
     }
 
     /** Runs all probes. The future completes within {@link #LIMIT}, and never exceptionally. */
@@ -73,9 +73,9 @@ public final class CheckCalls {
                 .setRaft(raft());
         watched.flatMap(each -> each.load().get()).map(CheckCalls::toProto).ifPresent(reply::setProtection);
         return CompletableFuture.allOf(
-                        found(Optional.of(disks), LegacyText.CHECK_DISKS, reply, reply::addAllDisks),
-                        found(guards, LegacyText.CHECK_GUARDS, reply, reply::setGuards),
-                        found(server, LegacyText.CHECK_SERVER, reply, figures -> tell(figures, reply)))
+                        collect(Optional.of(disks), LegacyText.CHECK_DISKS, reply, reply::addAllDisks),
+                        collect(guards, LegacyText.CHECK_GUARDS, reply, reply::setGuards),
+                        collect(server, LegacyText.CHECK_SERVER, reply, figures -> addServerStatistics(figures, reply)))
                 .thenApply(all -> reply.setTookMs(
                                 Duration.ofNanos(System.nanoTime() - arrived).toMillis())
                         .setClockMs(System.currentTimeMillis())
@@ -86,12 +86,12 @@ public final class CheckCalls {
      * Adds the result of one probe to the reply. The probes finish on different threads, so writes to the reply are
      * synchronized.
      */
-    private static <T> CompletableFuture<?> found(
-            Optional<SharedLook<T>> look, String what, CheckNodeReply.Builder reply, Consumer<T> teller) {
-        return look.<CompletableFuture<?>>map(each -> each.ask(LIMIT).handle((value, failure) -> {
+    private static <T> CompletableFuture<?> collect(
+            Optional<SharedProbe<T>> probe, String what, CheckNodeReply.Builder reply, Consumer<T> addToReply) {
+        return probe.<CompletableFuture<?>>map(each -> each.get(LIMIT).handle((value, failure) -> {
                     synchronized (reply) {
                         if (failure == null) {
-                            teller.accept(value);
+                            addToReply.accept(value);
                         } else {
                             reply.addUnknown(LegacyText.checkFailure(what, reason(failure)));
                         }
@@ -126,8 +126,8 @@ public final class CheckCalls {
                 .build();
     }
 
-    private static void tell(ServerFigures figures, CheckNodeReply.Builder reply) {
-        ServerFigures.Archiver archiver = figures.archiver();
+    private static void addServerStatistics(ServerStatistics figures, CheckNodeReply.Builder reply) {
+        ServerStatistics.Archiver archiver = figures.archiver();
         reply.getServerBuilder()
                 .setArchiver(ArchiverFigures.newBuilder()
                         .setEnabled(archiver.isEnabled())
@@ -140,13 +140,13 @@ public final class CheckCalls {
         figures.configuration()
                 .pending()
                 .forEach(setting -> reply.getServerBuilder().addPendingRestarts(ServerCalls.toProto(setting)));
-        for (ServerFigures.Slot slot : figures.slots()) {
-            SlotFigures.Builder told = SlotFigures.newBuilder()
+        for (ServerStatistics.Slot slot : figures.slots()) {
+            SlotFigures.Builder slotMessage = SlotFigures.newBuilder()
                     .setName(slot.name())
                     .setActive(slot.isActive())
                     .setLost(slot.isLost());
-            slot.retainedBytes().ifPresent(told::setRetainedBytes);
-            reply.getServerBuilder().addSlots(told);
+            slot.retainedBytes().ifPresent(slotMessage::setRetainedBytes);
+            reply.getServerBuilder().addSlots(slotMessage);
         }
     }
 }

@@ -10,14 +10,14 @@ import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
-import io.quorate.agent.rpc.Answers;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
+import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.agent.settings.SettingsCalls;
-import io.quorate.agent.settings.SettingsTrials;
+import io.quorate.agent.settings.SettingsValidator;
 import io.quorate.agent.upgrade.ServerUpgrade;
 import io.quorate.agent.upgrade.UpgradeCalls;
 import io.quorate.consensus.codec.ModelCodec;
@@ -100,7 +100,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     private final RecoveryCalls recoveryCalls;
     private final CheckCalls checkCalls;
     private final MemberCalls memberCalls;
-    private final ReleaseCalls releaseCalls;
+    private final DetachCalls detachCalls;
     private final ServerCalls serverCalls;
     private final UpgradeCalls upgradeCalls;
     private final BackupCalls backupCalls;
@@ -112,8 +112,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
      * @param orders takes to the loop what is asked of this node's PostgreSQL
      * @param upgrade empty on a witness
      * @param backups empty on a witness
-     * @param trials has the nodes' servers try settings
-     * @param newcomers has what is told and given to nodes that join
+     * @param settingsValidator has the nodes' servers try settings
+     * @param joinProvisioner has what is told and given to nodes that join
      * @param statusInterval at which every agent reports: a node that missed three reports counts as not reachable
      */
     public ClusterService(
@@ -126,8 +126,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             Function<ServerRequest, CompletableFuture<ActionResult<List<PendingRestart>>>> orders,
             Optional<ServerUpgrade> upgrade,
             Optional<BackupSchedule> backups,
-            SettingsTrials trials,
-            Newcomers newcomers,
+            SettingsValidator settingsValidator,
+            JoinProvisioner joinProvisioner,
             Duration statusInterval,
             LongSupplier nanoTime) {
         this(
@@ -140,8 +140,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                 orders,
                 upgrade,
                 backups,
-                trials,
-                newcomers,
+                settingsValidator,
+                joinProvisioner,
                 nanoTime,
                 StreamTiming.DEFAULT);
     }
@@ -156,8 +156,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             Function<ServerRequest, CompletableFuture<ActionResult<List<PendingRestart>>>> orders,
             Optional<ServerUpgrade> upgrade,
             Optional<BackupSchedule> backups,
-            SettingsTrials trials,
-            Newcomers newcomers,
+            SettingsValidator settingsValidator,
+            JoinProvisioner joinProvisioner,
             LongSupplier nanoTime,
             StreamTiming timing) {
         this.identity = identity;
@@ -167,12 +167,12 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         this.switchoverCalls = new SwitchoverCalls(views, commands, nanoTime, timing);
         this.recoveryCalls = recoveryCalls;
         this.checkCalls = checkCalls;
-        this.memberCalls = new MemberCalls(identity, views, commands, newcomers);
-        this.releaseCalls = new ReleaseCalls(views, commands);
+        this.memberCalls = new MemberCalls(identity, views, commands, joinProvisioner);
+        this.detachCalls = new DetachCalls(views, commands);
         this.serverCalls = new ServerCalls(identity.node(), views, commands, orders);
         this.upgradeCalls = new UpgradeCalls(identity.node(), views, commands, upgrade);
         this.backupCalls = new BackupCalls(identity.node(), views, commands, backups);
-        this.settingsCalls = new SettingsCalls(views, commands, trials);
+        this.settingsCalls = new SettingsCalls(views, commands, settingsValidator);
         this.answers = new StatusAnswer(identity.cluster());
     }
 
@@ -186,28 +186,28 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
     @Override
     public void getStatus(GetStatusRequest request, StreamObserver<ClusterStatus> reply) {
-        Answers.send(
+        GrpcResponses.send(
                 reply,
                 "GetStatus",
-                commands.confirm().thenApply(isConfirmed -> answers.status(views.now(), views.vantage(isConfirmed))));
+                commands.confirm().thenApply(isConfirmed -> answers.status(views.now(), views.answerSource(isConfirmed))));
     }
 
     @Override
     public void getHistory(GetHistoryRequest request, StreamObserver<ClusterHistory> reply) {
-        Answers.send(
+        GrpcResponses.send(
                 reply,
                 "GetHistory",
-                commands.confirm().thenApply(isConfirmed -> answers.history(views.now(), views.vantage(isConfirmed))));
+                commands.confirm().thenApply(isConfirmed -> answers.history(views.now(), views.answerSource(isConfirmed))));
     }
 
     @Override
     public void getDecisions(GetDecisionsRequest request, StreamObserver<DecisionLog> reply) {
-        Answers.send(
+        GrpcResponses.send(
                 reply,
                 "GetDecisions",
                 commands.confirm()
                         .thenApply(isConfirmed ->
-                                answers.decisions(views.now(), views.vantage(isConfirmed), request.getAfter())));
+                                answers.decisions(views.now(), views.answerSource(isConfirmed), request.getAfter())));
     }
 
     @Override
@@ -216,7 +216,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             NodeId node =
                     RequestChecks.requiredNode(request.getNode(), views.now().state());
             return commands.confirm()
-                    .thenApply(isConfirmed -> answers.explanation(views.now(), views.vantage(isConfirmed), node));
+                    .thenApply(isConfirmed -> answers.explanation(views.now(), views.answerSource(isConfirmed), node));
         });
     }
 
@@ -226,7 +226,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                 .map(SeenStatus::status)
                 .map(NodeStatus::postgresVersion)
                 .orElse("");
-        Answers.send(
+        GrpcResponses.send(
                 reply,
                 "GetVersion",
                 CompletableFuture.completedFuture(VersionReply.newBuilder()
@@ -242,7 +242,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         answer(
                 reply,
                 "Pause",
-                () -> judge(
+                () -> runAndRecordRejection(
                         OperatorRule.PAUSE,
                         request.getRequestedBy(),
                         false,
@@ -258,7 +258,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         answer(
                 reply,
                 "Resume",
-                () -> judge(
+                () -> runAndRecordRejection(
                         OperatorRule.PAUSE,
                         request.getRequestedBy(),
                         false,
@@ -271,7 +271,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
     @Override
     public void release(ReleaseRequest request, StreamObserver<ReleaseReply> reply) {
-        answer(reply, "Release", () -> releaseCalls.release(request));
+        answer(reply, "Release", () -> detachCalls.detach(request));
     }
 
     @Override
@@ -289,7 +289,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         answer(
                 reply,
                 "AddMember",
-                () -> judge(
+                () -> runAndRecordRejection(
                         OperatorRule.MEMBERS,
                         request.getRequestedBy(),
                         request.getDryRun(),
@@ -301,7 +301,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         answer(
                 reply,
                 "RemoveMember",
-                () -> judge(
+                () -> runAndRecordRejection(
                         OperatorRule.MEMBERS,
                         request.getRequestedBy(),
                         request.getDryRun(),
@@ -318,7 +318,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         answer(
                 reply,
                 "InviteMember",
-                () -> judge(OperatorRule.MEMBERS, request.getRequestedBy(), false, () -> memberCalls.invite(request)));
+                () -> runAndRecordRejection(OperatorRule.MEMBERS, request.getRequestedBy(), false, () -> memberCalls.invite(request)));
     }
 
     @Override
@@ -328,10 +328,10 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
     @Override
     public void getSettings(GetSettingsRequest request, StreamObserver<SettingsHistory> reply) {
-        Answers.send(
+        GrpcResponses.send(
                 reply,
                 "GetSettings",
-                commands.confirm().thenApply(isConfirmed -> answers.settings(views.now(), views.vantage(isConfirmed))));
+                commands.confirm().thenApply(isConfirmed -> answers.settings(views.now(), views.answerSource(isConfirmed))));
     }
 
     @Override
@@ -339,7 +339,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         answer(
                 reply,
                 "ChangeSettings",
-                () -> judge(
+                () -> runAndRecordRejection(
                         OperatorRule.SETTINGS,
                         request.getRequestedBy(),
                         request.getDryRun(),
@@ -348,7 +348,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
     @Override
     public void trySettings(TrySettingsRequest request, StreamObserver<TrySettingsReply> reply) {
-        answer(reply, "TrySettings", () -> settingsCalls.tryHere(request));
+        answer(reply, "TrySettings", () -> settingsCalls.validateLocally(request));
     }
 
     @Override
@@ -358,12 +358,12 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
     @Override
     public void takeRecoveryOrder(TakeRecoveryOrderRequest request, StreamObserver<TakeRecoveryOrderReply> reply) {
-        recoveryCalls.take(request, reply);
+        recoveryCalls.accept(request, reply);
     }
 
     @Override
     public void checkNode(CheckNodeRequest request, StreamObserver<CheckNodeReply> reply) {
-        Answers.send(reply, "CheckNode", checkCalls.check());
+        GrpcResponses.send(reply, "CheckNode", checkCalls.check());
     }
 
     @Override
@@ -402,10 +402,10 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         switchoverCalls.close();
     }
 
-    private <T> CompletableFuture<T> judge(
+    private <T> CompletableFuture<T> runAndRecordRejection(
             OperatorRule rule, String requestedBy, boolean isDryRun, Supplier<CompletableFuture<T>> request) {
         String name = RequestChecks.requestedBy(requestedBy);
-        return isDryRun ? request.get() : commands.judge(rule, name, request);
+        return isDryRun ? request.get() : commands.runAndRecordRejection(rule, name, request);
     }
 
     private static <T> void answer(StreamObserver<T> reply, String operation, Supplier<CompletableFuture<T>> answer) {
@@ -415,6 +415,6 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         } catch (RuntimeException e) {
             future = CompletableFuture.failedFuture(e);
         }
-        Answers.send(reply, operation, future);
+        GrpcResponses.send(reply, operation, future);
     }
 }

@@ -2,8 +2,8 @@ package io.quorate.agent.api;
 
 import io.quorate.agent.decision.operator.MemberPreflight;
 import io.quorate.agent.decision.operator.MemberRemoval;
-import io.quorate.agent.pki.Invitation;
-import io.quorate.agent.pki.MemberLife;
+import io.quorate.agent.pki.JoinToken;
+import io.quorate.agent.pki.MemberIncarnation;
 import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.OperatorCommands;
@@ -45,10 +45,10 @@ final class MemberCalls {
     private final ApiIdentity identity;
     private final ClusterViews views;
     private final OperatorCommands commands;
-    private final Newcomers newcomers;
+    private final JoinProvisioner joinProvisioner;
 
-    MemberCalls(ApiIdentity identity, ClusterViews views, OperatorCommands commands, Newcomers newcomers) {
-        this.newcomers = newcomers;
+    MemberCalls(ApiIdentity identity, ClusterViews views, OperatorCommands commands, JoinProvisioner joinProvisioner) {
+        this.joinProvisioner = joinProvisioner;
         this.identity = identity;
         this.views = views;
         this.commands = commands;
@@ -61,7 +61,7 @@ final class MemberCalls {
         if (request.getNeedsInvitation()) {
             requireTls();
             // Check that a join token can be created. This token is discarded.
-            newcomers.invite(member.id(), MemberLife.of(member, state));
+            joinProvisioner.issueJoinToken(member.id(), MemberIncarnation.of(member, state));
         }
         Optional<NodeId> leaving = RequestChecks.node("in_place_of", request.getInPlaceOf());
         leaving.ifPresent(node -> requireMayLeave(node, Optional.of(member.id())));
@@ -69,7 +69,7 @@ final class MemberCalls {
         AddMemberReply reply = AddMemberReply.newBuilder()
                 .setMember(MemberCodec.toProto(member))
                 .build();
-        return request.getDryRun() ? tried(command, unused -> reply) : commands.apply(command, unused -> reply);
+        return request.getDryRun() ? dryRun(command, unused -> reply) : commands.apply(command, unused -> reply);
     }
 
     CompletableFuture<RemoveMemberReply> remove(RemoveMemberRequest request) {
@@ -78,7 +78,7 @@ final class MemberCalls {
         requireMayLeave(node, Optional.empty());
         RemoveMember command = new RemoveMember(node, RequestChecks.requestedBy(request.getRequestedBy()));
         RemoveMemberReply reply = RemoveMemberReply.getDefaultInstance();
-        return request.getDryRun() ? tried(command, unused -> reply) : commands.apply(command, unused -> reply);
+        return request.getDryRun() ? dryRun(command, unused -> reply) : commands.apply(command, unused -> reply);
     }
 
     CompletableFuture<ChangeMemberReply> change(ChangeMemberRequest request) {
@@ -92,7 +92,7 @@ final class MemberCalls {
             });
         }
         return request.getDryRun()
-                ? tried(command, state -> changed(state, node))
+                ? dryRun(command, state -> changed(state, node))
                 : commands.apply(command, state -> changed(state, node));
     }
 
@@ -103,8 +103,8 @@ final class MemberCalls {
         } catch (IllegalArgumentException wrong) {
             throw Refusals.invalid(String.valueOf(wrong.getMessage()));
         }
-        if (change.isNone()) {
-            throw Refusals.invalid("no change was specified for " + node + ": specify " + Member.Change.CHOICE);
+        if (change.isEmpty()) {
+            throw Refusals.invalid("no change was specified for " + node + ": specify " + Member.Change.CHANGEABLE_PROPERTIES);
         }
         return change;
     }
@@ -126,14 +126,14 @@ final class MemberCalls {
         return confirmed().thenApply(state -> {
             Member member = joining(state, request.getNode());
             InviteMemberReply reply = InviteMemberReply.newBuilder()
-                    .setInvitation(newcomers
-                            .invite(member.id(), MemberLife.of(member, state))
+                    .setInvitation(joinProvisioner
+                            .issueJoinToken(member.id(), MemberIncarnation.of(member, state))
                             .text())
                     .setEndpoint(Optional.ofNullable(state.members().get(identity.node()))
                             .map(Member::apiAddress)
                             .orElse(""))
                     .build();
-            commands.noteOrder("created a join token for " + member.id(), requestedBy);
+            commands.recordRequest("created a join token for " + member.id(), requestedBy);
             return reply;
         });
     }
@@ -155,22 +155,22 @@ final class MemberCalls {
      */
     CompletableFuture<JoinReply> join(JoinRequest request) {
         commands.requireCoordinator();
-        Optional<Invitation> invited = Newcomers.invitation();
-        if (invited.isEmpty() && !request.getCluster().equals(identity.cluster())) {
+        Optional<JoinToken> joinToken = JoinProvisioner.currentJoinToken();
+        if (joinToken.isEmpty() && !request.getCluster().equals(identity.cluster())) {
             throw Refusals.invalid(
                     "invalid value \"" + request.getCluster() + "\" for cluster: expected \"" + identity.cluster() + "\", the cluster of this node");
         }
-        String node = invited.map(shown -> shown.node().name()).orElse(request.getNode());
-        Optional<Equipment.Builder> secrets = invited.map(unused -> newcomers.secrets());
+        String node = joinToken.map(token -> token.node().name()).orElse(request.getNode());
+        Optional<Equipment.Builder> secrets = joinToken.map(unused -> joinProvisioner.secrets());
         return confirmed().thenApply(state -> {
             Member member = joining(state, node);
-            invited.ifPresent(shown -> requirePresent(shown, MemberLife.of(member, state)));
+            joinToken.ifPresent(shown -> requireCurrentIncarnation(shown, MemberIncarnation.of(member, state)));
             JoinReply.Builder reply = JoinReply.newBuilder()
                     .setMember(MemberCodec.toProto(member))
-                    .setRecoveryOrder(newcomers.recoveryOrder());
+                    .setRecoveryOrder(joinProvisioner.recoveryOrder());
             if (secrets.isPresent()) {
-                reply.setEquipment(Newcomers.with(secrets.get(), state.members().values()));
-                commands.noteOrder("sent the cluster's secrets to joining node " + node, node + " (invited)");
+                reply.setEquipment(JoinProvisioner.withMembers(secrets.get(), state.members().values()));
+                commands.recordRequest("sent the cluster's secrets to joining node " + node, node + " (invited)");
             }
             return reply.build();
         });
@@ -180,9 +180,9 @@ final class MemberCalls {
      * Rejects a join token that was issued for an earlier incarnation of the member, so that the machine that used it
      * cannot fetch the secrets again.
      */
-    private static void requirePresent(Invitation shown, MemberLife life) {
-        if (!shown.life().equals(life)) {
-            throw Refusals.refused("the join token for " + shown.node() + " was issued before the member was added again: run 'clusterctl member invite " + shown.node() + "' to get a new token");
+    private static void requireCurrentIncarnation(JoinToken token, MemberIncarnation incarnation) {
+        if (!token.incarnation().equals(incarnation)) {
+            throw Refusals.refused("the join token for " + token.node() + " was issued before the member was added again: run 'clusterctl member invite " + token.node() + "' to get a new token");
         }
     }
 
@@ -204,7 +204,7 @@ final class MemberCalls {
     }
 
     /** Applies the command to a copy of the current state without proposing it, for a dry run. */
-    private <T> CompletableFuture<T> tried(ClusterCommand command, Function<ClusterState, T> reply) {
+    private <T> CompletableFuture<T> dryRun(ClusterCommand command, Function<ClusterState, T> reply) {
         return confirmed().thenApply(state -> {
             Transition transition = ClusterStateMachine.apply(state, command);
             transition.rejection().ifPresent(rejection -> {

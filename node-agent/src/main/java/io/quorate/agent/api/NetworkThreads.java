@@ -36,13 +36,13 @@ public final class NetworkThreads {
      *
      * @throws InterruptedException as soon as the caller is interrupted; the threads are stopped anyway
      */
-    public void awaitEnd(Server server, Duration limit) throws InterruptedException {
+    public void awaitShutdown(Server server, Duration limit) throws InterruptedException {
         try {
             if (!server.awaitTermination(limit.toMillis(), TimeUnit.MILLISECONDS)) {
                 warn(server, "calls of the gRPC server", limit);
             }
         } finally {
-            end();
+            shutdown();
         }
         if (!group.terminationFuture().await(limit.toMillis())) {
             warn(server, "network threads of the gRPC server", limit);
@@ -51,7 +51,7 @@ public final class NetworkThreads {
 
     /** Stops the threads without waiting. This is used directly when a server could not start listening. */
     @SuppressWarnings("FutureReturnValueIgnored") // Callers that need to wait use the group's termination future.
-    public void end() {
+    public void shutdown() {
         group.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
 

@@ -5,8 +5,8 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.agent.recovery.RecoveryOrder;
 import io.quorate.agent.recovery.RecoveryPlan;
 import io.quorate.agent.recovery.RecoveryRefusal;
-import io.quorate.agent.recovery.RecoveryWork;
-import io.quorate.agent.rpc.Answers;
+import io.quorate.agent.recovery.RecoveryOrders;
+import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.consensus.log.ClusterLog;
@@ -33,9 +33,9 @@ public final class RecoveryCalls {
 
     private final NodeId self;
     private final ClusterLog log;
-    private final RecoveryWork work;
+    private final RecoveryOrders work;
     private final int recovery;
-    private final BooleanSupplier endServer;
+    private final BooleanSupplier killServer;
     private final Consumer<String> fence;
 
     /**
@@ -43,22 +43,22 @@ public final class RecoveryCalls {
      *
      * @param recovery the number of the quorum recovery that created this agent's Raft group; 0 for the group created
      *     at bootstrap
-     * @param endServer kills PostgreSQL and keeps it down for as long as this agent runs; returns false if a process
+     * @param killServer kills PostgreSQL and keeps it down for as long as this agent runs; returns false if a process
      *     may remain
      * @param fence kills PostgreSQL and makes the agent exit, so that its service manager restarts it
      */
     public RecoveryCalls(
             NodeId self,
             ClusterLog log,
-            RecoveryWork work,
+            RecoveryOrders work,
             int recovery,
-            BooleanSupplier endServer,
+            BooleanSupplier killServer,
             Consumer<String> fence) {
         this.self = self;
         this.log = log;
         this.work = work;
         this.recovery = recovery;
-        this.endServer = endServer;
+        this.killServer = killServer;
         this.fence = fence;
     }
 
@@ -73,8 +73,8 @@ public final class RecoveryCalls {
         Set<NodeId> lost = nodes(request.getLostList());
         String requestedBy = RequestChecks.requestedBy(request.getRequestedBy());
         try {
-            Optional<RecoveryOrder> taken = work.notBegun(lost);
-            RecoveryOrder order = taken.isPresent() ? taken.get() : work.make(lost, requestedBy);
+            Optional<RecoveryOrder> accepted = work.pendingOrder(lost);
+            RecoveryOrder order = accepted.isPresent() ? accepted.get() : work.create(lost, requestedBy);
             return PlanRecoveryReply.newBuilder()
                     .setOrder(order.text())
                     .setLogTerm(order.command().logTerm())
@@ -83,31 +83,31 @@ public final class RecoveryCalls {
                     .setRecovery(order.number())
                     .addAllSurvivors(new TreeSet<>(order.survivors())
                             .stream().map(NodeId::name).toList())
-                    .setAlreadyTaken(taken.isPresent())
+                    .setAlreadyTaken(accepted.isPresent())
                     .build();
         } catch (RecoveryRefusal refusal) {
             throw Refusals.refused(String.valueOf(refusal.getMessage()));
         }
     }
 
-    void take(TakeRecoveryOrderRequest request, StreamObserver<TakeRecoveryOrderReply> reply) {
+    void accept(TakeRecoveryOrderRequest request, StreamObserver<TakeRecoveryOrderReply> reply) {
         RecoveryOrder order;
         try {
-            order = taken(request);
+            order = accepted(request);
         } catch (RuntimeException refused) {
-            Answers.fail(reply, "TakeRecoveryOrder", refused);
+            GrpcResponses.fail(reply, "TakeRecoveryOrder", refused);
             return;
         }
-        Answers.sendThen(reply, TakeRecoveryOrderReply.getDefaultInstance(), () -> leaveFor(order));
+        GrpcResponses.sendThen(reply, TakeRecoveryOrderReply.getDefaultInstance(), () -> exitForRecovery(order));
     }
 
-    private synchronized RecoveryOrder taken(TakeRecoveryOrderRequest request) {
+    private synchronized RecoveryOrder accepted(TakeRecoveryOrderRequest request) {
         requireNoLeader();
         String requestedBy = RequestChecks.requestedBy(request.getRequestedBy());
         try {
             RecoveryOrder order = RecoveryOrder.parse(request.getOrder());
             work.check(order);
-            endThenTake(order);
+            killServerThenAccept(order);
             LOG.atWarn()
                     .addKeyValue("node", self)
                     .addKeyValue("recovery", order.number())
@@ -124,18 +124,18 @@ public final class RecoveryCalls {
      * or indefinitely while the cluster is paused, and the new Raft group does not wait for that. An agent that has
      * killed its server makes no more decisions, so it exits even if the plan cannot be stored.
      */
-    private void endThenTake(RecoveryOrder order) throws RecoveryRefusal {
+    private void killServerThenAccept(RecoveryOrder order) throws RecoveryRefusal {
         if (order.number() <= recovery) {
-            work.take(order);
+            work.accept(order);
             return;
         }
-        boolean hasEnded = endServer.getAsBoolean();
+        boolean isKilled = killServer.getAsBoolean();
         try {
-            if (!hasEnded) {
+            if (!isKilled) {
                 throw new RecoveryRefusal(
                         "could not kill PostgreSQL on " + self + ": stop the server manually, then submit the recovery plan again");
             }
-            work.take(order);
+            work.accept(order);
         } catch (RecoveryRefusal | RuntimeException failed) {
             fence.accept("could not accept the quorum recovery plan: " + failed.getMessage());
             throw failed;
@@ -146,7 +146,7 @@ public final class RecoveryCalls {
      * Makes the agent exit so that its next start executes the plan. An agent that already runs in the plan's Raft
      * group has executed it and keeps running.
      */
-    private void leaveFor(RecoveryOrder order) {
+    private void exitForRecovery(RecoveryOrder order) {
         if (order.number() > recovery) {
             fence.accept("the next start of the agent will perform quorum recovery " + order.number());
         }

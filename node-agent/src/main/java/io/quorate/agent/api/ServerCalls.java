@@ -3,12 +3,12 @@ package io.quorate.agent.api;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.ReinitPreflight;
 import io.quorate.agent.decision.operator.RestartPreflight;
-import io.quorate.agent.decision.operator.Server;
+import io.quorate.agent.decision.operator.TargetServer;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
@@ -48,8 +48,8 @@ final class ServerCalls {
 
     CompletableFuture<ReloadServerReply> reload(ReloadServerRequest request) {
         String requestedBy = RequestChecks.requestedBy(request.getRequestedBy());
-        Refusals.require(new Server(views.now(), self).refusal().stream().toList());
-        commands.noteOrder("reloading the PostgreSQL configuration", requestedBy);
+        Refusals.require(new TargetServer(views.now(), self).refusal().stream().toList());
+        commands.recordRequest("reloading the PostgreSQL configuration", requestedBy);
         return done(ServerRequest.RELOAD)
                 .thenApply(waiting -> ReloadServerReply.newBuilder()
                         .addAllPendingRestarts(
@@ -65,7 +65,7 @@ final class ServerCalls {
         if (request.getDryRun()) {
             return CompletableFuture.completedFuture(RestartServerReply.getDefaultInstance());
         }
-        commands.noteOrder("restarting PostgreSQL", requestedBy);
+        commands.recordRequest("restarting PostgreSQL", requestedBy);
         return done(ServerRequest.RESTART).thenApply(waiting -> RestartServerReply.getDefaultInstance());
     }
 
@@ -83,7 +83,7 @@ final class ServerCalls {
         if (request.getDryRun()) {
             return CompletableFuture.completedFuture(reply);
         }
-        commands.noteOrder("rebuilding this standby from the primary; the old data directory is retained", requestedBy);
+        commands.recordRequest("rebuilding this standby from the primary; the old data directory is retained", requestedBy);
         return done(ServerRequest.REINIT).thenApply(begun -> reply);
     }
 
@@ -98,7 +98,7 @@ final class ServerCalls {
 
     private void require(OperatorRule rule, List<String> refusals, boolean isDryRun, String requestedBy) {
         if (!refusals.isEmpty() && !isDryRun) {
-            commands.noteRefusal(rule, refusals, requestedBy);
+            commands.recordRejection(rule, refusals, requestedBy);
         }
         Refusals.require(refusals);
     }

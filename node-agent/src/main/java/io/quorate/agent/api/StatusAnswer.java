@@ -46,25 +46,25 @@ public final class StatusAnswer {
         this.configuredCluster = configuredCluster;
     }
 
-    public ClusterStatus status(ClusterView view, AnswerSource vantage) {
-        ClusterStatus.Builder status = statusWithoutProblems(view, vantage);
-        ProblemFinder.find(view, vantage).forEach(finding -> status.addProblems(problem(finding)));
+    public ClusterStatus status(ClusterView view, AnswerSource answerSource) {
+        ClusterStatus.Builder status = statusWithoutProblems(view, answerSource);
+        ProblemFinder.find(view, answerSource).forEach(finding -> status.addProblems(problem(finding)));
         return status.build();
     }
 
     /** Builds the status without searching for problems, for callers that only summarize it. */
-    public ClusterStatus.Builder statusWithoutProblems(ClusterView view, AnswerSource vantage) {
+    public ClusterStatus.Builder statusWithoutProblems(ClusterView view, AnswerSource answerSource) {
         ClusterState state = view.state();
         ClusterStatus.Builder status = ClusterStatus.newBuilder()
                 .setCluster(name(state))
-                .setSource(source(vantage))
-                .setAnsweredBy(vantage.node().name())
-                .setCoordinator(vantage.leader().map(NodeId::name).orElse(""))
+                .setSource(source(answerSource))
+                .setAnsweredBy(answerSource.node().name())
+                .setCoordinator(answerSource.leader().map(NodeId::name).orElse(""))
                 .setEpoch(state.lastEpoch().number())
                 .setPrimary(view.primary().map(NodeId::name).orElse(""))
                 .setPause(ModelCodec.toProto(state.pause()))
                 .setSettings(ModelCodec.toProto(state.settings()))
-                .setRaftTerm(vantage.term())
+                .setRaftTerm(answerSource.term())
                 .setSystemIdentifier(state.systemIdentifier().orElse(0L));
         state.lease().ifPresent(lease -> status.setLease(ModelCodec.toProto(lease)));
         state.sync().ifPresent(sync -> status.setSync(SyncCodec.toProto(sync)));
@@ -75,9 +75,9 @@ public final class StatusAnswer {
         return status;
     }
 
-    public ClusterHistory history(ClusterView view, AnswerSource vantage) {
+    public ClusterHistory history(ClusterView view, AnswerSource answerSource) {
         ClusterHistory.Builder history =
-                ClusterHistory.newBuilder().setCluster(name(view.state())).setSource(source(vantage));
+                ClusterHistory.newBuilder().setCluster(name(view.state())).setSource(source(answerSource));
         view.state().history().forEach(promotion -> Promotions.add(history, ModelCodec.toProto(promotion)));
         return history.build();
     }
@@ -87,9 +87,9 @@ public final class StatusAnswer {
      *
      * @param after the number of the last event that the caller has seen
      */
-    DecisionLog decisions(ClusterView view, AnswerSource vantage, long after) {
+    DecisionLog decisions(ClusterView view, AnswerSource answerSource, long after) {
         DecisionLog.Builder answer =
-                DecisionLog.newBuilder().setCluster(name(view.state())).setSource(source(vantage));
+                DecisionLog.newBuilder().setCluster(name(view.state())).setSource(source(answerSource));
         long number = view.state().decisions().firstNumber();
         for (LoggedDecision decision : view.state().decisions().latest()) {
             if (number > after) {
@@ -101,29 +101,29 @@ public final class StatusAnswer {
         return answer.build();
     }
 
-    SettingsHistory settings(ClusterView view, AnswerSource vantage) {
+    SettingsHistory settings(ClusterView view, AnswerSource answerSource) {
         SettingsHistory.Builder answer =
-                SettingsHistory.newBuilder().setCluster(name(view.state())).setSource(source(vantage));
+                SettingsHistory.newBuilder().setCluster(name(view.state())).setSource(source(answerSource));
         view.state().settingsVersions().forEach(version -> answer.addVersions(SettingsCodec.toProto(version)));
         return answer.build();
     }
 
-    NodeExplanation explanation(ClusterView view, AnswerSource vantage, NodeId node) {
+    NodeExplanation explanation(ClusterView view, AnswerSource answerSource, NodeId node) {
         NextPrimary choice = NextPrimary.of(view, node);
         return NodeExplanation.newBuilder()
                 .setNode(node.name())
-                .setWouldBeChosen(choice.isIt())
+                .setWouldBeChosen(choice.wouldBeElected())
                 .addAllReasons(choice.reasons())
-                .setSource(source(vantage))
+                .setSource(source(answerSource))
                 .build();
     }
 
     private String name(ClusterState state) {
-        return state.isFounded() ? state.cluster() : configuredCluster;
+        return state.isBootstrapped() ? state.cluster() : configuredCluster;
     }
 
-    private static StatusSource source(AnswerSource vantage) {
-        return vantage.isConfirmed() ? StatusSource.STATUS_SOURCE_QUORUM : StatusSource.STATUS_SOURCE_PARTIAL;
+    private static StatusSource source(AnswerSource answerSource) {
+        return answerSource.isConfirmed() ? StatusSource.STATUS_SOURCE_QUORUM : StatusSource.STATUS_SOURCE_PARTIAL;
     }
 
     /**
@@ -155,7 +155,7 @@ public final class StatusAnswer {
         return ProblemList.problem(
                 finding.node().map(NodeId::name).orElse(""),
                 finding.code(),
-                finding.harm(),
+                finding.severity(),
                 finding.what(),
                 finding.hint());
     }

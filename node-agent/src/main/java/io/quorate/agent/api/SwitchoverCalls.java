@@ -7,10 +7,10 @@ import io.quorate.agent.decision.operator.FailoverPreflight;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.Preflight;
 import io.quorate.agent.decision.operator.SwitchoverPreflight;
-import io.quorate.agent.decision.operator.SwitchoverPromise;
+import io.quorate.agent.decision.operator.SwitchoverPostconditions;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.os.DaemonThreads;
-import io.quorate.agent.rpc.Answers;
+import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
@@ -82,16 +82,16 @@ final class SwitchoverCalls implements AutoCloseable {
             ClusterView view = views.now();
             Preflight checked = preflight.apply(view);
             if (checked instanceof Preflight.Refused refused && !isDryRun) {
-                commands.noteRefusal(rule, refused.reasons(), name);
+                commands.recordRejection(rule, refused.reasons(), name);
             }
             Preflight.Ready ready = ready(checked);
             if (isDryRun) {
-                tellDryRun(ready, view, caller);
+                reportDryRun(ready, view, caller);
             } else {
                 begin(rule, kind, name, ready, view, caller);
             }
         } catch (RuntimeException e) {
-            Answers.fail(caller, rule.subject(), e);
+            GrpcResponses.fail(caller, rule.subject(), e);
         }
     }
 
@@ -102,7 +102,7 @@ final class SwitchoverCalls implements AutoCloseable {
         return (Preflight.Ready) preflight;
     }
 
-    private static void tellDryRun(
+    private static void reportDryRun(
             Preflight.Ready ready, ClusterView view, ServerCallStreamObserver<SwitchoverProgress> caller) {
         ready.findings()
                 .forEach(finding -> caller.onNext(SwitchoverProgress.newBuilder()
@@ -132,16 +132,16 @@ final class SwitchoverCalls implements AutoCloseable {
                 new Switchover(view.state().lastSwitchoverId() + 1, kind, ready.from(), ready.to(), requestedBy);
         SwitchoverStream stream = new SwitchoverStream(
                 caller,
-                new SwitchoverStory(switchover, before),
-                SwitchoverPromise.of(switchover, view),
+                new SwitchoverTracker(switchover, before),
+                SwitchoverPostconditions.of(switchover, view),
                 views::now,
                 nanoTime,
                 timing);
-        CompletableFuture<ClusterState> unused = commands.judge(
+        CompletableFuture<ClusterState> unused = commands.runAndRecordRejection(
                         rule, requestedBy, () -> commands.apply(command(switchover), Function.identity()))
                 .whenComplete((applied, failure) -> {
                     if (failure != null) {
-                        Answers.fail(caller, rule.subject(), failure);
+                        GrpcResponses.fail(caller, rule.subject(), failure);
                     } else {
                         stream.start(thread, accepted(switchover));
                     }

@@ -4,7 +4,7 @@ import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.agent.decision.Wording;
-import io.quorate.agent.decision.operator.SwitchoverPromise;
+import io.quorate.agent.decision.operator.SwitchoverPostconditions;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.agent.rpc.ErrorBarrier;
@@ -48,20 +48,20 @@ final class SwitchoverStream {
     private static final Duration OPEN_ENDED_FOLLOWING = Duration.ofSeconds(100);
 
     /** The time reserved for the last message to reach the caller before its deadline. */
-    private static final long ON_THE_WAY_MS = 2_000;
+    private static final long DELIVERY_MARGIN_MS = 2_000;
 
     /** The deadline of the gRPC call during which this object is created. */
-    private final Optional<Deadline> callersEnd =
+    private final Optional<Deadline> callerDeadline =
             Optional.ofNullable(Context.current().getDeadline());
 
     private final ServerCallStreamObserver<SwitchoverProgress> caller;
-    private final SwitchoverStory story;
-    private final SwitchoverPromise promise;
+    private final SwitchoverTracker tracker;
+    private final SwitchoverPostconditions postconditions;
     private final Supplier<ClusterView> views;
     private final LongSupplier nanoTime;
     private final StreamTiming timing;
     private final long startedAt;
-    private final AtomicReference<@Nullable Future<?>> looks = new AtomicReference<>();
+    private final AtomicReference<@Nullable Future<?>> pollTask = new AtomicReference<>();
     private boolean isEnded;
     private Optional<Long> succeededAt = Optional.empty();
     private String lastMissing = "";
@@ -71,14 +71,14 @@ final class SwitchoverStream {
 
     SwitchoverStream(
             ServerCallStreamObserver<SwitchoverProgress> caller,
-            SwitchoverStory story,
-            SwitchoverPromise promise,
+            SwitchoverTracker tracker,
+            SwitchoverPostconditions postconditions,
             Supplier<ClusterView> views,
             LongSupplier nanoTime,
             StreamTiming timing) {
         this.caller = caller;
-        this.story = story;
-        this.promise = promise;
+        this.tracker = tracker;
+        this.postconditions = postconditions;
         this.views = views;
         this.nanoTime = nanoTime;
         this.timing = timing;
@@ -88,19 +88,19 @@ final class SwitchoverStream {
     /** Sends the first message, and then polls the cluster state on the given thread. */
     void start(ScheduledExecutorService thread, Phase first) {
         send(first);
-        looks.set(thread.scheduleWithFixedDelay(this::look, 0, timing.look().toMillis(), TimeUnit.MILLISECONDS));
+        pollTask.set(thread.scheduleWithFixedDelay(this::poll, 0, timing.pollInterval().toMillis(), TimeUnit.MILLISECONDS));
     }
 
-    private void look() {
+    private void poll() {
         try {
             if (isEnded || caller.isCancelled()) {
                 stop();
                 return;
             }
             ClusterView view = views.get();
-            story.read(view).forEach(this::send);
+            tracker.read(view).forEach(this::send);
             noticeProgress(view);
-            endIfOver(view);
+            finishIfDone(view);
         } catch (RuntimeException e) {
             LOG.atError()
                     .setCause(e)
@@ -115,7 +115,7 @@ final class SwitchoverStream {
         Optional<String> activity = SwitchoverActivity.of(view);
         if (activity.isEmpty()
                 || activity.equals(lastActivity)
-                || story.ending(view).isPresent()) {
+                || tracker.result(view).isPresent()) {
             return;
         }
         lastActivity = activity;
@@ -127,53 +127,53 @@ final class SwitchoverStream {
         }
     }
 
-    private void endIfOver(ClusterView view) {
-        Optional<FinishedSwitchover> ending = story.ending(view);
+    private void finishIfDone(ClusterView view) {
+        Optional<FinishedSwitchover> ending = tracker.result(view);
         if (ending.isPresent()) {
-            endIfOver(view, ending.get());
-        } else if (story.isForgotten(view)) {
+            finishIfDone(view, ending.get());
+        } else if (tracker.isSuperseded(view)) {
             fail("a later switchover has finished in the meantime: see 'clusterctl history'");
         } else if (elapsed().minus(lastProgress).compareTo(timing.overall()) >= 0) {
             fail("the switchover did not finish within " + Wording.seconds(timing.overall()) + ": see 'clusterctl status'");
         }
     }
 
-    private void endIfOver(ClusterView view, FinishedSwitchover ending) {
+    private void finishIfDone(ClusterView view, FinishedSwitchover ending) {
         if (succeededAt.isEmpty()) {
             succeededAt = Optional.of(nanoTime.getAsLong());
         }
         Duration since = Duration.ofNanos(nanoTime.getAsLong() - succeededAt.get());
-        List<String> missing = ending.succeeded() ? promise.missing(view) : List.of();
-        if (!missing.isEmpty() && isPatient(since)) {
-            tellOnce(since, String.join("; ", missing));
+        List<String> missing = ending.succeeded() ? postconditions.missing(view) : List.of();
+        if (!missing.isEmpty() && shouldKeepWaiting(since)) {
+            reportWaiting(since, String.join("; ", missing));
             return;
         }
-        String outcome = story.outcome(ending);
+        String outcome = tracker.outcome(ending);
         String detail = missing.isEmpty() ? outcome : outcome + "; " + String.join("; ", missing);
         caller.onNext(message(new Phase("finished", detail))
                 .addAllMissing(missing)
                 .setFinished(true)
                 .setSucceeded(ending.succeeded())
-                .setPrimary(story.primaryAfter(view, ending).map(NodeId::name).orElse(""))
+                .setPrimary(tracker.primaryAfter(view, ending).map(NodeId::name).orElse(""))
                 .setEpoch(view.state().lastEpoch().number())
                 .build());
         caller.onCompleted();
         stop();
     }
 
-    private boolean isPatient(Duration since) {
-        if (callersEnd
+    private boolean shouldKeepWaiting(Duration since) {
+        if (callerDeadline
                 .filter(end -> end.timeRemaining(TimeUnit.SECONDS) > OPEN_ENDED.toSeconds())
                 .isPresent()) {
             return since.compareTo(OPEN_ENDED_FOLLOWING) < 0;
         }
-        return callersEnd
-                .map(end -> end.timeRemaining(TimeUnit.MILLISECONDS) > ON_THE_WAY_MS)
+        return callerDeadline
+                .map(end -> end.timeRemaining(TimeUnit.MILLISECONDS) > DELIVERY_MARGIN_MS)
                 .orElseGet(() -> since.compareTo(timing.following()) < 0);
     }
 
     /** Reports what the switchover is still waiting for, if the wait is longer than usual and the text has changed. */
-    private void tellOnce(Duration since, String missing) {
+    private void reportWaiting(Duration since, String missing) {
         if (since.compareTo(USUAL) > 0 && !missing.equals(lastMissing)) {
             lastMissing = missing;
             send(new Phase("waiting", missing));
@@ -187,7 +187,7 @@ final class SwitchoverStream {
 
     private void stop() {
         isEnded = true;
-        Future<?> scheduled = looks.get();
+        Future<?> scheduled = pollTask.get();
         if (scheduled != null) {
             scheduled.cancel(false);
         }

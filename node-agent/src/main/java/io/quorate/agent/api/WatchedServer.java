@@ -1,7 +1,7 @@
 package io.quorate.agent.api;
 
 import io.quorate.agent.fencing.LoadReport;
-import io.quorate.agent.postgres.ServerFigures;
+import io.quorate.agent.postgres.ServerStatistics;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -15,15 +15,15 @@ import java.util.function.Supplier;
  * @param workingGuards returns how many of the two guards are working
  * @param load returns how the server's load can affect fencing; does not block
  */
-public record WatchedServer(IntSupplier workingGuards, Figures figures, Supplier<Optional<LoadReport>> load) {
+public record WatchedServer(IntSupplier workingGuards, StatisticsQuery figures, Supplier<Optional<LoadReport>> load) {
     /** Queries PostgreSQL for its statistics. */
     @FunctionalInterface
-    public interface Figures {
+    public interface StatisticsQuery {
         /**
          * Returns the server's statistics.
          *
          * @throws IOException if the server does not respond within the limit; the message is meant for the operator
          */
-        ServerFigures ask(Duration limit) throws IOException;
+        ServerStatistics query(Duration limit) throws IOException;
     }
 }

@@ -5,7 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.agent.backup.model.KnownBackups;
 import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.rpc.Answers;
+import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
@@ -50,9 +50,9 @@ public final class BackupCalls {
     private GetBackupsReply toProto(KnownBackups known) {
         Optional<Long> present = views.now().state().systemIdentifier();
         GetBackupsReply.Builder reply = GetBackupsReply.newBuilder();
-        known.proved()
-                .ifPresent(proof -> reply.setProvedLabel(proof.label())
-                        .setProvedAtMs(proof.at().toEpochMilli()));
+        known.verified()
+                .ifPresent(verification -> reply.setProvedLabel(verification.label())
+                        .setProvedAtMs(verification.at().toEpochMilli()));
         known.externalHost().ifPresent(reply::setExternalHost);
         for (StoredBackup backup : known.all()) {
             reply.addBackups(Backup.newBuilder()
@@ -80,29 +80,29 @@ public final class BackupCalls {
             if (!request.getProve() && !views.now().primary().equals(Optional.of(self))) {
                 throw Refusals.refused(self + " is not the primary: backups are taken only on the primary");
             }
-            CompletableFuture<Void> unused = start(request, type, name, caller::tell)
+            CompletableFuture<Void> unused = start(request, type, name, caller::sendPhase)
                     .thenAccept(result -> {
                         if (result instanceof ActionResult.Done<String> done) {
-                            caller.tell(done.value());
+                            caller.sendPhase(done.value());
                         }
                         caller.end(self, result);
                     });
         } catch (RuntimeException e) {
-            Answers.fail(caller.observer(), "RunBackup", e);
+            GrpcResponses.fail(caller.observer(), "RunBackup", e);
         }
     }
 
     private CompletableFuture<ActionResult<String>> start(
             RunBackupRequest request, String type, String requester, Consumer<String> phases) {
         if (request.getProve()) {
-            commands.noteOrder("started verifying the newest backup", requester);
-            return withSchedule(backups -> backups.prove(phases));
+            commands.recordRequest("started verifying the newest backup", requester);
+            return withSchedule(backups -> backups.verify(phases));
         }
         if (request.getCreateStanza()) {
-            commands.noteOrder("started creating the backup stanza, if it is missing", requester);
+            commands.recordRequest("started creating the backup stanza, if it is missing", requester);
             return withSchedule(backups -> backups.createStanza(phases));
         }
-        commands.noteOrder("started a backup", requester);
+        commands.recordRequest("started a backup", requester);
         return withSchedule(
                 backups -> backups.backUp(request.getOnlyIfDue() ? Optional.empty() : Optional.of(type), phases));
     }

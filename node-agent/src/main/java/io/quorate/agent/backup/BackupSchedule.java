@@ -42,21 +42,21 @@ public final class BackupSchedule implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupSchedule.class);
     private static final Duration INTERVAL = Duration.ofSeconds(5);
     private static final Duration QUESTION = Duration.ofMinutes(1);
-    private static final Duration LONGEST_STALL = Duration.ofHours(2);
+    private static final Duration STALL_TIMEOUT = Duration.ofHours(2);
     private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(5);
     private static final Duration SOON = Duration.ofSeconds(10);
-    private static final Duration AFTER_PROOF = Duration.ofMinutes(10);
+    private static final Duration VERIFICATION_RETRY_DELAY = Duration.ofMinutes(10);
 
     private final NodeId self;
     private final ClusterLog log;
     private final StatusBoard board;
     private final ServerBackups server;
-    private final PeriodicTask task = PeriodicTask.of("backup-schedule", this::look, this::logFailure);
+    private final PeriodicTask task = PeriodicTask.of("backup-schedule", this::check, this::logFailure);
     private final ExecutorService asker = Executors.newSingleThreadExecutor(DaemonThreads.named("backup-questions"));
-    private final Chore backups;
-    private final Chore proofs;
+    private final BackgroundJob backups;
+    private final BackgroundJob verifications;
     private final DumpSchedule dumps;
-    private final ArchiveWait archive = new ArchiveWait();
+    private final ArchiverStallDetector archive = new ArchiverStallDetector();
     private final RepositoryMonitor repository;
     private final FailedVerifications failures;
     /**
@@ -66,7 +66,7 @@ public final class BackupSchedule implements AutoCloseable {
     private Optional<String> newestBackup = Optional.empty();
 
     /** A cache key. Cached repository state is discarded when it changes. */
-    private volatile String circumstances = "";
+    private volatile String cacheKey = "";
 
     private BackupSchedule(NodeId self, ClusterLog log, StatusBoard board, ServerBackups server) {
         Runnable whenEnded = task::runSoon;
@@ -77,15 +77,15 @@ public final class BackupSchedule implements AutoCloseable {
         this.repository = new RepositoryMonitor(server, whenEnded);
         this.failures = new FailedVerifications(server);
         this.backups =
-                new Chore("backup", new Chore.Patience(SOON, Duration.ofMinutes(10), 1), System::nanoTime, whenEnded);
-        this.proofs = new Chore(
-                "proof", new Chore.Patience(AFTER_PROOF, Duration.ofHours(12), 0), System::nanoTime, whenEnded);
+                new BackgroundJob("backup", new BackgroundJob.Backoff(SOON, Duration.ofMinutes(10), 1), System::nanoTime, whenEnded);
+        this.verifications = new BackgroundJob(
+                "proof", new BackgroundJob.Backoff(VERIFICATION_RETRY_DELAY, Duration.ofHours(12), 0), System::nanoTime, whenEnded);
         this.dumps = new DumpSchedule(server, whenEnded);
     }
 
     public static BackupSchedule start(NodeId self, ClusterLog log, StatusBoard board, ServerBackups server) {
         BackupSchedule schedule = new BackupSchedule(self, log, board, server);
-        schedule.tidy();
+        schedule.cleanUp();
         schedule.announce(schedule.plan(BackupPlan::of).isPresent());
         schedule.task.start(INTERVAL, INTERVAL);
         return schedule;
@@ -97,8 +97,8 @@ public final class BackupSchedule implements AutoCloseable {
         LOG.atInfo().addKeyValue("node", self).log("could not check the backup schedule: {}", lastFailure);
     }
 
-    private Duties duties() {
-        return new Duties(self, log.applied().state(), board.all());
+    private BackupAssignment assignment() {
+        return new BackupAssignment(self, log.applied().state(), board.all());
     }
 
     /**
@@ -119,15 +119,15 @@ public final class BackupSchedule implements AutoCloseable {
      * Removes old repository listings, and starts cleaning up after a verification that an earlier agent left running.
      * This method never blocks.
      */
-    private void tidy() {
+    private void cleanUp() {
         try {
             server.removeLeftoverListings();
         } catch (IOException e) {
             LOG.atWarn().setCause(e).log("could not remove old listings of the backup repository");
         }
-        if (server.isProofLeft()) {
-            boolean unused = proofs.offer(phases -> {
-                server.tidy();
+        if (server.hasLeftoverVerification()) {
+            boolean unused = verifications.offer(phases -> {
+                server.cleanUpVerification();
                 return Optional.of("cleaned up after an unfinished backup verification");
             });
         }
@@ -137,10 +137,10 @@ public final class BackupSchedule implements AutoCloseable {
      * Reports whether backups are configured before anything else is known, so that a restart of all agents is not
      * shown as "no backups".
      */
-    private void announce(boolean areWanted) {
+    private void announce(boolean areEnabled) {
         server.report(
                 new BackupReport(
-                        areWanted,
+                        areEnabled,
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
@@ -152,101 +152,101 @@ public final class BackupSchedule implements AutoCloseable {
     }
 
     /** Starts the jobs that are due and publishes the backup status. Only one thread may call this method. */
-    private void look() throws IOException {
-        Duties duties = duties();
+    private void check() throws IOException {
+        BackupAssignment assignment = assignment();
         Optional<BackupPlan> plan = plan(BackupPlan::of);
-        Optional<DumpPlan> ofDumps = plan(DumpPlan::of);
+        Optional<DumpPlan> dumpPlan = plan(DumpPlan::of);
         Instant now = Instant.now();
-        notice(duties);
+        updateCacheKey(assignment);
         ZoneId zone = ZoneId.systemDefault();
-        repository.check(duties, plan, circumstances);
-        if (duties.isPrimary()) {
+        repository.check(assignment, plan, cacheKey);
+        if (assignment.isPrimary()) {
             plan.filter(wanted -> repository
                             .health()
                             .filter(known -> backups.hasFailed()
                                     || known.dueBackup(wanted, now, zone).isPresent())
                             .isPresent())
-                    .ifPresent(wanted -> backups.offer(keeping(duties, wanted, Optional.empty())));
+                    .ifPresent(wanted -> backups.offer(backupWork(assignment, wanted, Optional.empty())));
         }
-        dumps.check(duties.isPrimary(), ofDumps, now);
-        Optional<Instant> own = server.lastProof()
-                .filter(proof -> duties.state().systemIdentifier().equals(Optional.of(proof.system())))
+        dumps.check(assignment.isPrimary(), dumpPlan, now);
+        Optional<Instant> own = server.lastVerification()
+                .filter(verification -> assignment.state().systemIdentifier().equals(Optional.of(verification.system())))
                 .filter(proof -> !repository.lacks(proof.label()))
-                .map(KnownBackups.Proof::at)
+                .map(KnownBackups.Verification::at)
                 .filter(time -> time.isBefore(now.plus(CLOCK_TOLERANCE)));
-        Optional<Duration> ofOthers = duties.proofOfOthers();
+        Optional<Duration> peerVerificationAge = assignment.peerVerificationAge();
         if (plan.isEmpty()
-                || ofOthers.filter(age -> !proofs.hasFailedWithin(age)).isPresent()) {
-            proofs.forget();
+                || peerVerificationAge.filter(age -> !verifications.hasFailedWithin(age)).isPresent()) {
+            verifications.clearFailure();
         }
-        Optional<Instant> proved =
-                Stream.concat(own.stream(), ofOthers.map(now::minus).stream()).max(Instant::compareTo);
-        failures.update(duties, plan.isPresent(), now);
-        if (duties.isProver() && duties.isThereBackup()) {
-            Optional<String> newest = repository.report(duties, now).newestBackup();
+        Optional<Instant> verifiedAt =
+                Stream.concat(own.stream(), peerVerificationAge.map(now::minus).stream()).max(Instant::compareTo);
+        failures.update(assignment, plan.isPresent(), now);
+        if (assignment.shouldVerifyBackups() && assignment.hasCurrentBackup()) {
+            Optional<String> newest = repository.report(assignment, now).newestBackup();
             if (newest.isPresent() && !newest.equals(newestBackup)) {
                 newestBackup = newest;
-                proofs.retrySoon();
+                verifications.retrySoon();
             }
-            plan.filter(wanted -> proofs.hasFailed() || failures.any() || wanted.isProofDue(proved, now, zone))
-                    .ifPresent(wanted -> proofs.offer(proving(wanted)));
+            plan.filter(wanted -> verifications.hasFailed() || failures.any() || wanted.isVerificationDue(verifiedAt, now, zone))
+                    .ifPresent(wanted -> verifications.offer(verificationWork(wanted)));
         }
         RepositoryFindings findings =
-                repository.findings(proved, backups.alarm().isPresent(), now);
-        Map<BackupAlarm, String> alarms = alarms(duties, findings, proved, now);
-        alarms.putAll(dumps.alarms(ofDumps, now));
+                repository.findings(verifiedAt, backups.alarm().isPresent(), now);
+        Map<BackupAlarm, String> alarms = alarms(assignment, findings, verifiedAt, now);
+        alarms.putAll(dumps.alarms(dumpPlan, now));
         List<Remark> notes =
                 Stream.concat(findings.notes().stream(), dumps.notes().stream()).toList();
-        tell(duties, plan.isPresent(), own, alarms, notes, now);
+        publishReport(assignment, plan.isPresent(), own, alarms, notes, now);
     }
 
-    private synchronized void notice(Duties duties) throws IOException {
-        ClusterState state = duties.state();
-        String present = duties.isPrimary()
+    private synchronized void updateCacheKey(BackupAssignment assignment) throws IOException {
+        ClusterState state = assignment.state();
+        String present = assignment.isPrimary()
                 ? state.lastEpoch() + " " + state.systemIdentifier() + " "
-                        + state.postgresSettings().number() + " " + server.circumstances()
+                        + state.postgresSettings().number() + " " + server.scheduleFingerprint()
                 : "";
-        if (present.isEmpty() || !present.equals(circumstances)) {
-            circumstances = present;
-            backups.forget();
-            dumps.forget();
+        if (present.isEmpty() || !present.equals(cacheKey)) {
+            cacheKey = present;
+            backups.clearFailure();
+            dumps.reset();
         }
     }
 
     private Map<BackupAlarm, String> alarms(
-            Duties duties, RepositoryFindings findings, Optional<Instant> proved, Instant now) throws IOException {
+            BackupAssignment assignment, RepositoryFindings findings, Optional<Instant> verifiedAt, Instant now) throws IOException {
         Map<BackupAlarm, String> all = new EnumMap<>(BackupAlarm.class);
-        archive.see(duties.isPrimary() ? server.firstUnarchived() : Optional.empty(), System.nanoTime())
+        archive.observe(assignment.isPrimary() ? server.firstUnarchived() : Optional.empty(), System.nanoTime())
                 .ifPresent(why -> all.put(BackupAlarm.ARCHIVE_STUCK, why));
         all.putAll(findings.alarms());
-        repository.stock().ifPresent(known -> all.putAll(known.alarms(proved, now, ZoneId.systemDefault())));
+        repository.snapshot().ifPresent(known -> all.putAll(known.alarms(verifiedAt, now, ZoneId.systemDefault())));
         backups.alarm().ifPresent(why -> {
             boolean isFull = why.contains("No space left") || why.contains("quota exceeded");
             all.put(isFull ? BackupAlarm.REPOSITORY_FULL : BackupAlarm.BACKUP_FAILED, why);
         });
-        proofs.alarm().ifPresent(why -> all.put(BackupAlarm.PROOF_FAILED, why));
-        failures.alarm(duties).ifPresent(why -> all.put(BackupAlarm.PROOF_FAILED, why));
+        verifications.alarm().ifPresent(why -> all.put(BackupAlarm.PROOF_FAILED, why));
+        failures.alarm(assignment).ifPresent(why -> all.put(BackupAlarm.PROOF_FAILED, why));
         return all;
     }
 
-    private void tell(
-            Duties duties,
-            boolean areWanted,
-            Optional<Instant> proved,
+    private void publishReport(
+            BackupAssignment assignment,
+            boolean areEnabled,
+            Optional<Instant> verifiedAt,
             Map<BackupAlarm, String> alarms,
             List<Remark> notes,
             Instant now) {
-        Optional<Stock> stock = repository.stock();
-        RepositoryReport seen = repository.report(duties, now);
+        Optional<RepositorySnapshot> snapshot = repository.snapshot();
+        RepositoryReport seen = repository.report(assignment, now);
         Optional<FailedVerification> failure = failures.own();
         Function<Instant, Duration> age = time -> time.isAfter(now) ? Duration.ZERO : Duration.between(time, now);
         BackupReport report = new BackupReport(
-                areWanted,
-                stock.flatMap(Stock::newest).map(age),
-                proved.filter(time -> areWanted).map(age),
+                areEnabled,
+                snapshot.flatMap(RepositorySnapshot::newest).map(age),
+                verifiedAt.filter(time -> areEnabled).map(age),
                 dumps.last().map(age),
-                stock.flatMap(Stock::free),
-                Stream.of(backups.progress(), proofs.progress(), dumps.progress())
+                snapshot.flatMap(RepositorySnapshot::freeBytes),
+                Stream.of(backups.progress(), verifications.progress(), dumps.progress())
                         .flatMap(Optional::stream)
                         .toList(),
                 alarms.keySet(),
@@ -287,14 +287,14 @@ public final class BackupSchedule implements AutoCloseable {
      * @param phases receives progress messages
      */
     public CompletableFuture<ActionResult<String>> backUp(Optional<String> type, Consumer<String> phases) {
-        return withPlan(plan -> backups.order(keeping(duties(), plan, type), phases));
+        return withPlan(plan -> backups.submit(backupWork(assignment(), plan, type), phases));
     }
 
     /** Creates the pgBackRest stanza if it does not exist. */
     public CompletableFuture<ActionResult<String>> createStanza(Consumer<String> phases) {
-        return withPlan(plan -> backups.order(
+        return withPlan(plan -> backups.submit(
                 unused -> {
-                    String done = server.createStanza(plan, LONGEST_STALL);
+                    String done = server.createStanza(plan, STALL_TIMEOUT);
                     repository.inspectSoon();
                     return Optional.of(done);
                 },
@@ -302,8 +302,8 @@ public final class BackupSchedule implements AutoCloseable {
     }
 
     /** Verifies the newest backup with a test restore. */
-    public CompletableFuture<ActionResult<String>> prove(Consumer<String> phases) {
-        return withPlan(plan -> proofs.order(proving(plan), phases));
+    public CompletableFuture<ActionResult<String>> verify(Consumer<String> phases) {
+        return withPlan(plan -> verifications.submit(verificationWork(plan), phases));
     }
 
     private <T> CompletableFuture<ActionResult<T>> withPlan(
@@ -314,10 +314,10 @@ public final class BackupSchedule implements AutoCloseable {
                         "backups are not configured for this cluster: run 'clusterctl backup setup' to configure a repository")));
     }
 
-    private Chore.Work keeping(Duties duties, BackupPlan plan, Optional<String> type) {
+    private BackgroundJob.Work backupWork(BackupAssignment assignment, BackupPlan plan, Optional<String> type) {
         return phases -> {
             try {
-                return server.keep(plan, duties.earlierSystems(), type, watcher(plan, phases), LONGEST_STALL);
+                return server.runBackup(plan, assignment.previousSystemIdentifiers(), type, watcher(plan, phases), STALL_TIMEOUT);
             } catch (IOException e) {
                 repository.inspectSoon();
                 throw e;
@@ -329,8 +329,8 @@ public final class BackupSchedule implements AutoCloseable {
         Consumer<RepositoryHealth> results = repository.receiver(plan);
         return new ServerBackups.Watcher() {
             @Override
-            public void phase(String words) {
-                phases.accept(words);
+            public void phase(String message) {
+                phases.accept(message);
             }
 
             @Override
@@ -340,15 +340,15 @@ public final class BackupSchedule implements AutoCloseable {
         };
     }
 
-    private Chore.Work proving(BackupPlan plan) {
-        return phases -> Optional.of(server.prove(plan, phases, LONGEST_STALL));
+    private BackgroundJob.Work verificationWork(BackupPlan plan) {
+        return phases -> Optional.of(server.verify(plan, phases, STALL_TIMEOUT));
     }
 
     @Override
     public void close() {
         task.close();
         asker.shutdownNow();
-        Stream.of(backups, proofs).forEach(Chore::close);
+        Stream.of(backups, verifications).forEach(BackgroundJob::close);
         dumps.close();
         repository.close();
     }

@@ -18,11 +18,11 @@ import java.util.Optional;
  * dump directory.
  */
 final class DumpSchedule implements AutoCloseable {
-    private static final Duration LONGEST_STALL = Duration.ofHours(2);
+    private static final Duration STALL_TIMEOUT = Duration.ofHours(2);
     private static final Duration DIRECTORY_CHECK_INTERVAL = Duration.ofSeconds(5);
 
     private final ServerBackups server;
-    private final Chore dumps;
+    private final BackgroundJob dumps;
     private volatile Optional<Instant> last = Optional.empty();
     private volatile List<String> omissions = List.of();
     /**
@@ -35,9 +35,9 @@ final class DumpSchedule implements AutoCloseable {
 
     DumpSchedule(ServerBackups server, Runnable whenEnded) {
         this.server = server;
-        this.dumps = new Chore(
+        this.dumps = new BackgroundJob(
                 "dump",
-                new Chore.Patience(Duration.ofSeconds(10), Duration.ofHours(1), 1),
+                new BackgroundJob.Backoff(Duration.ofSeconds(10), Duration.ofHours(1), 1),
                 System::nanoTime,
                 whenEnded);
     }
@@ -50,7 +50,7 @@ final class DumpSchedule implements AutoCloseable {
             watchedSince = watchedSince.or(() -> Optional.of(now));
         }
         if (isPrimary && plan.get().isDue(last, now, ZoneId.systemDefault())) {
-            boolean unused = dumps.offer(dumping(plan.get()));
+            boolean unused = dumps.offer(dumpWork(plan.get()));
         } else if (System.nanoTime() - nextDirectoryCheckNanos >= 0 && !server.remembersDumpDirectory(plan.get())) {
             // A standby must record the dump directory before its promotion, so that it can later detect that the
             // directory is not mounted.
@@ -62,7 +62,7 @@ final class DumpSchedule implements AutoCloseable {
         }
     }
 
-    private Chore.Work dumping(DumpPlan plan) {
+    private BackgroundJob.Work dumpWork(DumpPlan plan) {
         return phases -> {
             Instant now = Instant.now();
             readDirectory(plan, now);
@@ -70,7 +70,7 @@ final class DumpSchedule implements AutoCloseable {
                 return Optional.empty();
             }
             phases.accept("in progress");
-            String made = server.dump(plan, now, LONGEST_STALL);
+            String made = server.dump(plan, now, STALL_TIMEOUT);
             readDirectory(plan, now);
             return Optional.of(made);
         };
@@ -82,11 +82,11 @@ final class DumpSchedule implements AutoCloseable {
     }
 
     /** Discards the cached dump state after this node's role or the settings have changed. */
-    void forget() {
+    void reset() {
         last = Optional.empty();
         omissions = List.of();
         watchedSince = Optional.empty();
-        dumps.forget();
+        dumps.clearFailure();
     }
 
     Map<BackupAlarm, String> alarms(Optional<DumpPlan> plan, Instant now) {

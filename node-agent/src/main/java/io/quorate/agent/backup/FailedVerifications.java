@@ -27,24 +27,24 @@ final class FailedVerifications {
         this.server = server;
     }
 
-    void update(Duties duties, boolean areBackupsWanted, Instant now) throws IOException {
+    void update(BackupAssignment assignment, boolean areBackupsWanted, Instant now) throws IOException {
         // The cluster state is not known yet while the Raft log is replayed.
-        if (duties.state().systemIdentifier().isEmpty()) {
+        if (assignment.state().systemIdentifier().isEmpty()) {
             return;
         }
         own = server.ownFailedVerification();
-        if (own.filter(failure -> !areBackupsWanted || isOver(failure, duties, now))
+        if (own.filter(failure -> !areBackupsWanted || isOver(failure, assignment, now))
                 .isPresent()) {
             server.forgetOwnFailedVerification();
             own = Optional.empty();
         }
         Optional<FailedVerification> stored = server.failedVerificationOfPeer();
-        Optional<FailedVerification> reported = duties.reportingPeers().values().stream()
+        Optional<FailedVerification> reported = assignment.reportingPeers().values().stream()
                 .flatMap(seen -> reportedBy(seen, now).stream())
                 .max(Comparator.comparing(FailedVerification::suspendsExpiry).thenComparing(FailedVerification::at));
-        ofPeer = reported.or(() -> stored.filter(failure -> !hasWithdrawn(failure, duties)))
-                .filter(failure -> areBackupsWanted && !isOver(failure, duties, now));
-        Optional<Instant> ownSuccess = server.lastProof().map(proof -> proof.at());
+        ofPeer = reported.or(() -> stored.filter(failure -> !hasWithdrawn(failure, assignment)))
+                .filter(failure -> areBackupsWanted && !isOver(failure, assignment, now));
+        Optional<Instant> ownSuccess = server.lastVerification().map(verification -> verification.at());
         ofPeer = ofPeer.filter(failure -> ownSuccess
                 .filter(time -> time.isAfter(failure.at()) && !time.isAfter(now))
                 .isEmpty());
@@ -70,15 +70,15 @@ final class FailedVerifications {
      * Returns true if the node on which the verification failed now reports a successful one. The mere absence of a
      * failure is not enough, because a rebuilt node reports none either.
      */
-    private static boolean hasWithdrawn(FailedVerification failure, Duties duties) {
-        return duties.reportingPeers().values().stream()
+    private static boolean hasWithdrawn(FailedVerification failure, BackupAssignment assignment) {
+        return assignment.reportingPeers().values().stream()
                 .filter(seen -> seen.status().node().toString().equals(failure.node()))
-                .anyMatch(seen -> seen.status().remarks().backups().proofAge().isPresent());
+                .anyMatch(seen -> seen.status().remarks().backups().verificationAge().isPresent());
     }
 
-    private static boolean isOver(FailedVerification failure, Duties duties, Instant now) {
-        return !duties.state().systemIdentifier().equals(Optional.of(failure.system()))
-                || duties.proofOfOthers()
+    private static boolean isOver(FailedVerification failure, BackupAssignment assignment, Instant now) {
+        return !assignment.state().systemIdentifier().equals(Optional.of(failure.system()))
+                || assignment.peerVerificationAge()
                         .filter(age -> now.minus(age).minus(REPORT_DELAY).isAfter(failure.at()))
                         .isPresent();
     }
@@ -110,11 +110,11 @@ final class FailedVerifications {
      * Returns the alarm text if this node should raise the alarm. The node that ran the verification raises it, and the
      * primary takes over if no other node does.
      */
-    Optional<String> alarm(Duties duties) {
-        boolean isRaisedElsewhere = duties.reportingPeers().values().stream()
+    Optional<String> alarm(BackupAssignment assignment) {
+        boolean isRaisedElsewhere = assignment.reportingPeers().values().stream()
                 .anyMatch(seen -> seen.status().remarks().backups().alarms().contains(BackupAlarm.PROOF_FAILED));
         return own.map(FailedVerification::reason)
-                .or(() -> ofPeer.filter(failure -> duties.isPrimary() && !isRaisedElsewhere)
+                .or(() -> ofPeer.filter(failure -> assignment.isPrimary() && !isRaisedElsewhere)
                         .map(failure ->
                                 "the backup verification failed on " + failure.node() + ": see that node's agent log for the cause"));
     }

@@ -32,12 +32,12 @@ final class RepositoryMonitor implements AutoCloseable {
      */
     private static final int PAUSE_FACTOR = 50;
 
-    private static final Duration LONGEST_STALL = Duration.ofMinutes(2);
+    private static final Duration STALL_TIMEOUT = Duration.ofMinutes(2);
 
     private final ServerBackups server;
-    private final Chore inspections;
+    private final BackgroundJob inspections;
     private Optional<BackupPlan> plan = Optional.empty();
-    private String circumstances = "";
+    private String cacheKey = "";
     private boolean isPrimary;
     /**
      * Increases whenever the cache key changes. The result of an inspection that started in an earlier generation is
@@ -61,9 +61,9 @@ final class RepositoryMonitor implements AutoCloseable {
 
     RepositoryMonitor(ServerBackups server, Runnable whenEnded) {
         this.server = server;
-        this.inspections = new Chore(
+        this.inspections = new BackgroundJob(
                 "repository-inspection",
-                new Chore.Patience(RETRY, RETRY.multipliedBy(2), 1),
+                new BackgroundJob.Backoff(RETRY, RETRY.multipliedBy(2), 1),
                 System::nanoTime,
                 whenEnded);
     }
@@ -71,19 +71,19 @@ final class RepositoryMonitor implements AutoCloseable {
     /**
      * Starts an inspection if one is due. This method never waits for the repository.
      *
-     * @param ofPrimary a cache key that changes when the primary must inspect the repository again; empty on a standby
+     * @param primaryCacheKey a cache key that changes when the primary must inspect the repository again; empty on a standby
      */
-    synchronized void check(Duties duties, Optional<BackupPlan> wanted, String ofPrimary) throws IOException {
+    synchronized void check(BackupAssignment assignment, Optional<BackupPlan> wanted, String primaryCacheKey) throws IOException {
         String current =
-                ofPrimary + " " + duties.state().systemIdentifier() + " " + wanted.map(BackupPlan::whereabouts);
+                primaryCacheKey + " " + assignment.state().systemIdentifier() + " " + wanted.map(BackupPlan::locationOptions);
         plan = wanted;
-        isPrimary = duties.isPrimary();
-        if (!current.equals(circumstances)) {
-            circumstances = current;
+        isPrimary = assignment.isPrimary();
+        if (!current.equals(cacheKey)) {
+            cacheKey = current;
             generation++;
             newestOfPrimary = Optional.empty();
-            forget();
-            inspections.forget();
+            reset();
+            inspections.clearFailure();
             inspectSoon();
         }
         if (wanted.isEmpty()) {
@@ -92,24 +92,24 @@ final class RepositoryMonitor implements AutoCloseable {
         String stanzaId = wanted.get().stanzaId();
         // Include stale statuses, because the last report of a node that is down also proves that the stanza has
         // existed.
-        for (SeenStatus peer : duties.statuses().values()) {
+        for (SeenStatus peer : assignment.statuses().values()) {
             RepositoryReport report = peer.status().remarks().backups().repository();
             if (report.stanzaId().equals(Optional.of(stanzaId))) {
                 server.noteStanza(wanted.get(), report.newestBackup());
             }
         }
-        Optional<RepositoryReport> primary = duties.repositoryOfPrimary(stanzaId);
+        Optional<RepositoryReport> primary = assignment.repositoryOfPrimary(stanzaId);
         Optional<String> newest = primary.flatMap(RepositoryReport::newestBackup);
         if (newest.isPresent() && !newest.equals(newestOfPrimary)) {
             newestOfPrimary = newest;
             inspectSoon();
         }
         if (System.nanoTime() - dueNanos >= 0) {
-            boolean unused = inspections.offer(inspection(duties, wanted.get(), primary));
+            boolean unused = inspections.offer(inspection(assignment, wanted.get(), primary));
         }
     }
 
-    private synchronized void forget() {
+    private synchronized void reset() {
         contents = Optional.empty();
         health = Optional.empty();
         missingStanza = Optional.empty();
@@ -121,22 +121,22 @@ final class RepositoryMonitor implements AutoCloseable {
         dueNanos = System.nanoTime();
     }
 
-    private synchronized Chore.Work inspection(Duties duties, BackupPlan wanted, Optional<RepositoryReport> primary) {
-        long begun = generation;
+    private synchronized BackgroundJob.Work inspection(BackupAssignment assignment, BackupPlan wanted, Optional<RepositoryReport> primary) {
+        long startGeneration = generation;
         Consumer<RepositoryHealth> results = receiver(wanted);
         return phases -> {
             long start = System.nanoTime();
             try {
-                if (duties.isPrimary()) {
-                    server.inspect(wanted, duties.earlierSystems(), results, LONGEST_STALL);
+                if (assignment.isPrimary()) {
+                    server.inspect(wanted, assignment.previousSystemIdentifiers(), results, STALL_TIMEOUT);
                 } else {
-                    compare(begun, server.contents(wanted, LONGEST_STALL), primary, duties);
+                    compare(startGeneration, server.contents(wanted, STALL_TIMEOUT), primary, assignment);
                 }
             } catch (StanzaMissing e) {
-                noteMissing(begun, String.valueOf(e.getMessage()));
+                noteMissing(startGeneration, String.valueOf(e.getMessage()));
                 throw e;
             }
-            scheduleNext(begun, Duration.ofNanos(System.nanoTime() - start));
+            scheduleNext(startGeneration, Duration.ofNanos(System.nanoTime() - start));
             return Optional.empty();
         };
     }
@@ -145,28 +145,28 @@ final class RepositoryMonitor implements AutoCloseable {
      * Returns the consumer for the results of inspections that start now, including those that run as part of a backup.
      */
     synchronized Consumer<RepositoryHealth> receiver(BackupPlan wanted) {
-        long begun = generation;
+        long startGeneration = generation;
         return found -> store(
-                begun,
+                startGeneration,
                 found,
                 wanted.repository().map(File::new).filter(File::isDirectory).map(File::getUsableSpace));
     }
 
-    private synchronized void store(long begun, RepositoryHealth found, Optional<Long> free) {
-        if (begun != generation) {
+    private synchronized void store(long startGeneration, RepositoryHealth found, Optional<Long> free) {
+        if (startGeneration != generation) {
             inspectSoon();
         } else if (isPrimary) {
             health = Optional.of(found);
             contents = Optional.of(found.contents());
             freeBytes = free;
             missingStanza = Optional.empty();
-            inspections.forget();
+            inspections.clearFailure();
         }
     }
 
     private synchronized void compare(
-            long begun, Optional<RepositoryContents> own, Optional<RepositoryReport> primary, Duties duties) {
-        if (begun != generation) {
+            long startGeneration, Optional<RepositoryContents> own, Optional<RepositoryReport> primary, BackupAssignment assignment) {
+        if (startGeneration != generation) {
             return;
         }
         contents = own;
@@ -174,20 +174,20 @@ final class RepositoryMonitor implements AutoCloseable {
         // Without a report from the primary, the result of the last comparison stays valid.
         if (own.isPresent() && primary.isPresent()) {
             difference = RepositoryFindings.difference(
-                    own.get(), primary.get(), duties.state().systemIdentifier());
+                    own.get(), primary.get(), assignment.state().systemIdentifier());
             differences = difference.isPresent() ? differences + 1 : 0;
         }
     }
 
-    private synchronized void noteMissing(long begun, String message) {
-        if (begun == generation) {
-            forget();
+    private synchronized void noteMissing(long startGeneration, String message) {
+        if (startGeneration == generation) {
+            reset();
             missingStanza = Optional.of(message);
         }
     }
 
-    private synchronized void scheduleNext(long begun, Duration taken) {
-        if (begun == generation) {
+    private synchronized void scheduleNext(long startGeneration, Duration taken) {
+        if (startGeneration == generation) {
             long pause =
                     Math.min(MAX_INTERVAL.toNanos(), Math.max(MIN_INTERVAL.toNanos(), taken.toNanos() * PAUSE_FACTOR));
             boolean isUnsettled = contents.isEmpty() || difference.isPresent();
@@ -207,9 +207,9 @@ final class RepositoryMonitor implements AutoCloseable {
         return health.filter(known -> unavailability().isEmpty());
     }
 
-    synchronized Optional<Stock> stock() {
+    synchronized Optional<RepositorySnapshot> snapshot() {
         return health().flatMap(known ->
-                plan.map(wanted -> new Stock(wanted, known.contents().current(Instant.now()), freeBytes)));
+                plan.map(wanted -> new RepositorySnapshot(wanted, known.contents().current(Instant.now()), freeBytes)));
     }
 
     /**
@@ -219,7 +219,7 @@ final class RepositoryMonitor implements AutoCloseable {
     synchronized boolean lacks(String label) {
         // A backup that is newer than the last inspection is not missing.
         return missingStanza.isPresent()
-                || contents.filter(known -> known.reaches(label) && !known.hasSound(label))
+                || contents.filter(known -> known.reaches(label) && !known.hasValid(label))
                         .isPresent()
                 || health.flatMap(RepositoryHealth::lostBackup)
                         .filter(lost -> lost.fault().equals(label))
@@ -229,13 +229,13 @@ final class RepositoryMonitor implements AutoCloseable {
     /**
      * Returns this node's view of the repository for the other nodes, without the result of its backup verification.
      */
-    synchronized RepositoryReport report(Duties duties, Instant now) {
+    synchronized RepositoryReport report(BackupAssignment assignment, Instant now) {
         Optional<RepositoryContents> seen =
                 contents.filter(known -> unavailability().isEmpty());
         return new RepositoryReport(
                 seen.flatMap(known -> plan).map(BackupPlan::stanzaId),
-                seen.flatMap(known -> known.newestSoundLabel(now)),
-                seen.filter(known -> duties.state().systemIdentifier().equals(Optional.of(known.system())))
+                seen.flatMap(known -> known.newestValidLabel(now)),
+                seen.filter(known -> assignment.state().systemIdentifier().equals(Optional.of(known.system())))
                         .flatMap(RepositoryContents::lastSegment),
                 Optional.empty(),
                 false);

@@ -3,8 +3,8 @@ package io.quorate.agent.backup;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.quorate.agent.backup.engine.BackupInfo;
-import io.quorate.agent.backup.engine.BackupProof;
-import io.quorate.agent.backup.engine.BackupTrial;
+import io.quorate.agent.backup.engine.BackupVerification;
+import io.quorate.agent.backup.engine.BackupPlanValidation;
 import io.quorate.agent.backup.engine.Dumps;
 import io.quorate.agent.backup.engine.PgBackRest;
 import io.quorate.agent.backup.engine.RepositoryInspection;
@@ -15,7 +15,7 @@ import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.DumpPlan;
 import io.quorate.agent.backup.model.FailedVerification;
 import io.quorate.agent.backup.model.KnownBackups;
-import io.quorate.agent.backup.model.KnownBackups.Proof;
+import io.quorate.agent.backup.model.KnownBackups.Verification;
 import io.quorate.agent.backup.model.RepositoryContents;
 import io.quorate.agent.backup.model.RepositoryHealth;
 import io.quorate.agent.backup.model.StanzaMissing;
@@ -23,9 +23,9 @@ import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.TimelineHistory;
@@ -58,9 +58,9 @@ import java.util.stream.Stream;
 public final class ServerBackups {
     private static final String TOPIC = "backups";
     private static final Duration CONNECT = Duration.ofSeconds(5);
-    private static final Pattern PROOF = Pattern.compile("(\\S+) (-?[0-9]{1,19}) ([0-9]{1,12})\\s*");
+    private static final Pattern VERIFICATION_RECORD = Pattern.compile("(\\S+) (-?[0-9]{1,19}) ([0-9]{1,12})\\s*");
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final VerificationFailures ownFailure;
     private final VerificationFailures otherFailure;
     /** Serializes the inspections, so that the last result is the newest one and only one thread changes the stanza. */
@@ -68,16 +68,16 @@ public final class ServerBackups {
 
     private volatile Optional<BackupInfo> lastInspected = Optional.empty();
 
-    public ServerBackups(ServerContext on) {
-        this.on = on;
-        this.ownFailure = new VerificationFailures(on, "backup_verification_failure.txt");
-        this.otherFailure = new VerificationFailures(on, "backup_verification_failure_of_peer.txt");
+    public ServerBackups(ServerContext context) {
+        this.context = context;
+        this.ownFailure = new VerificationFailures(context, "backup_verification_failure.txt");
+        this.otherFailure = new VerificationFailures(context, "backup_verification_failure_of_peer.txt");
     }
 
     /** Receives the progress and the inspection results of a backup run. */
     public interface Watcher {
         /** Receives a progress message of the backup. */
-        void phase(String words);
+        void phase(String text);
 
         /** Receives the result of the inspections before and after a backup. */
         default void inspected(RepositoryHealth health) {}
@@ -107,20 +107,20 @@ public final class ServerBackups {
      */
     public List<String> obstacles(PostgresSettings wanted, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        Map<String, String> before = on.shared().recorded().settings().parameters();
+        Map<String, String> before = context.shared().recorded().settings().parameters();
         List<String> found = new ArrayList<>();
         Optional<BackupPlan> plan = BackupPlan.of(wanted.parameters());
-        if (plan.isPresent() && !plan.get().isKeptAsIn(before)) {
-            BackupTrial trial = new BackupTrial(on, plan.get());
-            trial.obstacle(deadline).ifPresent(found::add);
+        if (plan.isPresent() && !plan.get().hasSameLocationAs(before)) {
+            BackupPlanValidation validation = new BackupPlanValidation(context, plan.get());
+            validation.obstacle(deadline).ifPresent(found::add);
             if (found.isEmpty()) {
-                trial.permitNewStanza(before, wanted.parameters(), deadline);
+                validation.permitNewStanza(before, wanted.parameters(), deadline);
             }
         }
         Optional<String> dumps = DumpPlan.of(wanted.parameters()).map(DumpPlan::directory);
         if (dumps.isPresent() && !dumps.get().equals(before.get(DumpPlan.DIRECTORY))) {
-            BackupTrial.unwritable(on, dumps.get(), deadline).ifPresent(found::add);
-            new Dumps(on, DumpPlan.of(wanted.parameters()).orElseThrow()).forgetDirectory();
+            BackupPlanValidation.unwritable(context, dumps.get(), deadline).ifPresent(found::add);
+            new Dumps(context, DumpPlan.of(wanted.parameters()).orElseThrow()).forgetDirectory();
         }
         return found;
     }
@@ -132,13 +132,13 @@ public final class ServerBackups {
      */
     public KnownBackups list(BackupPlan plan, Duration limit) throws IOException, InterruptedException {
         return attempt(limit, deadline -> {
-            PgBackRest tool = new PgBackRest(on, plan);
-            boolean isNew = new StanzaRecord(on, plan).mayCreate(Instant.now());
+            PgBackRest tool = new PgBackRest(context, plan);
+            boolean isNew = new StanzaRecord(context, plan).mayCreate(Instant.now());
             BackupInfo info = withInspectedDamage(isNew ? tool.info(deadline) : tool.infoOfExistingStanza(deadline));
             Map<String, String> damage = new HashMap<>();
             info.labels().forEach(label -> info.damage(label).ifPresent(kind -> damage.put(label, kind.description())));
-            Optional<Proof> verified = lastProof()
-                    .filter(proof -> info.hasStanza() && info.contents().hasSound(proof.label()));
+            Optional<Verification> verified = lastVerification()
+                    .filter(verification -> info.hasStanza() && info.contents().hasValid(verification.label()));
             return new KnownBackups(info.backups(), verified, damage, tool.externalHost(deadline));
         });
     }
@@ -160,16 +160,16 @@ public final class ServerBackups {
     public String createStanza(BackupPlan plan, Duration limit) throws IOException, InterruptedException {
         synchronized (inspecting) {
             return attempt(limit, deadline -> {
-                PgBackRest tool = new PgBackRest(on, plan);
+                PgBackRest tool = new PgBackRest(context, plan);
                 if (tool.info(deadline).hasStanza()) {
                     return "found that stanza " + plan.stanza() + " already exists";
                 }
-                Optional<String> obstacle = new BackupTrial(on, plan).obstacle(deadline);
+                Optional<String> obstacle = new BackupPlanValidation(context, plan).obstacle(deadline);
                 if (obstacle.isPresent()) {
-                    throw new NotBegun(obstacle.get());
+                    throw new OperationNotStarted(obstacle.get());
                 }
                 tool.createStanza(deadline);
-                new StanzaRecord(on, plan).abandonBackups();
+                new StanzaRecord(context, plan).abandonBackups();
                 noteStanza(plan, Optional.empty());
                 return "created stanza " + plan.stanza();
             });
@@ -178,12 +178,12 @@ public final class ServerBackups {
 
     /** Records that this node or another one has seen the stanza with this newest backup. Does not access the repository. */
     public void noteStanza(BackupPlan plan, Optional<String> newestBackup) throws IOException {
-        new StanzaRecord(on, plan).noteExisting(newestBackup, Instant.now());
+        new StanzaRecord(context, plan).noteExisting(newestBackup, Instant.now());
     }
 
     /** Stops reporting a backup that has disappeared. Does not access the repository. */
     public void forgetLostBackup(BackupPlan plan) throws IOException {
-        new StanzaRecord(on, plan).forgetLostBackup();
+        new StanzaRecord(context, plan).forgetLostBackup();
     }
 
     /**
@@ -195,13 +195,13 @@ public final class ServerBackups {
             throws IOException, InterruptedException {
         lastInspected = Optional.empty();
         return attempt(limit, deadline -> {
-            boolean isNew = new StanzaRecord(on, plan).mayCreate(Instant.now());
-            PgBackRest tool = new PgBackRest(on, plan);
+            boolean isNew = new StanzaRecord(context, plan).mayCreate(Instant.now());
+            PgBackRest tool = new PgBackRest(context, plan);
             BackupInfo info = isNew ? tool.info(deadline) : tool.infoOfExistingStanza(deadline);
             if (!info.hasStanza()) {
                 return Optional.empty();
             }
-            noteStanza(plan, info.contents().newestSoundLabel(Instant.now()));
+            noteStanza(plan, info.contents().newestValidLabel(Instant.now()));
             return Optional.of(info.contents());
         });
     }
@@ -222,16 +222,16 @@ public final class ServerBackups {
             BackupPlan plan, Set<Long> earlier, Consumer<RepositoryHealth> result, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         synchronized (inspecting) {
-            PgBackRest tool = new PgBackRest(on, plan);
-            if (new StanzaRecord(on, plan).mayCreate(Instant.now())) {
+            PgBackRest tool = new PgBackRest(context, plan);
+            if (new StanzaRecord(context, plan).mayCreate(Instant.now())) {
                 if (!tool.info(deadline).hasStanza()) {
                     tool.createStanza(deadline);
                 }
                 noteStanza(plan, Optional.empty());
             }
             tool.makeReady(earlier, deadline);
-            RepositoryInspection.Result found = new RepositoryInspection(on, plan, tool)
-                    .run(newest -> leadsToPresent(tool, newest, deadline), isArchiveModeOff(deadline), deadline);
+            RepositoryInspection.Result found = new RepositoryInspection(context, plan, tool)
+                    .run(newest -> canRecoverToPresent(tool, newest, deadline), isArchiveModeOff(deadline), deadline);
             lastInspected = Optional.of(found.info());
             result.accept(found.health());
             return found;
@@ -239,7 +239,7 @@ public final class ServerBackups {
     }
 
     private boolean isArchiveModeOff(Deadline deadline) {
-        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
+        try (ServerSession session = context.sessions().open(deadline.atMost(CONNECT))) {
             return session.text("SHOW archive_mode").equals("off");
         } catch (SQLException unreachable) {
             // The health check reports a server that accepts no session, and the next inspection asks again.
@@ -255,14 +255,14 @@ public final class ServerBackups {
      * @return a message that describes the new backup; empty if none was due
      * @throws IOException if the backup fails, or was taken but is damaged
      */
-    public Optional<String> keep(
+    public Optional<String> runBackup(
             BackupPlan plan, Set<Long> earlier, Optional<String> type, Watcher watcher, Duration limit)
             throws IOException, InterruptedException {
         return attempt(limit, deadline -> {
             RepositoryInspection.Result before = inspect(plan, earlier, watcher::inspected, deadline);
             Optional<String> host = before.health().externalHost();
             if (host.isPresent() && type.isPresent()) {
-                throw new NotBegun("cannot start a backup on repository host " + host.get()
+                throw new OperationNotStarted("cannot start a backup on repository host " + host.get()
                         + ", because pgBackRest's TLS server accepts no commands. Run 'pgbackrest --stanza="
                         + plan.stanza() + " --type=" + type.get() + " backup' on that host");
             }
@@ -272,8 +272,8 @@ public final class ServerBackups {
                 return Optional.empty();
             }
             requireBackupPossible(deadline);
-            PgBackRest tool = new PgBackRest(on, plan);
-            boolean isOfStandby = tool.backUp(
+            PgBackRest tool = new PgBackRest(context, plan);
+            boolean isFromStandby = tool.backUp(
                     before.info().needsFullBackup() ? StoredBackup.FULL : due.get(), watcher::phase, deadline);
             RepositoryInspection.Result after = inspect(plan, earlier, watcher::inspected, deadline);
             StoredBackup made = after.info()
@@ -285,7 +285,7 @@ public final class ServerBackups {
                         "the new backup is damaged: " + after.health().damage().orElse(made.label())
                                 + ". It does not count for retention, and older backups were kept");
             }
-            String done = "created backup " + made.label() + (isOfStandby ? " from a standby" : "");
+            String done = "created backup " + made.label() + (isFromStandby ? " from a standby" : "");
             if (isExpirySuspended(made.system())) {
                 return Optional.of(done + "; no backup expires until a verification succeeds");
             }
@@ -307,15 +307,15 @@ public final class ServerBackups {
      * abandoned timeline, precedes a gap in the archive, or lacks a tablespace, because creating a tablespace is not
      * replayed next to live data.
      */
-    private boolean leadsToPresent(PgBackRest tool, StoredBackup newest, Deadline deadline)
+    private boolean canRecoverToPresent(PgBackRest tool, StoredBackup newest, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        TimelineHistory own = on.history().newest().orElseGet(TimelineHistory::first);
-        boolean isGivenUp = !RepositoryInspection.isOnHistory(newest, own);
+        TimelineHistory own = context.history().newest().orElseGet(TimelineHistory::first);
+        boolean isAbandoned = !RepositoryInspection.isOnHistory(newest, own);
         long gap = Math.min(gap(), own.timeline().number());
         boolean isBeforeGap =
                 newest.walEnd().filter(end -> end.timeline().number() < gap).isPresent();
         List<String> tablespaces = tablespaces();
-        return !isGivenUp
+        return !isAbandoned
                 && !isBeforeGap
                 && (tablespaces.isEmpty()
                         || tool.tablespaces(newest, deadline).keySet().containsAll(tablespaces));
@@ -323,7 +323,7 @@ public final class ServerBackups {
 
     /** Returns the timeline that follows the last gap in the archive, or 0 if there is no gap. */
     private long gap() throws IOException {
-        return StateFile.ignoreIfDamaged(on.files().archiveGap(), ISO_8859_1, ServerBackups::parseGap)
+        return StateFile.ignoreIfDamaged(context.files().archiveGap(), ISO_8859_1, ServerBackups::parseGap)
                 .orElse(0L);
     }
 
@@ -335,7 +335,7 @@ public final class ServerBackups {
 
     /** Returns the OIDs of the tablespaces outside the data directory. */
     private List<String> tablespaces() throws IOException {
-        try (Stream<Path> links = Files.list(on.files().data().resolve("pg_tblspc"))) {
+        try (Stream<Path> links = Files.list(context.files().data().resolve("pg_tblspc"))) {
             return links.filter(Files::isSymbolicLink)
                     .map(link -> String.valueOf(link.getFileName()))
                     .sorted()
@@ -343,16 +343,16 @@ public final class ServerBackups {
         }
     }
 
-    private void requireBackupPossible(Deadline deadline) throws SQLException, NotBegun {
-        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
+    private void requireBackupPossible(Deadline deadline) throws SQLException, OperationNotStarted {
+        try (ServerSession session = context.sessions().open(deadline.atMost(CONNECT))) {
             if (session.text("SHOW archive_mode").equals("off")) {
-                throw new NotBegun("archive_mode is off; enabling it takes effect only after a restart");
+                throw new OperationNotStarted("archive_mode is off; enabling it takes effect only after a restart");
             }
             // pgBackRest does not escape the name in its manifest. It reports success and cannot read the manifest.
             String oid = session.text(
                     "SELECT COALESCE(min(oid::text), '') FROM pg_database WHERE strpos(datname, chr(10)) > 0");
             if (!oid.isEmpty()) {
-                throw new NotBegun("the name of the database with OID " + oid
+                throw new OperationNotStarted("the name of the database with OID " + oid
                         + " contains a line break, and pgBackRest could not restore the backup: rename the database");
             }
         }
@@ -362,8 +362,8 @@ public final class ServerBackups {
      * Returns a value that changes whenever a backup may have become due or possible for a reason other than time. Does
      * not wait for the server.
      */
-    public String circumstances() throws IOException {
-        return on.processes().postmaster() + " " + gap() + " " + tablespaces();
+    public String scheduleFingerprint() throws IOException {
+        return context.processes().postmaster() + " " + gap() + " " + tablespaces();
     }
 
     /**
@@ -371,30 +371,30 @@ public final class ServerBackups {
      * server.
      */
     public Optional<String> firstUnarchived() throws IOException {
-        return new WalSegments(on.files().wal()).unarchived().stream().findFirst();
+        return new WalSegments(context.files().wal()).unarchived().stream().findFirst();
     }
 
     /** Verifies the newest backup by a test restore. Returns a message that describes what was verified. */
-    public String prove(BackupPlan plan, Consumer<String> phases, Duration limit)
+    public String verify(BackupPlan plan, Consumer<String> phases, Duration limit)
             throws IOException, InterruptedException {
         return attempt(limit, deadline -> {
-            BackupProof.Result proved;
+            BackupVerification.Result result;
             try {
-                new VerificationPreconditions(on, plan).require(phases, limit, deadline);
-                proved = new BackupProof(on).run(plan, phases, deadline);
+                new VerificationPreconditions(context, plan).require(phases, limit, deadline);
+                result = new BackupVerification(context).run(plan, phases, deadline);
             } catch (IOException | OperationFailed e) {
                 recordFailure(e);
                 throw e;
             }
-            StoredBackup backup = proved.backup();
-            on.writer()
+            StoredBackup backup = result.backup();
+            context.writer()
                     .write(
-                            proofFile(),
+                            verificationFile(),
                             backup.label() + " " + backup.system() + " "
                                     + Instant.now().getEpochSecond() + "\n");
             ownFailure.write(Optional.empty());
             otherFailure.write(Optional.empty());
-            return "verified backup " + backup.label() + ": restored it with all subsequent WAL, and " + proved.what();
+            return "verified backup " + backup.label() + ": restored it with all subsequent WAL, and " + result.what();
         });
     }
 
@@ -404,11 +404,11 @@ public final class ServerBackups {
      */
     private void recordFailure(Exception cause) {
         try {
-            Optional<Long> system = DataDirectoryLook.systemIdentifier(on.files());
+            Optional<Long> system = DataDirectoryProbe.systemIdentifier(context.files());
             if (system.isPresent()) {
-                boolean hasBegun = !(cause instanceof NotBegun || cause instanceof StanzaMissing);
+                boolean hasBegun = !(cause instanceof OperationNotStarted || cause instanceof StanzaMissing);
                 ownFailure.write(Optional.of(new FailedVerification(
-                        on.settings().node().toString(),
+                        context.settings().node().toString(),
                         system.get(),
                         Instant.now(),
                         hasBegun || isExpirySuspended(system.get()),
@@ -439,70 +439,70 @@ public final class ServerBackups {
 
     /** Removes the listings of the repository that a killed agent has left. Must not run while the repository is inspected. */
     public void removeLeftoverListings() throws IOException {
-        PgBackRest.removeLeftoverOutput(on);
+        PgBackRest.removeLeftoverOutput(context);
     }
 
     /** Returns true if a verification is in progress, or was when an agent exited. */
-    public boolean isProofLeft() {
-        return new BackupProof(on).isLeft();
+    public boolean hasLeftoverVerification() {
+        return new BackupVerification(context).hasLeftovers();
     }
 
     /**
      * Stops and removes what an earlier agent's verification has left behind. Must not be called while a verification
      * is in progress.
      */
-    public void tidy() throws IOException, InterruptedException {
-        new BackupProof(on).tidy();
+    public void cleanUpVerification() throws IOException, InterruptedException {
+        new BackupVerification(context).cleanUp();
     }
 
     /** Returns the last successful verification on this node, or empty if there is none. */
-    public Optional<Proof> lastProof() throws IOException {
-        return StateFile.ignoreIfDamaged(proofFile(), ISO_8859_1, ServerBackups::parseVerification);
+    public Optional<Verification> lastVerification() throws IOException {
+        return StateFile.ignoreIfDamaged(verificationFile(), ISO_8859_1, ServerBackups::parseVerification);
     }
 
-    private static Optional<Proof> parseVerification(String text) {
-        Matcher words = PROOF.matcher(text);
+    private static Optional<Verification> parseVerification(String text) {
+        Matcher words = VERIFICATION_RECORD.matcher(text);
         return words.matches()
-                ? Optional.of(new Proof(
+                ? Optional.of(new Verification(
                         words.group(1),
                         new BigInteger(words.group(2)).longValue(),
                         Instant.ofEpochSecond(Long.parseLong(words.group(3)))))
                 : Optional.empty();
     }
 
-    private Path proofFile() {
-        return on.files().state().resolve("backup_proof.txt");
+    private Path verificationFile() {
+        return context.files().state().resolve("backup_proof.txt");
     }
 
     /** Returns the start time of the newest dump, or empty if there is none. */
     public Optional<Instant> lastDump(DumpPlan plan, Instant now) throws IOException {
-        return new Dumps(on, plan).last(now);
+        return new Dumps(context, plan).last(now);
     }
 
     /** See {@link Dumps#omissions}. */
     public List<String> dumpOmissions(DumpPlan plan, Instant now) throws IOException {
-        return new Dumps(on, plan).omissions(now);
+        return new Dumps(context, plan).omissions(now);
     }
 
     /** See {@link Dumps#isDirectoryRemembered}. */
     public boolean remembersDumpDirectory(DumpPlan plan) throws IOException {
-        return new Dumps(on, plan).isDirectoryRemembered();
+        return new Dumps(context, plan).isDirectoryRemembered();
     }
 
     /** See {@link Dumps#rememberDirectory}. */
     public void rememberDumpDirectory(DumpPlan plan) throws IOException {
-        new Dumps(on, plan).rememberDirectory();
+        new Dumps(context, plan).rememberDirectory();
     }
 
     /** Dumps all databases. Called on the primary. Returns a message that describes the dump. */
     public String dump(DumpPlan plan, Instant now, Duration limit) throws IOException, InterruptedException {
-        return attempt(limit, deadline -> "dumped all databases into " + new Dumps(on, plan).make(now, deadline));
+        return attempt(limit, deadline -> "dumped all databases into " + new Dumps(context, plan).make(now, deadline));
     }
 
     /** Publishes the backup state, problems and notes in the status, until the next report. */
     public void report(BackupReport report, List<Remark> problems, List<Remark> notes) {
-        on.problems().note(TOPIC, notes);
-        on.problems().backups(report);
-        on.problems().report(TOPIC, problems);
+        context.problems().note(TOPIC, notes);
+        context.problems().backups(report);
+        context.problems().report(TOPIC, problems);
     }
 }

@@ -13,11 +13,11 @@ import java.util.TreeSet;
  */
 public final class FirstStart {
     private final AgentConfig config;
-    private final FoundingFiles files;
+    private final BootstrapFiles files;
 
     public FirstStart(AgentConfig config) {
         this.config = config;
-        this.files = new FoundingFiles(config.directories().state());
+        this.files = new BootstrapFiles(config.directories().state());
     }
 
     /**
@@ -50,13 +50,13 @@ public final class FirstStart {
     public void prepare(long lastDay) throws JoinRefusal {
         check();
         try {
-            Optional<FoundingRecord> told = files.readWord()
-                    .filter(word -> !word.isJoining()
-                            && word.cluster().equals(config.cluster())
-                            && word.node().equals(config.node()));
-            String word = told.map(FoundingRecord::word).orElseGet(FoundingRecord::newWord);
-            files.writeWord(
-                    new FoundingRecord(config.cluster(), config.node(), word, new TreeSet<>()).foundingUntil(lastDay));
+            Optional<BootstrapRecord> existing = files.readToken()
+                    .filter(token -> !token.isJoining()
+                            && token.cluster().equals(config.cluster())
+                            && token.node().equals(config.node()));
+            String word = existing.map(BootstrapRecord::token).orElseGet(BootstrapRecord::newToken);
+            files.writeToken(
+                    new BootstrapRecord(config.cluster(), config.node(), word, new TreeSet<>()).withBootstrapUntil(lastDay));
         } catch (IOException e) {
             throw new JoinRefusal("could not write the bootstrap request to the state directory: " + e.getMessage());
         }

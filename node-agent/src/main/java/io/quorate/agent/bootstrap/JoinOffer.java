@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.pki.IdentityException;
-import io.quorate.agent.transport.OwnTransport;
-import io.quorate.agent.transport.Stage;
+import io.quorate.agent.transport.LocalTransport;
+import io.quorate.agent.transport.TlsMigrationStage;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.model.Member;
@@ -83,7 +83,7 @@ public final class JoinOffer {
     }
 
     /** Returns true if the cluster is still being created and this node is one of its initial members. */
-    public boolean isFounding() {
+    public boolean isBootstrap() {
         return self.raftIncarnation() == Member.FIRST_INCARNATION;
     }
 
@@ -93,8 +93,8 @@ public final class JoinOffer {
      * @throws JoinRefusal if this node has already been part of a cluster, or its agent is running
      */
     public void check(AgentConfig config) throws JoinRefusal {
-        new Joining(config).check();
-        if (isFounding()) {
+        new JoinPreparation(config).check();
+        if (isBootstrap()) {
             new FirstStart(config).check();
         }
     }
@@ -103,14 +103,14 @@ public final class JoinOffer {
      * Durably prepares the next start of the agent to bootstrap or join the cluster. Call this after the secrets have
      * been written.
      */
-    public void take(AgentConfig config) throws JoinRefusal, IdentityException, IOException, InterruptedException {
-        if (isFounding()) {
+    public void apply(AgentConfig config) throws JoinRefusal, IdentityException, IOException, InterruptedException {
+        if (isBootstrap()) {
             // Use this machine's clock, because the agent checks the date against it at startup. The clock of the
             // responding host may differ.
             new FirstStart(config).prepare(LocalDate.now(ZoneOffset.UTC).toEpochDay() + 1);
             return;
         }
-        if (OwnTransport.ofJoining(config, List.of(host)).stage() == Stage.PLAINTEXT) {
+        if (LocalTransport.forJoiningNode(config, List.of(host)).stage() == TlsMigrationStage.PLAINTEXT) {
             throw new JoinRefusal(
                     "this machine's configuration specifies 'transport: plaintext', but the cluster uses TLS");
         }
@@ -118,7 +118,7 @@ public final class JoinOffer {
                 .filter(member -> !member.id().equals(self.id()))
                 .map(member -> Address.parse(member.apiAddress()))
                 .toList();
-        Member unused = new Joining(config).take(reply, others);
+        Member unused = new JoinPreparation(config).store(reply, others);
     }
 
     @Override

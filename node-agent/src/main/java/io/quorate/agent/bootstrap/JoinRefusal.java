@@ -4,7 +4,7 @@ package io.quorate.agent.bootstrap;
 public final class JoinRefusal extends Exception {
     private static final long serialVersionUID = 1;
 
-    private final boolean mayPass;
+    private final boolean isTransient;
 
     JoinRefusal(String message) {
         this(message, false);
@@ -13,14 +13,14 @@ public final class JoinRefusal extends Exception {
     /**
      * Creates the exception.
      *
-     * @param mayPass whether the failure is transient: no member has refused the request, so a retry may succeed
+     * @param isTransient whether the failure is transient: no member has refused the request, so a retry may succeed
      */
-    JoinRefusal(String message, boolean mayPass) {
+    JoinRefusal(String message, boolean isTransient) {
         super(message);
-        this.mayPass = mayPass;
+        this.isTransient = isTransient;
     }
 
-    boolean mayPass() {
-        return mayPass;
+    boolean isTransient() {
+        return isTransient;
     }
 }

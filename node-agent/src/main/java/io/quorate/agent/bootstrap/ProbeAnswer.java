@@ -32,11 +32,11 @@ sealed interface ProbeAnswer {
     /**
      * The node has never been initialised.
      *
-     * @param word its bootstrap token; empty if the node is not taking part in a bootstrap (yet)
+     * @param token its bootstrap token; empty if the node is not taking part in a bootstrap (yet)
      * @param claimant the random ID of the responding process; empty for older agents, which do not support claims
      * @param claims the waiting processes that it has seen
      */
-    record NeverInitialised(String word, String claimant, List<Claim> claims) implements ProbeAnswer {
+    record NeverInitialised(String token, String claimant, List<BootstrapClaim> claims) implements ProbeAnswer {
         public NeverInitialised {
             claims = List.copyOf(claims);
         }
@@ -50,19 +50,19 @@ sealed interface ProbeAnswer {
     /**
      * The node is initialised.
      *
-     * @param foundedWith the tokens of the bootstrap that initialised it
+     * @param voterTokens the tokens of the bootstrap that initialised it
      * @param claims the processes that it had seen when it bootstrapped; empty for older agents, and after its agent
      *     has restarted
-     * @param past what it knows about the participation of the probing node
+     * @param participation what it knows about the participation of the probing node
      * @param waits whether its Raft server has never run
      * @param late the processes that it has since reached at the addresses of the nodes that it is waiting for
      */
-    record Initialised(Set<String> foundedWith, List<Claim> claims, Past past, boolean waits, List<Claim> late)
+    record Initialised(Set<String> voterTokens, List<BootstrapClaim> claims, ParticipationState participation, boolean waits, List<BootstrapClaim> late)
             implements ProbeAnswer {
         public Initialised {
             late = List.copyOf(late);
             claims = List.copyOf(claims);
-            foundedWith = Set.copyOf(foundedWith);
+            voterTokens = Set.copyOf(voterTokens);
         }
 
         @Override
@@ -88,7 +88,7 @@ sealed interface ProbeAnswer {
             return new Initialised(
                     Set.copyOf(reply.getFoundedWithList()),
                     claims(reply.getClaimsList()),
-                    Past.of(reply.getParticipation()),
+                    ParticipationState.of(reply.getParticipation()),
                     reply.getWaits(),
                     claims(reply.getLateList()));
         }
@@ -97,10 +97,10 @@ sealed interface ProbeAnswer {
                 : new None("sent an inconsistent response: it has bootstrapped but is not initialised");
     }
 
-    private static List<Claim> claims(List<io.quorate.proto.v1.Claim> told) {
-        return told.stream()
+    private static List<BootstrapClaim> claims(List<io.quorate.proto.v1.Claim> reported) {
+        return reported.stream()
                 .filter(claim -> NodeId.isValid(claim.getNode()))
-                .map(claim -> new Claim(
+                .map(claim -> new BootstrapClaim(
                         new NodeId(claim.getNode()), claim.getClaimant(), claim.getAddress(), claim.getReached()))
                 .toList();
     }

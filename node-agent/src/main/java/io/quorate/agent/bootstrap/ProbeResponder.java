@@ -16,16 +16,16 @@ import java.util.Set;
  * node of the same bootstrap needs these responses to finish.
  */
 public final class ProbeResponder {
-    private final Optional<Claims> claims;
+    private final Optional<BootstrapClaims> claims;
     private volatile ProbeReply reply;
 
-    private ProbeResponder(ProbeReply reply, Optional<Claims> claims) {
+    private ProbeResponder(ProbeReply reply, Optional<BootstrapClaims> claims) {
         this.reply = reply;
         this.claims = claims;
     }
 
     /** Creates the responder of a node that is not waiting for a bootstrap. */
-    static ProbeResponder of(FoundingFacts facts) {
+    static ProbeResponder of(BootstrapFacts facts) {
         return of(facts, Optional.empty());
     }
 
@@ -34,14 +34,14 @@ public final class ProbeResponder {
      *
      * @param claims the claims that this process tracks while it waits for the bootstrap
      */
-    static ProbeResponder of(FoundingFacts facts, Optional<Claims> claims) {
+    static ProbeResponder of(BootstrapFacts facts, Optional<BootstrapClaims> claims) {
         ProbeReply nothing = ProbeReply.newBuilder()
                 .setCluster(facts.cluster())
                 .setNode(facts.node().name())
                 .build();
         ProbeResponder responder = new ProbeResponder(nothing, claims);
-        Optional<FoundingRecord> known = facts.marker().isPresent() ? facts.marker() : facts.word();
-        known.ifPresent(responder::tell);
+        Optional<BootstrapRecord> known = facts.marker().isPresent() ? facts.marker() : facts.tokenRecord();
+        known.ifPresent(responder::setRecord);
         return responder;
     }
 
@@ -49,14 +49,14 @@ public final class ProbeResponder {
      * Responds with the given record from now on. The node is reported as initialised if the record contains the tokens
      * of a bootstrap.
      */
-    void tell(FoundingRecord founding) {
-        boolean isInitialised = !founding.foundedWith().isEmpty();
+    void setRecord(BootstrapRecord bootstrapRecord) {
+        boolean isInitialised = !bootstrapRecord.voterTokens().isEmpty();
         ProbeReply next = ProbeReply.newBuilder()
-                .setCluster(founding.cluster())
-                .setNode(founding.node().name())
-                .setFoundingWord(founding.word())
+                .setCluster(bootstrapRecord.cluster())
+                .setNode(bootstrapRecord.node().name())
+                .setFoundingWord(bootstrapRecord.token())
                 .setInitialised(isInitialised)
-                .addAllFoundedWith(founding.foundedWith())
+                .addAllFoundedWith(bootstrapRecord.voterTokens())
                 .setParticipation(
                         isInitialised ? Participation.PARTICIPATION_NOT_KNOWN : Participation.PARTICIPATION_UNSPECIFIED)
                 .build();
@@ -72,17 +72,17 @@ public final class ProbeResponder {
      *
      * @param missing the nodes that have never been seen to complete the bootstrap
      */
-    void tellWhoIsLate(Set<NodeId> missing) {
+    void setLateNodes(Set<NodeId> missing) {
         ProbeReply.Builder next = reply.toBuilder().clearLate();
         claims.stream()
-                .flatMap(own -> own.present().stream())
+                .flatMap(own -> own.recent().stream())
                 .filter(claim -> claim.isReached() && missing.contains(claim.node()))
                 .forEach(claim -> next.addLate(toProto(claim)));
         reply = next.build();
     }
 
     /** Records that the Raft server is about to run. From now on this node cannot assert that no vote has been cast. */
-    void tellItRuns() {
+    void markRaftStarted() {
         reply = reply.toBuilder().clearWaits().clearLate().build();
     }
 
@@ -95,15 +95,15 @@ public final class ProbeResponder {
         return claims.isEmpty() || known.getInitialised() ? known : withClaims(known, claims.get());
     }
 
-    private static ProbeReply withClaims(ProbeReply known, Claims claims) {
-        ProbeReply.Builder more = known.toBuilder().setClaimant(claims.own());
-        for (Claim claim : claims.present()) {
+    private static ProbeReply withClaims(ProbeReply known, BootstrapClaims claims) {
+        ProbeReply.Builder more = known.toBuilder().setClaimant(claims.ownId());
+        for (BootstrapClaim claim : claims.recent()) {
             more.addClaims(toProto(claim));
         }
         return more.build();
     }
 
-    private static io.quorate.proto.v1.Claim toProto(Claim claim) {
+    private static io.quorate.proto.v1.Claim toProto(BootstrapClaim claim) {
         return io.quorate.proto.v1.Claim.newBuilder()
                 .setNode(claim.node().name())
                 .setClaimant(claim.claimant())
@@ -117,7 +117,7 @@ public final class ProbeResponder {
      *
      * @param address the source address of the probe
      */
-    void asked(ProbeRequest request, String address) {
+    void recordProbe(ProbeRequest request, String address) {
         // A caller may claim only its own name, so that it cannot block the bootstrap in the name of another node.
         boolean isItself = CallerGate.caller()
                 .map(caller -> caller.name().equals(request.getFrom()))
@@ -125,7 +125,7 @@ public final class ProbeResponder {
         if (isItself
                 && NodeId.isValid(request.getFrom())
                 && !request.getClaimant().isEmpty()) {
-            claims.ifPresent(own -> own.asked(new NodeId(request.getFrom()), request.getClaimant(), address));
+            claims.ifPresent(own -> own.recordProbe(new NodeId(request.getFrom()), request.getClaimant(), address));
         }
     }
 }

@@ -18,11 +18,11 @@ import org.slf4j.LoggerFactory;
 final class RecoveryStart {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryStart.class);
 
-    private final FoundingFiles files;
-    private final FoundingRecord marker;
+    private final BootstrapFiles files;
+    private final BootstrapRecord marker;
     private final RecoveryOrder order;
 
-    private RecoveryStart(FoundingFiles files, FoundingRecord marker, RecoveryOrder order) {
+    private RecoveryStart(BootstrapFiles files, BootstrapRecord marker, RecoveryOrder order) {
         this.files = files;
         this.marker = marker;
         this.order = order;
@@ -34,17 +34,17 @@ final class RecoveryStart {
      *
      * @param isLeftBehind whether the start is refused because the cluster continues without this node
      */
-    record Found(Optional<String> refusal, Optional<RecoveryStart> start, boolean isLeftBehind) {
-        private static Found refused(String message) {
-            return new Found(Optional.of(message), Optional.empty(), false);
+    record Lookup(Optional<String> refusal, Optional<RecoveryStart> start, boolean isLeftBehind) {
+        private static Lookup refused(String message) {
+            return new Lookup(Optional.of(message), Optional.empty(), false);
         }
 
-        private static Found started(Optional<RecoveryStart> start) {
-            return new Found(Optional.empty(), start, false);
+        private static Lookup started(Optional<RecoveryStart> start) {
+            return new Lookup(Optional.empty(), start, false);
         }
 
-        private static Found leftBehind(int by) {
-            return new Found(
+        private static Lookup leftBehind(int by) {
+            return new Lookup(
                     Optional.of(
                             "the quorum was recovered without this node (recovery " + by + "), so the node stays fenced. If it is one of the surviving nodes, apply their recovery order with 'quorate-agent recover-quorum --order'. If it was declared lost, its data is retained, and it can be added again: run 'clusterctl member add', then 'quorate-agent join' on this machine"),
                     Optional.empty(),
@@ -58,37 +58,37 @@ final class RecoveryStart {
      * @throws IOException if the files in the state directory cannot be read
      * @throws LogStartException if the Raft log cannot be retired
      */
-    static Found find(AgentConfig config, FoundingFiles files) throws IOException, LogStartException {
+    static Lookup find(AgentConfig config, BootstrapFiles files) throws IOException, LogStartException {
         RecoveryFiles recovery = new RecoveryFiles(config.directories().state());
-        Optional<FoundingRecord> marker = files.readMarker();
+        Optional<BootstrapRecord> marker = files.readMarker();
         if (marker.isEmpty()) {
-            marker = files.readWord().filter(FoundingRecord::isJoining);
+            marker = files.readToken().filter(BootstrapRecord::isJoining);
         }
         Optional<RecoveryOrder> order = recovery.readOrder();
-        int present = marker.map(FoundingRecord::recovery).orElse(0);
+        int present = marker.map(BootstrapRecord::recovery).orElse(0);
         int ordered = order.map(RecoveryOrder::number).orElse(0);
-        int met = recovery.readLeftBehindBy();
-        if (met > Math.max(ordered, present)) {
-            return Found.leftBehind(met);
+        int leftBehindBy = recovery.readLeftBehindBy();
+        if (leftBehindBy > Math.max(ordered, present)) {
+            return Lookup.leftBehind(leftBehindBy);
         }
         if (order.isPresent() && marker.isEmpty()) {
-            return Found.refused("the state directory contains a recovery order, but this node has never been initialised: a surviving node must use its original state directory");
+            return Lookup.refused("the state directory contains a recovery order, but this node has never been initialised: a surviving node must use its original state directory");
         }
         if (ordered < present) {
-            return Found.refused("this node belongs to the Raft group of recovery " + present + ", but the file recovery-order in the state directory " + (ordered == 0 ? "is missing" : "belongs to recovery " + ordered) + ": restore the correct file");
+            return Lookup.refused("this node belongs to the Raft group of recovery " + present + ", but the file recovery-order in the state directory " + (ordered == 0 ? "is missing" : "belongs to recovery " + ordered) + ": restore the correct file");
         }
-        Optional<FoundingRecord> known = marker;
+        Optional<BootstrapRecord> known = marker;
         boolean isThisNodes = known.filter(record ->
                         record.node().equals(config.node()) && record.cluster().equals(config.cluster()))
                 .isPresent();
         if (order.isEmpty() || !isThisNodes) {
-            return Found.started(Optional.empty());
+            return Lookup.started(Optional.empty());
         }
         RecoveryStart start = new RecoveryStart(files, known.orElseThrow(), order.get());
         if (start.isDue()) {
             new RaftDirectory(config.directories().raft(), config.cluster(), start.order.name()).retireOthers();
         }
-        return Found.started(Optional.of(start));
+        return Lookup.started(Optional.of(start));
     }
 
     RecoveryOrder order() {

@@ -58,7 +58,7 @@ final class VoterProbes implements AutoCloseable {
      * Probes all other voters and returns their responses. A voter that does not respond in time gets
      * {@link ProbeAnswer.None}.
      */
-    Map<NodeId, ProbeAnswer> askAll() throws InterruptedException {
+    Map<NodeId, ProbeAnswer> probeAll() throws InterruptedException {
         Map<NodeId, ListenableFuture<ProbeReply>> replies = new TreeMap<>();
         channels.forEach((node, channel) -> {
             // Otherwise gRPC would back off for up to minutes after repeated failures, and miss a node that has just
@@ -89,7 +89,7 @@ final class VoterProbes implements AutoCloseable {
     private String reason(Status status) {
         return switch (status.getCode()) {
             case UNAVAILABLE ->
-                AgentTransport.refusalIn(status.getCause())
+                AgentTransport.certificateErrorIn(status.getCause())
                         .map(refusal -> "is not trusted: " + refusal)
                         .orElse("is not listening");
             case DEADLINE_EXCEEDED -> "did not respond within " + timeout.toMillis() + " ms";

@@ -4,8 +4,8 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.os.DurableFiles;
-import io.quorate.agent.pki.AccessFile;
-import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.ClientCertificateFile;
+import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.consensus.model.Member;
@@ -37,9 +37,9 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         footer = {"  quorate-agent access alice", "  quorate-agent access monitoring --viewer --days 90"})
 final class AccessCommand implements Callable<Integer> {
-    private static final int LONGEST_DAYS = 3650;
+    private static final int MAX_DAYS = 3650;
 
-    private final Surroundings surroundings;
+    private final CliContext context;
 
     @Mixin
     private ConfigOption config = new ConfigOption();
@@ -63,21 +63,21 @@ final class AccessCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    AccessCommand(Surroundings surroundings) {
-        this.surroundings = surroundings;
+    AccessCommand(CliContext context) {
+        this.context = context;
     }
 
     @Override
     public Integer call() {
         if (!Caller.isName(name)) {
-            throw new ParameterException(spec.commandLine(), "invalid value \"" + name + "\" for NAME: expected " + Caller.RULE);
+            throw new ParameterException(spec.commandLine(), "invalid value \"" + name + "\" for NAME: expected " + Caller.NAME_RULE);
         }
-        if (days < 1 || days > LONGEST_DAYS) {
-            throw new ParameterException(spec.commandLine(), "invalid value \"" + days + "\" for --days: expected an integer from 1 to " + LONGEST_DAYS);
+        if (days < 1 || days > MAX_DAYS) {
+            throw new ParameterException(spec.commandLine(), "invalid value \"" + days + "\" for --days: expected an integer from 1 to " + MAX_DAYS);
         }
         PrintWriter err = spec.commandLine().getErr();
         Optional<AgentConfig> loaded =
-                config.read(surroundings.environment(), err).map(LoadedConfig::config);
+                config.read(context.environment(), err).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
@@ -98,13 +98,13 @@ final class AccessCommand implements Callable<Integer> {
             return AgentExit.PRECONDITION.code();
         }
         Caller caller = new Caller(agent.cluster(), isViewer ? Caller.Role.VIEWER : Caller.Role.OPERATOR, name);
-        String text = AccessFile.of(
-                Authority.read(agent.directories().secrets()),
+        String text = ClientCertificateFile.of(
+                CertificateAuthority.read(agent.directories().secrets()),
                 caller,
                 Instant.now().plus(Duration.ofDays(days)),
                 agent.members().stream().map(Member::apiAddress).toList());
         DurableFiles.secretsOfAgent().write(to, text);
-        spec.commandLine().getOut().println("created " + to + ": " + caller.sentence() + " for " + days + " days");
+        spec.commandLine().getOut().println("created " + to + ": " + caller.describe() + " for " + days + " days");
         return AgentExit.OK.code();
     }
 }

@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
 final class AdoptCheckCommand implements Callable<Integer> {
     static final String NAME = "adopt-check";
 
-    private final Surroundings surroundings;
+    private final CliContext context;
 
     @Mixin
     private ConfigOption config = new ConfigOption();
@@ -33,15 +33,15 @@ final class AdoptCheckCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    AdoptCheckCommand(Surroundings surroundings) {
-        this.surroundings = surroundings;
+    AdoptCheckCommand(CliContext context) {
+        this.context = context;
     }
 
     @Override
     public Integer call() throws InterruptedException {
         PrintWriter err = spec.commandLine().getErr();
         Optional<AgentConfig> loaded =
-                config.read(surroundings.environment(), err).map(LoadedConfig::config);
+                config.read(context.environment(), err).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
@@ -54,16 +54,16 @@ final class AdoptCheckCommand implements Callable<Integer> {
                     "postgres.binaries: could not find the PostgreSQL programs; run 'quorate-agent check --machine' for details");
             return AgentExit.PRECONDITION.code();
         }
-        List<String> same = List.of(
+        List<String> arguments = List.of(
                 NAME,
                 "--config",
-                config.path(surroundings.environment()).toAbsolutePath().toString());
+                config.path(context.environment()).toAbsolutePath().toString());
         try {
-            Optional<Integer> ofOwner =
-                    OwnersProgram.runFor(loaded.get().toServerSettings().data(), same, err);
-            return ofOwner.isPresent()
-                    ? ofOwner.get()
-                    : surroundings.dataDirectories().checkAdoption(loaded.get()).print(spec);
+            Optional<Integer> exitCodeAsOwner =
+                    RunAsOwner.runFor(loaded.get().toServerSettings().data(), arguments, err);
+            return exitCodeAsOwner.isPresent()
+                    ? exitCodeAsOwner.get()
+                    : context.dataDirectories().checkAdoption(loaded.get()).print(spec);
         } catch (IOException e) {
             err.println("run this command as the owner of the data directory or as root (" + e + ")");
             return AgentExit.PRECONDITION.code();

@@ -26,7 +26,7 @@ public final class AgentCli {
     private static final Logger LOG = LoggerFactory.getLogger(AgentCli.class);
     private static final Set<String> OWN_OPTIONS = Set.of("-h", "--help", "-V", "--version");
 
-    private static final int LONGEST_INPUT = 4096;
+    private static final int MAX_INPUT_BYTES = 4096;
 
     private static final List<CommandGroup> GROUPS = List.of(
             CommandGroup.of("Running a node", "run", "stop", "check"),
@@ -39,12 +39,12 @@ public final class AgentCli {
 
     public AgentCli(
             AgentLauncher launcher,
-            DataDirectoryWork dataDirectories,
+            DataDirectoryOperations dataDirectories,
             Map<String, String> environment,
             PrintWriter out,
             PrintWriter err) {
         this(
-                new Surroundings(
+                new CliContext(
                         launcher,
                         dataDirectories,
                         environment,
@@ -57,13 +57,13 @@ public final class AgentCli {
 
     AgentCli(
             AgentLauncher launcher,
-            DataDirectoryWork dataDirectories,
+            DataDirectoryOperations dataDirectories,
             Map<String, String> environment,
             Function<AgentConfig, List<String>> startChecks,
             PrintWriter out,
             PrintWriter err) {
         this(
-                new Surroundings(
+                new CliContext(
                         launcher,
                         dataDirectories,
                         environment,
@@ -74,31 +74,31 @@ public final class AgentCli {
                 err);
     }
 
-    private AgentCli(Surroundings surroundings, PrintWriter out, PrintWriter err) {
+    private AgentCli(CliContext context, PrintWriter out, PrintWriter err) {
         commands = new CommandLine(new Top())
-                .addSubcommand(new RunCommand(surroundings))
-                .addSubcommand(new StopCommand(surroundings))
-                .addSubcommand(new FoundCommand(surroundings))
-                .addSubcommand(JoinCommand.of(surroundings))
-                .addSubcommand(new ImportCommand(surroundings))
-                .addSubcommand(new CheckCommand(surroundings))
+                .addSubcommand(new RunCommand(context))
+                .addSubcommand(new StopCommand(context))
+                .addSubcommand(new InitCommand(context))
+                .addSubcommand(JoinCommand.of(context))
+                .addSubcommand(new ImportCommand(context))
+                .addSubcommand(new CheckCommand(context))
                 .addSubcommand(new SecretsCommand())
-                .addSubcommand(new AccessCommand(surroundings))
-                .addSubcommand(new AdoptCheckCommand(surroundings))
-                .addSubcommand(new ReleaseDataCommand(surroundings))
-                .addSubcommand(new ReleaseCopyCommand(surroundings))
-                .addSubcommand(new RestoreCommand(surroundings))
-                .addSubcommand(new RecoverQuorumCommand(surroundings))
+                .addSubcommand(new AccessCommand(context))
+                .addSubcommand(new AdoptCheckCommand(context))
+                .addSubcommand(new DetachDataCommand(context))
+                .addSubcommand(new DetachCopyCommand(context))
+                .addSubcommand(new RestoreCommand(context))
+                .addSubcommand(new RecoverQuorumCommand(context))
                 .addSubcommand(new VersionCommand());
-        HelpLayout.addHiddenAlias(commands, "found", new FoundCommand(surroundings));
-        HelpLayout.addHiddenAlias(commands, "release-data", new ReleaseDataCommand(surroundings));
-        HelpLayout.addHiddenAlias(commands, "release-copy", new ReleaseCopyCommand(surroundings));
+        HelpLayout.addHiddenAlias(commands, "found", new InitCommand(context));
+        HelpLayout.addHiddenAlias(commands, "release-data", new DetachDataCommand(context));
+        HelpLayout.addHiddenAlias(commands, "release-copy", new DetachCopyCommand(context));
         HelpLayout.groupCommands(commands, GROUPS);
         HelpLayout.showExamples(commands);
         commands.setOut(out)
                 .setErr(err)
-                .setParameterExceptionHandler(AgentCli::wrongUsage)
-                .setExecutionExceptionHandler((failure, command, parsed) -> defect(failure, command));
+                .setParameterExceptionHandler(AgentCli::usageError)
+                .setExecutionExceptionHandler((failure, command, parsed) -> internalError(failure, command));
         describeExitCodes(commands);
         commands.getSubcommands().values().forEach(command -> {
             command.getCommandSpec().versionProvider(new Version());
@@ -111,7 +111,7 @@ public final class AgentCli {
      * cannot be a token.
      */
     private static String standardInput() throws IOException {
-        return new String(System.in.readNBytes(LONGEST_INPUT), StandardCharsets.UTF_8);
+        return new String(System.in.readNBytes(MAX_INPUT_BYTES), StandardCharsets.UTF_8);
     }
 
     /** Returns the model of all commands and their options, without running a command. */
@@ -141,7 +141,7 @@ public final class AgentCli {
                 .exitCodeList(meanings);
     }
 
-    private static int wrongUsage(ParameterException failure, String[] arguments) {
+    private static int usageError(ParameterException failure, String[] arguments) {
         CommandLine command = failure.getCommandLine();
         PrintWriter err = command.getErr();
         err.println(command.getCommandSpec().qualifiedName() + ": " + failure.getMessage());
@@ -150,7 +150,7 @@ public final class AgentCli {
         return AgentExit.USAGE.code();
     }
 
-    private static int defect(Exception failure, CommandLine command) {
+    private static int internalError(Exception failure, CommandLine command) {
         LOG.atError().setCause(failure).log("the command failed with an internal error");
         command.getErr()
                 .println(command.getCommandSpec().qualifiedName() + ": internal error (this is a bug in Quorate, not a problem with your input): " + failure);

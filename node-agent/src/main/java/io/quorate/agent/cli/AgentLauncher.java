@@ -13,8 +13,8 @@ public interface AgentLauncher {
      *
      * @param config a validated configuration for which the start checks have passed
      * @param isBootstrap true for the very first start of the cluster
-     * @param patience how long the first start waits for the other nodes; empty to wait indefinitely
+     * @param bootstrapTimeout how long the first start waits for the other nodes; empty to wait indefinitely
      * @return the exit code of the process, see {@link io.quorate.agent.config.AgentExit}
      */
-    int run(AgentConfig config, boolean isBootstrap, Optional<Duration> patience);
+    int run(AgentConfig config, boolean isBootstrap, Optional<Duration> bootstrapTimeout);
 }

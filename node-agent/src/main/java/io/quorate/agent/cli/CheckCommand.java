@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         footer = {"  quorate-agent check", "  quorate-agent check --machine"})
 final class CheckCommand implements Callable<Integer> {
-    private final Surroundings surroundings;
+    private final CliContext context;
 
     @Mixin
     private ConfigOption config = new ConfigOption();
@@ -37,14 +37,14 @@ final class CheckCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    CheckCommand(Surroundings surroundings) {
-        this.surroundings = surroundings;
+    CheckCommand(CliContext context) {
+        this.context = context;
     }
 
     @Override
     public Integer call() {
         PrintWriter err = spec.commandLine().getErr();
-        Optional<LoadedConfig> loaded = config.read(surroundings.environment(), err);
+        Optional<LoadedConfig> loaded = config.read(context.environment(), err);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
@@ -53,10 +53,10 @@ final class CheckCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         for (EffectiveValue value : values) {
             String padding = " ".repeat(widest - width(value));
-            out.println(value.path() + ": " + value.value() + padding + "  # " + value.place());
+            out.println(value.path() + ": " + value.value() + padding + "  # " + value.source());
         }
         List<String> failures =
-                machine ? surroundings.startChecks().apply(loaded.get().config()) : List.of();
+                machine ? context.startChecks().apply(loaded.get().config()) : List.of();
         failures.forEach(err::println);
         return (failures.isEmpty() ? AgentExit.OK : AgentExit.PRECONDITION).code();
     }

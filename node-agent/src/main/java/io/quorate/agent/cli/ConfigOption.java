@@ -4,7 +4,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.config.LoadedConfig;
-import io.quorate.agent.fencing.GuardPlace;
+import io.quorate.agent.fencing.LeaseDirectoryLocator;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Map;
@@ -47,14 +47,14 @@ final class ConfigOption {
         AgentConfig config = loaded.config();
         Path named = config.directories().lease();
         Path used = config.postgres()
-                .map(postgres -> GuardPlace.inUse(postgres.data(), named))
+                .map(postgres -> LeaseDirectoryLocator.inUse(postgres.data(), named))
                 .orElse(named);
         if (used.equals(named)) {
             return loaded;
         }
         String warning = "lease_directory: " + named + " is not in effect yet: the running guards were started with " + used + ", which stays in use until this node is stopped with 'quorate-agent stop'";
         return new LoadedConfig(
-                config.withLease(used),
+                config.withLeaseDirectory(used),
                 loaded.values(),
                 Stream.concat(loaded.warnings().stream(), Stream.of(warning)).toList());
     }

@@ -1,6 +1,6 @@
 package io.quorate.agent.cli;
 
-import io.quorate.agent.adoption.importer.ForeignText;
+import io.quorate.agent.adoption.importer.ImportSource;
 import io.quorate.agent.adoption.importer.Imported;
 import io.quorate.agent.adoption.importer.Migration;
 import io.quorate.agent.config.AgentExit;
@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         footer = "  quorate-agent import /etc/patroni/config.yml n1=db1 n2=db2 n3=db3")
 final class ImportCommand implements Callable<Integer> {
-    private final Surroundings surroundings;
+    private final CliContext context;
 
     @Parameters(
             index = "0",
@@ -68,7 +68,7 @@ final class ImportCommand implements Callable<Integer> {
             paramLabel = "FILE",
             description =
                     "Read the output of 'patronictl show-config' from this file, and use it instead of bootstrap.dcs, which may be outdated.")
-    private @Nullable Path shown;
+    private @Nullable Path showConfigFile;
 
     @Option(
             names = "--cluster",
@@ -85,8 +85,8 @@ final class ImportCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    ImportCommand(Surroundings surroundings) {
-        this.surroundings = surroundings;
+    ImportCommand(CliContext context) {
+        this.context = context;
     }
 
     @Override
@@ -100,7 +100,7 @@ final class ImportCommand implements Callable<Integer> {
                 .map(text -> NamedHost.parse(spec.commandLine(), text))
                 .toList();
         try {
-            Imported imported = Migration.of(ForeignText.read(file), known(named));
+            Imported imported = Migration.of(ImportSource.read(file), known(named));
             return print(imported, named).code();
         } catch (ConfigException e) {
             e.problems().forEach(err::println);
@@ -111,16 +111,16 @@ final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private Migration.Known known(List<NamedHost> named) throws ConfigException {
-        Path second = shown;
-        return new Migration.Known(
+    private Migration.Options known(List<NamedHost> named) throws ConfigException {
+        Path second = showConfigFile;
+        return new Migration.Options(
                 Optional.ofNullable(cluster),
                 named.stream()
                         .map(NamedHost::node)
                         .filter(node -> !witnesses.contains(node.name()))
                         .collect(Collectors.toSet()),
-                second == null ? Optional.empty() : Optional.of(ForeignText.read(second)),
-                surroundings.environment());
+                second == null ? Optional.empty() : Optional.of(ImportSource.read(second)),
+                context.environment());
     }
 
     private AgentExit print(Imported imported, List<NamedHost> named) throws ConfigException, IOException {
@@ -145,10 +145,10 @@ final class ImportCommand implements Callable<Integer> {
     private boolean printNode(Imported.Node node, List<NamedHost> named, ImportText text)
             throws ConfigException, IOException {
         List<Member> members = members(node, named);
-        Path usual = new ConfigOption().path(surroundings.environment()).toAbsolutePath();
+        Path usual = new ConfigOption().path(context.environment()).toAbsolutePath();
         Path target = output == null ? usual : output.toAbsolutePath();
-        NodeFile.Places places = new PlacesOptions().at(target, members.get(0));
-        String content = new NodeFile(node.cluster(), node.id(), members, Map.of(), places, node.own()).text();
+        NodeFile.Locations paths = new PathOptions().at(target, members.get(0));
+        String content = new NodeFile(node.cluster(), node.id(), members, Map.of(), paths, node.own()).text();
         check(target, content);
         if (members.size() == 1) {
             warn(file + " does not list the other nodes: add them as arguments, for example n2=db2 n3=db3");
@@ -158,13 +158,13 @@ final class ImportCommand implements Callable<Integer> {
         } else if (!write(target, content)) {
             return false;
         }
-        text.founding(node, members, target.equals(usual) ? Optional.empty() : Optional.of(target));
+        text.bootstrapCommand(node, members, target.equals(usual) ? Optional.empty() : Optional.of(target));
         return true;
     }
 
     private void check(Path target, String content) throws ConfigException {
         try {
-            ConfigFile.readAhead(target, Optional.of(content), surroundings.environment())
+            ConfigFile.readForNewNode(target, Optional.of(content), context.environment())
                     .warnings()
                     .forEach(this::warn);
         } catch (ConfigException e) {
@@ -218,7 +218,7 @@ final class ImportCommand implements Callable<Integer> {
         // The command may run as root to read protected files, but the agent must be able to read the file that root
         // writes.
         DurableFiles files =
-                OwnersProgram.isRoot() ? DurableFiles.ownedBy(FileOwner.of(directory)) : DurableFiles.ofAgent();
+                RunAsOwner.isRoot() ? DurableFiles.ownedBy(FileOwner.of(directory)) : DurableFiles.ofAgent();
         files.write(target, content);
         spec.commandLine().getOut().println("created " + target);
         return true;

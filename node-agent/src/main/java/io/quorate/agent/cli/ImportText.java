@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 
 /** Prints the result of an import, with the next steps for the operator. */
 final class ImportText {
-    private static final int USUAL_PORT = 5432;
+    private static final int DEFAULT_PORT = 5432;
 
     private final Imported imported;
     private final PrintWriter out;
@@ -36,7 +36,7 @@ final class ImportText {
      * @param members the members, with this node first
      * @param file the agent configuration file; empty if it is at the default path
      */
-    void founding(Imported.Node node, List<Member> members, Optional<Path> file) {
+    void bootstrapCommand(Imported.Node node, List<Member> members, Optional<Path> file) {
         String named = members.stream()
                 .map(member ->
                         member.id() + "=" + Address.parse(member.apiAddress()).host())
@@ -48,7 +48,7 @@ final class ImportText {
         int port = node.postgres().port();
         section(
                 "Stop PostgreSQL and its current cluster manager on all hosts, then run this on the primary's host:");
-        out.println("quorate-agent init " + node.cluster() + " " + named + (witnesses.isEmpty() ? "" : " --witness " + witnesses) + (port == USUAL_PORT ? "" : " --postgres-port " + port) + file.map(path -> " --config " + SettingsCommands.word(path.toString())).orElse(""));
+        out.println("quorate-agent init " + node.cluster() + " " + named + (witnesses.isEmpty() ? "" : " --witness " + witnesses) + (port == DEFAULT_PORT ? "" : " --postgres-port " + port) + file.map(path -> " --config " + SettingsCommands.shellQuote(path.toString())).orElse(""));
         if (!node.mayAcknowledge()) {
             afterwards.add("clusterctl member set " + node.id() + " --no-sync");
         }

@@ -1,16 +1,16 @@
 package io.quorate.agent.cli;
 
-import io.quorate.agent.bootstrap.JoinQuestion;
+import io.quorate.agent.bootstrap.JoinClient;
 import io.quorate.agent.bootstrap.JoinRefusal;
-import io.quorate.agent.bootstrap.Joining;
+import io.quorate.agent.bootstrap.JoinPreparation;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.pki.IdentityException;
-import io.quorate.agent.pki.Invitation;
-import io.quorate.agent.pki.InvitationException;
-import io.quorate.agent.transport.OwnTransport;
+import io.quorate.agent.pki.JoinToken;
+import io.quorate.agent.pki.JoinTokenException;
+import io.quorate.agent.transport.LocalTransport;
 import io.quorate.consensus.model.Member;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -40,13 +40,13 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         footer = {"  quorate-agent join db1:7401 n2.20810...", "  quorate-agent join --endpoints db1:7401,db2:7401"})
 final class JoinCommand implements Callable<Integer> {
-    private final Surroundings surroundings;
+    private final CliContext context;
 
     @Mixin
     private ConfigOption config = new ConfigOption();
 
     @Mixin
-    private PlacesOptions places = new PlacesOptions();
+    private PathOptions paths = new PathOptions();
 
     @Parameters(index = "0", arity = "0..1", paramLabel = "HOST:PORT", description = "Address of the agent that issued the join token.")
     private @Nullable String host;
@@ -57,7 +57,7 @@ final class JoinCommand implements Callable<Integer> {
             paramLabel = "TOKEN",
             description =
                     "The join token. Keep it as secret as a password. Specify - to read it from standard input, where other users of the machine cannot see it.")
-    private List<String> invitation = new ArrayList<>();
+    private List<String> joinToken = new ArrayList<>();
 
     @Option(
             names = "--endpoints",
@@ -69,16 +69,16 @@ final class JoinCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    private JoinCommand(Surroundings surroundings) {
-        this.surroundings = surroundings;
+    private JoinCommand(CliContext context) {
+        this.context = context;
     }
 
     /**
      * Creates the command so that unknown options are treated as positional parameters. A part of a join token may look
      * like an option, and must not appear in an error message.
      */
-    static CommandLine of(Surroundings surroundings) {
-        return new CommandLine(new JoinCommand(surroundings))
+    static CommandLine of(CliContext context) {
+        return new CommandLine(new JoinCommand(context))
                 .setUnmatchedOptionsArePositionalParams(true)
                 .setPosixClusteredShortOptionsAllowed(false);
     }
@@ -87,14 +87,14 @@ final class JoinCommand implements Callable<Integer> {
     public Integer call() {
         PrintWriter err = spec.commandLine().getErr();
         try {
-            Optional<Integer> ofOwner = OwnersProgram.runNew(
-                    config.path(surroundings.environment()),
+            Optional<Integer> exitCodeAsOwner = RunAsOwner.runNew(
+                    config.path(context.environment()),
                     spec.root().commandLine().getParseResult().originalArgs(),
                     err);
-            if (ofOwner.isPresent()) {
-                return ofOwner.get();
+            if (exitCodeAsOwner.isPresent()) {
+                return exitCodeAsOwner.get();
             }
-            return (host == null ? joinByFiles() : joinByInvitation(host)).code();
+            return (host == null ? joinByFiles() : joinWithToken(host)).code();
         } catch (JoinRefusal refusal) {
             err.println("cannot join: " + refusal.getMessage());
             return AgentExit.NOT_FOUNDED.code();
@@ -107,7 +107,7 @@ final class JoinCommand implements Callable<Integer> {
         }
     }
 
-    private AgentExit joinByInvitation(String member)
+    private AgentExit joinWithToken(String member)
             throws JoinRefusal, IdentityException, IOException, InterruptedException {
         if (!endpoints.isEmpty()) {
             throw new ParameterException(
@@ -118,35 +118,35 @@ final class JoinCommand implements Callable<Integer> {
         }
         Address address = host(member);
         try {
-            Invitation read = readInvitation();
-            Path file = config.path(surroundings.environment()).toAbsolutePath();
-            return new InvitedJoin(
-                            surroundings,
-                            places,
+            JoinToken read = readJoinToken();
+            Path file = config.path(context.environment()).toAbsolutePath();
+            return new TokenJoin(
+                            context,
+                            paths,
                             file,
                             spec.commandLine().getOut(),
                             spec.commandLine().getErr())
                     .run(address, read);
-        } catch (InvitationException e) {
+        } catch (JoinTokenException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
     }
 
-    private Invitation readInvitation() throws InvitationException, IOException {
-        if (invitation.equals(List.of("-"))) {
-            return Invitation.parse(surroundings.input().get());
+    private JoinToken readJoinToken() throws JoinTokenException, IOException {
+        if (joinToken.equals(List.of("-"))) {
+            return JoinToken.parse(context.input().get());
         }
-        if (invitation.size() > 1 && isInvitation(invitation.get(0))) {
+        if (joinToken.size() > 1 && isJoinToken(joinToken.get(0))) {
             throw new ParameterException(
-                    spec.commandLine(), "Unknown option or argument after the join token: '" + invitation.get(1) + "'");
+                    spec.commandLine(), "Unknown option or argument after the join token: '" + joinToken.get(1) + "'");
         }
-        return Invitation.parse(String.join(" ", invitation));
+        return JoinToken.parse(String.join(" ", joinToken));
     }
 
-    private static boolean isInvitation(String text) {
+    private static boolean isJoinToken(String text) {
         try {
-            return !Invitation.parse(text).text().isEmpty();
-        } catch (InvitationException e) {
+            return !JoinToken.parse(text).text().isEmpty();
+        } catch (JoinTokenException e) {
             return false;
         }
     }
@@ -157,24 +157,24 @@ final class JoinCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "Missing required arguments: specify either HOST:PORT and a join token, or '--endpoints=HOST:PORT'");
         }
-        if (!places.isEmpty()) {
+        if (!paths.isEmpty()) {
             throw new ParameterException(
                     spec.commandLine(), "--endpoints cannot be combined with path or listen options: these settings come from the agent configuration file (see --config)");
         }
         List<Address> members =
                 endpoints.stream().map(text -> address("--endpoints", text)).toList();
         Optional<AgentConfig> loaded = config.read(
-                        surroundings.environment(), spec.commandLine().getErr())
+                        context.environment(), spec.commandLine().getErr())
                 .map(LoadedConfig::config);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION;
         }
         AgentConfig agent = loaded.get();
-        Joining joining = new Joining(agent);
+        JoinPreparation joining = new JoinPreparation(agent);
         joining.check();
-        OwnTransport transport = OwnTransport.ofJoining(agent, members);
-        Member member = joining.take(
-                new JoinQuestion(agent.cluster(), agent.node().name(), members, transport.connections()).ask(),
+        LocalTransport transport = LocalTransport.forJoiningNode(agent, members);
+        Member member = joining.store(
+                new JoinClient(agent.cluster(), agent.node().name(), members, transport.connections()).request(),
                 members);
         spec.commandLine().getOut().println(member.id() + " is ready to join cluster " + agent.cluster() + ": start its agent");
         return AgentExit.OK;

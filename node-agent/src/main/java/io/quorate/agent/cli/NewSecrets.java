@@ -2,7 +2,7 @@ package io.quorate.agent.cli;
 
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.RawText;
-import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.CertificateAuthority;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -76,7 +76,7 @@ final class NewSecrets {
     }
 
     /** Creates a password file unless it exists. Returns a status message that does not contain the password. */
-    String make(String name) throws IOException, RefusedException {
+    String createPassword(String name) throws IOException, RefusedException {
         Path file = directory.resolve(name);
         if (Files.exists(file)) {
             if (RawText.read(file).isBlank()) {
@@ -102,7 +102,7 @@ final class NewSecrets {
      *
      * @throws RefusedException if the file exists with different content, which is never overwritten
      */
-    String take(String name, byte[] content) throws IOException, RefusedException {
+    String store(String name, byte[] content) throws IOException, RefusedException {
         Path file = directory.resolve(name);
         requireSame(file, content);
         if (Files.exists(file)) {
@@ -126,15 +126,15 @@ final class NewSecrets {
     /**
      * Creates the cluster's certificate authority unless it exists, and returns a status message for each of its files.
      */
-    List<String> makeAuthority() throws IOException, RefusedException {
-        if (Authority.isIn(directory)) {
-            return List.of("kept existing file " + directory.resolve(Authority.CERTIFICATES));
+    List<String> createCertificateAuthority() throws IOException, RefusedException {
+        if (CertificateAuthority.existsIn(directory)) {
+            return List.of("kept existing file " + directory.resolve(CertificateAuthority.CERTIFICATES));
         }
-        Path key = directory.resolve(Authority.KEY);
+        Path key = directory.resolve(CertificateAuthority.KEY);
         if (Files.exists(key)) {
-            throw new RefusedException("CA key \"" + key + "\" exists, but " + Authority.CERTIFICATES + " is missing: copy that file from another node, or remove the key and run this command again to create a new certificate authority");
+            throw new RefusedException("CA key \"" + key + "\" exists, but " + CertificateAuthority.CERTIFICATES + " is missing: copy that file from another node, or remove the key and run this command again to create a new certificate authority");
         }
-        return Authority.make(directory).stream().map(file -> "created " + file).toList();
+        return CertificateAuthority.create(directory).stream().map(file -> "created " + file).toList();
     }
 
     private String password() {

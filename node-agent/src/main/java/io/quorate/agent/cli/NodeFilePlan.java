@@ -42,7 +42,7 @@ final class NodeFilePlan {
     static NodeFilePlan of(Path file, NodeFile wanted, Map<String, String> environment)
             throws ConfigException, NewSecrets.RefusedException {
         Optional<String> text = Files.exists(file) ? Optional.empty() : Optional.of(wanted.text());
-        LoadedConfig loaded = ConfigFile.readAhead(file, text, environment);
+        LoadedConfig loaded = ConfigFile.readForNewNode(file, text, environment);
         AgentConfig config = loaded.config();
         if (!config.cluster().equals(wanted.cluster()) || !config.node().equals(wanted.node())) {
             throw new NewSecrets.RefusedException("configuration file \"" + file + "\" already exists for node " + config.node() + " of cluster " + config.cluster() + ", and will not be replaced by one for node " + wanted.node() + " of cluster " + wanted.cluster() + ". Nothing was changed");

@@ -6,7 +6,7 @@ import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.recovery.RecoveryOrder;
 import io.quorate.agent.recovery.RecoveryPlan;
 import io.quorate.agent.recovery.RecoveryRefusal;
-import io.quorate.agent.recovery.RecoveryWork;
+import io.quorate.agent.recovery.RecoveryOrders;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -40,13 +40,13 @@ import picocli.CommandLine.Spec;
             "  quorate-agent recover-quorum --lost n2,n3 --confirm demo"
         })
 final class RecoverQuorumCommand implements Callable<Integer> {
-    private final Surroundings surroundings;
+    private final CliContext context;
 
     @Mixin
     private ConfigOption config = new ConfigOption();
 
     @ArgGroup(multiplicity = "1")
-    private What what = new What();
+    private PlanSource source = new PlanSource();
 
     @Option(
             names = "--confirm",
@@ -58,15 +58,15 @@ final class RecoverQuorumCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    RecoverQuorumCommand(Surroundings surroundings) {
-        this.surroundings = surroundings;
+    RecoverQuorumCommand(CliContext context) {
+        this.context = context;
     }
 
     /**
      * The two mutually exclusive ways to obtain a recovery plan: create one from the lost nodes, or read one from a
      * file.
      */
-    static final class What {
+    static final class PlanSource {
         @Option(
                 names = "--lost",
                 split = ",",
@@ -82,7 +82,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
     public Integer call() {
         PrintWriter err = spec.commandLine().getErr();
         Optional<AgentConfig> loaded =
-                config.read(surroundings.environment(), err).map(LoadedConfig::config);
+                config.read(context.environment(), err).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
@@ -93,7 +93,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
                     "invalid value \"" + confirmed + "\" for --confirm: expected the cluster name \"" + agent.cluster() + "\"");
         }
         try {
-            RecoveryWork work = new RecoveryWork(agent);
+            RecoveryOrders work = new RecoveryOrders(agent);
             if (work.isAgentRunning()) {
                 err.println("an agent is running for node " + agent.node() + ": stop the agent first");
                 return AgentExit.PRECONDITION.code();
@@ -105,7 +105,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         }
     }
 
-    private int carryOut(RecoveryWork work, RecoveryOrder order, AgentConfig agent) throws RecoveryRefusal {
+    private int carryOut(RecoveryOrders work, RecoveryOrder order, AgentConfig agent) throws RecoveryRefusal {
         PrintWriter out = spec.commandLine().getOut();
         new RecoveryPlan(order, agent.node()).lines().forEach(out::println);
         if (confirmed == null) {
@@ -114,16 +114,16 @@ final class RecoverQuorumCommand implements Callable<Integer> {
             return AgentExit.OK.code();
         }
         work.check(order);
-        if (!surroundings.dataDirectories().endServer(agent)) {
+        if (!context.dataDirectories().killServer(agent)) {
             spec.commandLine().getErr().println("could not kill PostgreSQL on " + agent.node() + ": stop the server manually first");
             return AgentExit.PRECONDITION.code();
         }
-        Path taken = work.take(order);
-        out.println("The recovery plan was accepted. " + (what.order == null ? othersDo(order, agent, taken) : "") + "Start the agent on " + agent.node() + ".");
+        Path taken = work.accept(order);
+        out.println("The recovery plan was accepted. " + (source.order == null ? instructionsForOthers(order, agent, taken) : "") + "Start the agent on " + agent.node() + ".");
         return AgentExit.OK.code();
     }
 
-    private static String othersDo(RecoveryOrder order, AgentConfig agent, Path taken) {
+    private static String instructionsForOthers(RecoveryOrder order, AgentConfig agent, Path taken) {
         Set<NodeId> others = new TreeSet<>(order.survivors());
         others.remove(agent.node());
         return others.isEmpty()
@@ -131,26 +131,26 @@ final class RecoverQuorumCommand implements Callable<Integer> {
                 : "Copy " + taken + " to " + others + ", and run this command there: quorate-agent recover-quorum --order FILE --confirm " + agent.cluster() + ". ";
     }
 
-    private RecoveryOrder order(RecoveryWork work) throws RecoveryRefusal {
-        if (what.order == null) {
+    private RecoveryOrder order(RecoveryOrders work) throws RecoveryRefusal {
+        if (source.order == null) {
             Set<NodeId> lost = nodes();
-            Optional<RecoveryOrder> taken = work.notBegun(lost);
-            return taken.isPresent() ? taken.get() : work.make(lost, "quorate-agent recover-quorum");
+            Optional<RecoveryOrder> taken = work.pendingOrder(lost);
+            return taken.isPresent() ? taken.get() : work.create(lost, "quorate-agent recover-quorum");
         }
         try {
-            return RecoveryOrder.parse(Files.readString(what.order));
+            return RecoveryOrder.parse(Files.readString(source.order));
         } catch (MalformedInputException e) {
-            throw new RecoveryRefusal("--order: \"" + what.order + "\" is not a text file");
+            throw new RecoveryRefusal("--order: \"" + source.order + "\" is not a text file");
         } catch (IOException e) {
-            throw new RecoveryRefusal("--order: could not read file \"" + what.order + "\": " + e);
+            throw new RecoveryRefusal("--order: could not read file \"" + source.order + "\": " + e);
         } catch (RecoveryRefusal refusal) {
-            throw new RecoveryRefusal("--order: " + what.order + ": " + refusal.getMessage());
+            throw new RecoveryRefusal("--order: " + source.order + ": " + refusal.getMessage());
         }
     }
 
     private Set<NodeId> nodes() {
         Set<NodeId> nodes = new TreeSet<>();
-        for (String name : what.lost) {
+        for (String name : source.lost) {
             try {
                 nodes.add(new NodeId(name.strip()));
             } catch (IllegalArgumentException e) {

@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
 final class RestoreCommand implements Callable<Integer> {
     static final String NAME = "restore";
 
-    private final Surroundings surroundings;
+    private final CliContext context;
 
     @Mixin
     private ConfigOption config = new ConfigOption();
@@ -54,7 +54,7 @@ final class RestoreCommand implements Callable<Integer> {
             names = "--pgbackrest-config",
             paramLabel = "FILE",
             description = "Path of the pgBackRest configuration file. Default: pgBackRest's default file.")
-    private @Nullable Path ownFile;
+    private @Nullable Path pgBackRestConfig;
 
     @Option(
             names = "--to",
@@ -88,24 +88,24 @@ final class RestoreCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    RestoreCommand(Surroundings surroundings) {
-        this.surroundings = surroundings;
+    RestoreCommand(CliContext context) {
+        this.context = context;
     }
 
     @Override
     public Integer call() throws InterruptedException {
         PrintWriter err = spec.commandLine().getErr();
         Optional<AgentConfig> loaded =
-                config.read(surroundings.environment(), err).map(LoadedConfig::config);
+                config.read(context.environment(), err).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
         RestorePoint point = point(loaded.get());
         try {
-            Optional<Integer> ofOwner = OwnersProgram.runNew(config.path(surroundings.environment()), same(), err);
-            return ofOwner.isPresent()
-                    ? ofOwner.get()
-                    : surroundings
+            Optional<Integer> exitCodeAsOwner = RunAsOwner.runNew(config.path(context.environment()), arguments(), err);
+            return exitCodeAsOwner.isPresent()
+                    ? exitCodeAsOwner.get()
+                    : context
                             .dataDirectories()
                             .restore(loaded.get(), point, err::println)
                             .print(spec);
@@ -121,8 +121,8 @@ final class RestoreCommand implements Callable<Integer> {
         if (repository != null) {
             plan.put("backup.repository", repository.toAbsolutePath().toString());
         }
-        if (ownFile != null) {
-            plan.put("backup.config", ownFile.toAbsolutePath().toString());
+        if (pgBackRestConfig != null) {
+            plan.put("backup.config", pgBackRestConfig.toAbsolutePath().toString());
         }
         try {
             return new RestorePoint(
@@ -136,31 +136,31 @@ final class RestoreCommand implements Callable<Integer> {
         }
     }
 
-    private List<String> same() {
-        List<String> same = new ArrayList<>(List.of(
+    private List<String> arguments() {
+        List<String> arguments = new ArrayList<>(List.of(
                 NAME,
                 "--config",
-                config.path(surroundings.environment()).toAbsolutePath().toString(),
+                config.path(context.environment()).toAbsolutePath().toString(),
                 "--to",
                 state));
         if (isInclusive) {
-            same.add("--inclusive");
+            arguments.add("--inclusive");
         }
         if (timeline != null) {
-            same.addAll(List.of("--timeline", timeline));
+            arguments.addAll(List.of("--timeline", timeline));
         }
         if (backup != null) {
-            same.addAll(List.of("--backup", backup));
+            arguments.addAll(List.of("--backup", backup));
         }
         if (stanza != null) {
-            same.addAll(List.of("--stanza", stanza));
+            arguments.addAll(List.of("--stanza", stanza));
         }
         if (repository != null) {
-            same.addAll(List.of("--repository", repository.toAbsolutePath().toString()));
+            arguments.addAll(List.of("--repository", repository.toAbsolutePath().toString()));
         }
-        if (ownFile != null) {
-            same.addAll(List.of("--pgbackrest-config", ownFile.toAbsolutePath().toString()));
+        if (pgBackRestConfig != null) {
+            arguments.addAll(List.of("--pgbackrest-config", pgBackRestConfig.toAbsolutePath().toString()));
         }
-        return same;
+        return arguments;
     }
 }

@@ -3,7 +3,7 @@ package io.quorate.agent.cli;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
-import io.quorate.agent.detach.ReleaseFile;
+import io.quorate.agent.detach.DetachFile;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +30,7 @@ final class RunCommand implements Callable<Integer> {
     private static final String TIMEOUT = "--bootstrap-timeout";
     private static final Pattern SECONDS = Pattern.compile("[1-9][0-9]{0,6}");
 
-    private final Surroundings surroundings;
+    private final CliContext context;
 
     @Mixin
     private ConfigOption config = new ConfigOption();
@@ -50,29 +50,29 @@ final class RunCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    RunCommand(Surroundings surroundings) {
-        this.surroundings = surroundings;
+    RunCommand(CliContext context) {
+        this.context = context;
     }
 
     @Override
     public Integer call() {
-        Optional<Duration> patience = Optional.ofNullable(timeout).map(this::seconds);
+        Optional<Duration> bootstrapTimeout = Optional.ofNullable(timeout).map(this::seconds);
         PrintWriter err = spec.commandLine().getErr();
-        Optional<LoadedConfig> loaded = config.read(surroundings.environment(), err);
+        Optional<LoadedConfig> loaded = config.read(context.environment(), err);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
         AgentConfig checked = loaded.get().config();
         // Skip the start checks after a detach, because the detached server may now be using resources that an agent
         // would need.
-        List<String> failures = new ReleaseFile(checked.directories().state()).isThere()
+        List<String> failures = new DetachFile(checked.directories().state()).exists()
                 ? List.of()
-                : surroundings.startChecks().apply(checked);
+                : context.startChecks().apply(checked);
         if (!failures.isEmpty()) {
             failures.forEach(err::println);
             return AgentExit.PRECONDITION.code();
         }
-        return surroundings.launcher().run(checked, bootstrap, patience);
+        return context.launcher().run(checked, bootstrap, bootstrapTimeout);
     }
 
     private Duration seconds(String text) {

@@ -33,12 +33,12 @@ final class SecretsCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         PrintWriter err = spec.commandLine().getErr();
-        List<String> same =
+        List<String> arguments =
                 List.of(spec.name(), "--directory", directory.toAbsolutePath().toString());
         try {
             // Run as the directory's owner, because secret files owned by root would prevent the agent from starting.
-            Optional<Integer> ofOwner = OwnersProgram.runFor(directory, same, err);
-            return ofOwner.isPresent() ? ofOwner.get() : make().code();
+            Optional<Integer> exitCodeAsOwner = RunAsOwner.runFor(directory, arguments, err);
+            return exitCodeAsOwner.isPresent() ? exitCodeAsOwner.get() : createSecrets().code();
         } catch (NewSecrets.RefusedException e) {
             err.println(e.getMessage());
         } catch (IOException e) {
@@ -47,12 +47,12 @@ final class SecretsCommand implements Callable<Integer> {
         return AgentExit.PRECONDITION.code();
     }
 
-    private AgentExit make() throws IOException, NewSecrets.RefusedException {
+    private AgentExit createSecrets() throws IOException, NewSecrets.RefusedException {
         NewSecrets secrets = NewSecrets.in(directory, "--directory");
         for (String name : SecretFiles.NAMES) {
-            spec.commandLine().getOut().println(secrets.make(name));
+            spec.commandLine().getOut().println(secrets.createPassword(name));
         }
-        secrets.makeAuthority().forEach(spec.commandLine().getOut()::println);
+        secrets.createCertificateAuthority().forEach(spec.commandLine().getOut()::println);
         return AgentExit.OK;
     }
 }

@@ -27,12 +27,12 @@ import picocli.CommandLine.Spec;
         footer = "  quorate-agent stop")
 final class StopCommand implements Callable<Integer> {
     static final String NAME = "stop";
-    private static final int SHORTEST = 1;
-    private static final int LONGEST = 3600;
+    private static final int MIN_TIMEOUT_SECONDS = 1;
+    private static final int MAX_TIMEOUT_SECONDS = 3600;
 
     private static final StopLimit DEFAULT_LIMIT = StopLimit.withoutProgress(Duration.ofSeconds(60));
 
-    private final Surroundings surroundings;
+    private final CliContext context;
 
     @Mixin
     private ConfigOption config = new ConfigOption();
@@ -47,31 +47,31 @@ final class StopCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    StopCommand(Surroundings surroundings) {
-        this.surroundings = surroundings;
+    StopCommand(CliContext context) {
+        this.context = context;
     }
 
     @Override
     public Integer call() throws InterruptedException {
-        if (timeout.filter(seconds -> seconds < SHORTEST || seconds > LONGEST).isPresent()) {
+        if (timeout.filter(seconds -> seconds < MIN_TIMEOUT_SECONDS || seconds > MAX_TIMEOUT_SECONDS).isPresent()) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "invalid value \"" + timeout.get() + "\" for --timeout: expected a number of seconds from " + SHORTEST + " to " + LONGEST);
+                    "invalid value \"" + timeout.get() + "\" for --timeout: expected a number of seconds from " + MIN_TIMEOUT_SECONDS + " to " + MAX_TIMEOUT_SECONDS);
         }
         PrintWriter err = spec.commandLine().getErr();
         Optional<AgentConfig> loaded =
-                config.read(surroundings.environment(), err).map(LoadedConfig::config);
+                config.read(context.environment(), err).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
-        List<String> same = new ArrayList<>(List.of(
+        List<String> arguments = new ArrayList<>(List.of(
                 NAME,
                 "--config",
-                config.path(surroundings.environment()).toAbsolutePath().toString()));
-        timeout.ifPresent(seconds -> same.addAll(List.of("--timeout", seconds.toString())));
+                config.path(context.environment()).toAbsolutePath().toString()));
+        timeout.ifPresent(seconds -> arguments.addAll(List.of("--timeout", seconds.toString())));
         try {
-            Optional<Integer> ofOwner = new OwnersProgram(loaded.get()).run(same, "nothing to stop", err);
-            return ofOwner.isPresent() ? ofOwner.get() : stop(loaded.get());
+            Optional<Integer> exitCodeAsOwner = new RunAsOwner(loaded.get()).run(arguments, "nothing to stop", err);
+            return exitCodeAsOwner.isPresent() ? exitCodeAsOwner.get() : stop(loaded.get());
         } catch (IOException e) {
             err.println("could not stop this node as user " + System.getProperty("user.name") + ": run this command as the agent's user or as root (" + e + ")");
             return AgentExit.PRECONDITION.code();
@@ -82,7 +82,7 @@ final class StopCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         StopLimit limit = timeout.map(seconds -> StopLimit.fixed(Duration.ofSeconds(seconds)))
                 .orElse(DEFAULT_LIMIT);
-        boolean isStopped = surroundings.dataDirectories().stop(agent, limit, out::println);
+        boolean isStopped = context.dataDirectories().stop(agent, limit, out::println);
         return (isStopped ? AgentExit.OK : AgentExit.PRECONDITION).code();
     }
 }

@@ -1,7 +1,7 @@
 package io.quorate.agent.config;
 
 import io.quorate.agent.observation.CrashPolicy;
-import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ResponseTimeouts;
@@ -68,7 +68,7 @@ public record AgentConfig(
     }
 
     /** Returns a copy of this configuration with a different lease directory. */
-    public AgentConfig withLease(Path directory) {
+    public AgentConfig withLeaseDirectory(Path directory) {
         return new AgentConfig(
                 cluster,
                 node,
@@ -125,7 +125,7 @@ public record AgentConfig(
      * used.
      */
     private Optional<Path> certificate() {
-        boolean hasTls = !isPlaintext && Authority.isNeeded(directories.secrets(), directories.state());
+        boolean hasTls = !isPlaintext && CertificateAuthority.isNeeded(directories.secrets(), directories.state());
         return hasTls ? Optional.of(NodeIdentity.fileIn(directories.tls())) : Optional.empty();
     }
 

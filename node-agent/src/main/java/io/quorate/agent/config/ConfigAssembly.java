@@ -21,23 +21,23 @@ import java.util.Optional;
 final class ConfigAssembly {
     private final SettingValues values;
     private final List<SettingValues> peers;
-    private final Problems problems;
+    private final ConfigErrors problems;
     private final PostgresBinaries binaries;
-    private final boolean isAuthorityAwaited;
+    private final boolean expectsCertificateAuthority;
     private final PeerRules peerRules;
 
     /**
      * Creates the assembly for one configuration file.
      *
-     * @param isAuthorityAwaited true if the secrets have not been written yet but will include a certificate authority
+     * @param expectsCertificateAuthority true if the secrets have not been written yet but will include a certificate authority
      */
     ConfigAssembly(
             SettingValues values,
             List<SettingValues> peers,
-            Problems problems,
+            ConfigErrors problems,
             PostgresBinaries binaries,
-            boolean isAuthorityAwaited) {
-        this.isAuthorityAwaited = isAuthorityAwaited;
+            boolean expectsCertificateAuthority) {
+        this.expectsCertificateAuthority = expectsCertificateAuthority;
         this.values = values;
         this.peers = List.copyOf(peers);
         this.problems = problems;
@@ -52,7 +52,7 @@ final class ConfigAssembly {
         long dataPeers = peers.stream()
                 .filter(peer -> peer.find(PeerSettings.POSTGRES).isPresent())
                 .count();
-        new ConfigRules(values, dataPeers, isAuthorityAwaited).check();
+        new ConfigRules(values, dataPeers, expectsCertificateAuthority).check();
         problems.throwIfAny();
         return new LoadedConfig(config(), effective(), warnings());
     }
@@ -153,7 +153,7 @@ final class ConfigAssembly {
     }
 
     private List<EffectiveValue> effective() {
-        List<EffectiveValue> effective = new ArrayList<>(values.effective(Schema.OF_A_NODE.stream()
+        List<EffectiveValue> effective = new ArrayList<>(values.effective(Schema.NODE_SETTINGS.stream()
                 .filter(setting -> !isWitness() || !isPostgres(setting))
                 .toList()));
         peers.forEach(peer -> effective.addAll(peer.effective(PeerSettings.ALL)));

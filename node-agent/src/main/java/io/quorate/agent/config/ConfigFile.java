@@ -1,6 +1,6 @@
 package io.quorate.agent.config;
 
-import io.quorate.agent.config.SettingValues.Found;
+import io.quorate.agent.config.SettingValues.RawValue;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -16,20 +16,20 @@ import java.util.stream.Collectors;
 public final class ConfigFile {
     private final Path file;
     private final Optional<String> draft;
-    private final boolean isAuthorityAwaited;
+    private final boolean expectsCertificateAuthority;
     private final Map<String, String> environment;
     private final PostgresBinaries binaries;
-    private final Problems problems = new Problems();
+    private final ConfigErrors problems = new ConfigErrors();
 
     private ConfigFile(
             Path file,
             Optional<String> draft,
-            boolean isAuthorityAwaited,
+            boolean expectsCertificateAuthority,
             Map<String, String> environment,
             PostgresBinaries binaries) {
         this.file = file;
         this.draft = draft;
-        this.isAuthorityAwaited = isAuthorityAwaited;
+        this.expectsCertificateAuthority = expectsCertificateAuthority;
         this.environment = Map.copyOf(environment);
         this.binaries = binaries;
     }
@@ -54,7 +54,7 @@ public final class ConfigFile {
      *
      * @param draft the intended content of the file, or empty if the file already exists
      */
-    public static LoadedConfig readAhead(Path file, Optional<String> draft, Map<String, String> environment)
+    public static LoadedConfig readForNewNode(Path file, Optional<String> draft, Map<String, String> environment)
             throws ConfigException {
         return new ConfigFile(file, draft, true, environment, PostgresBinaries.ofThisMachine(environment)).read();
     }
@@ -62,12 +62,12 @@ public final class ConfigFile {
     private LoadedConfig read() throws ConfigException {
         YamlNode.Section root = document();
         EnvironmentOverrides overrides = new EnvironmentOverrides(environment, problems);
-        Map<String, Found> texts = new LinkedHashMap<>(
-                new SectionReader(file.toString(), Schema.OF_A_NODE, "", Set.of(Schema.PEERS), problems).read(root));
-        texts.putAll(overrides.read(Schema.OF_A_NODE));
+        Map<String, RawValue> texts = new LinkedHashMap<>(
+                new SectionReader(file.toString(), Schema.NODE_SETTINGS, "", Set.of(Schema.PEERS), problems).read(root));
+        texts.putAll(overrides.read(Schema.NODE_SETTINGS));
         SettingValues values = new SettingValues(file.toString(), "", problems);
-        values.readAll(Schema.OF_A_NODE, texts);
-        return new ConfigAssembly(values, peers(root, overrides), problems, binaries, isAuthorityAwaited).assemble();
+        values.readAll(Schema.NODE_SETTINGS, texts);
+        return new ConfigAssembly(values, peers(root, overrides), problems, binaries, expectsCertificateAuthority).assemble();
     }
 
     private YamlNode.Section document() throws ConfigException {
@@ -99,7 +99,7 @@ public final class ConfigFile {
     private List<SettingValues> peers(YamlNode.Section root, EnvironmentOverrides overrides) {
         Optional<String> fromEnvironment = overrides.peers();
         if (fromEnvironment.isPresent()) {
-            String source = EnvironmentOverrides.PLACE + " " + EnvironmentOverrides.PEERS_VARIABLE;
+            String source = EnvironmentOverrides.SOURCE + " " + EnvironmentOverrides.PEERS_VARIABLE;
             return peers(source, new YamlReader(source, problems).read(fromEnvironment.get()));
         }
         return peers(file.toString(), Optional.ofNullable(root.entries().get(Schema.PEERS)));
@@ -122,15 +122,15 @@ public final class ConfigFile {
 
     private Optional<SettingValues> peer(String source, YamlNode item, int index) {
         String path = Schema.PEERS + "[" + index + "]";
-        String place = source + ":" + item.line();
+        String location = source + ":" + item.line();
         if (!(item instanceof YamlNode.Section section)) {
             problems.add(
-                    place,
+                    location,
                     path,
                     "the value is " + item.description() + ": expected a section with the keys " + PeerSettings.ALL.stream().map(Setting::path).collect(Collectors.joining(", ")));
             return Optional.empty();
         }
-        SettingValues values = new SettingValues(place, path + ".", problems);
+        SettingValues values = new SettingValues(location, path + ".", problems);
         values.readAll(
                 PeerSettings.ALL,
                 new SectionReader(source, PeerSettings.ALL, path + ".", Set.of(), problems).read(section));

@@ -1,7 +1,7 @@
 package io.quorate.agent.config;
 
 import io.quorate.agent.config.AgentConfig.Directories;
-import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.LeaseArithmetic;
@@ -21,20 +21,20 @@ final class ConfigRules {
      * The maximum length of the state directory's path in bytes. A Unix socket path is limited to 107 bytes, and the
      * socket's path below the state directory needs the rest.
      */
-    static final int LONGEST_STATE_DIRECTORY = 70;
+    static final int MAX_STATE_DIRECTORY_BYTES = 70;
 
     private final SettingValues values;
     private final long dataPeers;
-    private final boolean isAuthorityAwaited;
+    private final boolean expectsCertificateAuthority;
 
     /**
      * Creates the checks for one configuration.
      *
      * @param dataPeers the number of peers that run PostgreSQL
-     * @param isAuthorityAwaited true if the secrets have not been written yet but will include a certificate authority
+     * @param expectsCertificateAuthority true if the secrets have not been written yet but will include a certificate authority
      */
-    ConfigRules(SettingValues values, long dataPeers, boolean isAuthorityAwaited) {
-        this.isAuthorityAwaited = isAuthorityAwaited;
+    ConfigRules(SettingValues values, long dataPeers, boolean expectsCertificateAuthority) {
+        this.expectsCertificateAuthority = expectsCertificateAuthority;
         this.values = values;
         this.dataPeers = dataPeers;
     }
@@ -67,9 +67,9 @@ final class ConfigRules {
                     defaults.acknowledgements(),
                     defaults.maxLagOnFailoverBytes());
         } catch (IllegalArgumentException e) {
-            values.complain(
+            values.reportError(
                     Stream.of(Schema.LEASE_DURATION, Schema.LEASE_MARGIN, Schema.LEASE_RENEWAL_INTERVAL)
-                            .filter(values::isWritten)
+                            .filter(values::isSpecified)
                             .findFirst()
                             .orElse(Schema.LEASE_DURATION),
                     "unsafe lease timing: " + e.getMessage());
@@ -81,13 +81,13 @@ final class ConfigRules {
 
     /** Rejects a guard stop time that is too long for the lease, because the node could never become primary. */
     private void guardStopTime(Duration floor, Duration duration, Duration margin, Duration renewal) {
-        Duration needed = LeaseArithmetic.leastMargin(duration, floor);
-        Duration kept = needed.compareTo(margin) > 0 ? needed : margin;
-        Duration least = LeaseArithmetic.leastDuration(kept, renewal);
-        if (duration.compareTo(least) < 0) {
-            values.complain(
+        Duration needed = LeaseArithmetic.minimumMargin(duration, floor);
+        Duration effectiveMargin = needed.compareTo(margin) > 0 ? needed : margin;
+        Duration minimum = LeaseArithmetic.minimumDuration(effectiveMargin, renewal);
+        if (duration.compareTo(minimum) < 0) {
+            values.reportError(
                     Schema.LEASE_GUARD_STOP_TIME_FLOOR,
-                    "invalid value \"" + Quantities.of(floor) + "\": it requires a lease of at least " + Quantities.of(least) + ", but the lease is " + Quantities.of(duration) + ". Reduce this setting or increase lease.duration");
+                    "invalid value \"" + Quantities.of(floor) + "\": it requires a lease of at least " + Quantities.of(minimum) + ", but the lease is " + Quantities.of(duration) + ". Reduce this setting or increase lease.duration");
         }
     }
 
@@ -95,7 +95,7 @@ final class ConfigRules {
         Optional<Duration> min = values.find(Schema.RAFT_ELECTION_TIMEOUT_MIN);
         Optional<Duration> max = values.find(Schema.RAFT_ELECTION_TIMEOUT_MAX);
         if (min.isPresent() && max.isPresent() && min.get().compareTo(max.get()) >= 0) {
-            values.complain(
+            values.reportError(
                     Schema.RAFT_ELECTION_TIMEOUT_MAX,
                     "invalid value \"" + Quantities.of(max.get()) + "\": expected more than raft.election_timeout_min, which is " + Quantities.of(min.get()) + " (equal timeouts cause split votes)");
         }
@@ -108,16 +108,16 @@ final class ConfigRules {
     private void durability() {
         boolean isStrict =
                 values.find(Schema.DURABILITY).filter(Durability.STRICT::equals).isPresent();
-        Optional<Integer> asked = values.find(Schema.ACKNOWLEDGEMENTS);
+        Optional<Integer> configured = values.find(Schema.ACKNOWLEDGEMENTS);
         long standbys = dataPeers - 1;
-        if (isStrict && dataPeers > 0 && asked.isPresent() && asked.get() > standbys) {
-            values.complain(
+        if (isStrict && dataPeers > 0 && configured.isPresent() && configured.get() > standbys) {
+            values.reportError(
                     Schema.ACKNOWLEDGEMENTS,
-                    "invalid value \"" + asked.get() + "\" with durability strict: expected at most " + standbys + ", the number of standbys in peers. Reduce this setting or use durability quorum");
+                    "invalid value \"" + configured.get() + "\" with durability strict: expected at most " + standbys + ", the number of standbys in peers. Reduce this setting or use durability quorum");
         }
         if (values.find(Schema.EAGER_FAILOVER).orElse(false)
                 && values.find(Schema.DURABILITY).equals(Optional.of(Durability.ASYNC))) {
-            values.complain(
+            values.reportError(
                     Schema.EAGER_FAILOVER,
                     "invalid value \"true\" with durability async, where only the lease stops the old primary from acknowledging writes: set it to false, or use durability quorum or strict");
         }
@@ -128,19 +128,19 @@ final class ConfigRules {
                 .filter(kind -> kind == MemberKind.WITNESS)
                 .isPresent();
         if (isWitness) {
-            Schema.within(Schema.OF_A_NODE, "postgres.").values().stream()
-                    .filter(values::isWritten)
-                    .forEach(setting -> values.complain(setting, "a witness does not run PostgreSQL: remove this setting"));
+            Schema.within(Schema.NODE_SETTINGS, "postgres.").values().stream()
+                    .filter(values::isSpecified)
+                    .forEach(setting -> values.reportError(setting, "a witness does not run PostgreSQL: remove this setting"));
             return;
         }
         if (values.isMissing(Schema.POSTGRES_DATA) && values.find(Schema.KIND).isPresent()) {
-            values.complain(
+            values.reportError(
                     Schema.POSTGRES_DATA,
-                    "the setting is missing: expected " + Format.PATH.allowed() + " (or set kind: witness for a node without PostgreSQL)");
+                    "the setting is missing: expected " + Format.PATH.expected() + " (or set kind: witness for a node without PostgreSQL)");
         }
         if (values.find(Schema.POSTGRES_SUPERUSER).equals(values.find(Schema.POSTGRES_APPLICATION_ROLE))) {
             values.find(Schema.POSTGRES_SUPERUSER)
-                    .ifPresent(role -> values.complain(
+                    .ifPresent(role -> values.reportError(
                             Schema.POSTGRES_APPLICATION_ROLE,
                             "invalid value \"" + role + "\": expected a role other than the superuser"));
         }
@@ -152,7 +152,7 @@ final class ConfigRules {
         Optional<Path> data = values.find(Schema.POSTGRES_DATA);
         Optional<Path> file = values.find(setting);
         if (data.isPresent() && file.isPresent() && file.get().startsWith(data.get())) {
-            values.complain(
+            values.reportError(
                     setting,
                     "invalid value \"" + file.get() + "\": expected a file outside postgres.data (" + data.get() + "), because a clone or a rewind replaces the contents of that directory");
         }
@@ -160,17 +160,17 @@ final class ConfigRules {
 
     private void transport(Setting<Address> setting) {
         Optional<Address> address = values.find(setting);
-        boolean isProtected = isAuthorityAwaited
+        boolean isProtected = expectsCertificateAuthority
                 || values.find(Schema.SECRETS_DIRECTORY)
                         .filter(secrets -> values.find(Schema.STATE_DIRECTORY)
-                                .filter(state -> Authority.isNeeded(secrets, state))
+                                .filter(state -> CertificateAuthority.isNeeded(secrets, state))
                                 .isPresent())
                         .isPresent();
         if (address.isPresent()
                 && !address.get().isLoopback()
                 && !isProtected
                 && values.find(Schema.TRANSPORT).isEmpty()) {
-            values.complain(
+            values.reportError(
                     setting,
                     "address " + address.get() + " is reachable from other machines without encryption or authentication, and anyone who can reach this port can promote a node. Use a loopback address; or enable TLS (create a certificate authority once with 'quorate-agent secrets --directory DIR', and copy DIR to the secrets_directory of every node); or set 'transport: plaintext' if only the nodes can reach this network");
         }
@@ -190,7 +190,7 @@ final class ConfigRules {
         Optional<Address> first = values.find(one);
         Optional<Address> second = values.find(other);
         if (first.isPresent() && second.isPresent() && first.get().collidesWith(second.get())) {
-            values.complain(
+            values.reportError(
                     other,
                     "address " + second.get() + " conflicts with " + one.path() + " (" + first.get() + "): use a different port");
         }
@@ -207,23 +207,23 @@ final class ConfigRules {
                 .forEach(setting ->
                         values.find(setting).ifPresent(path -> named.add(new DirectoryRules.Named(setting, path))));
         DirectoryRules.overlaps(named, UnaryOperator.identity())
-                .forEach(overlap -> values.complain(overlap.setting(), overlap.sentence()));
+                .forEach(overlap -> values.reportError(overlap.setting(), overlap.message()));
         values.find(Schema.STATE_DIRECTORY).ifPresent(this::stateDirectory);
     }
 
     private void stateDirectory(Path state) {
         int bytes = state.toString().getBytes(StandardCharsets.UTF_8).length;
-        if (bytes > LONGEST_STATE_DIRECTORY) {
-            values.complain(
+        if (bytes > MAX_STATE_DIRECTORY_BYTES) {
+            values.reportError(
                     Schema.STATE_DIRECTORY,
-                    "the path \"" + state + "\" is " + bytes + " bytes long: expected at most " + LONGEST_STATE_DIRECTORY + ", because the directory contains a Unix socket, whose path is limited to 107 bytes");
+                    "the path \"" + state + "\" is " + bytes + " bytes long: expected at most " + MAX_STATE_DIRECTORY_BYTES + ", because the directory contains a Unix socket, whose path is limited to 107 bytes");
         }
         Path reserved = new Directories(state, state, state, state).postgres();
         Stream.of(Schema.RAFT_DIRECTORY, Schema.SECRETS_DIRECTORY, Schema.LEASE_DIRECTORY, Schema.POSTGRES_DATA)
                 .filter(setting -> values.find(setting)
                         .filter(path -> path.startsWith(reserved))
                         .isPresent())
-                .forEach(setting -> values.complain(
+                .forEach(setting -> values.reportError(
                         setting,
                         "the directory is inside " + reserved + ", which is reserved for the PostgreSQL files that the agent manages: choose another directory"));
     }

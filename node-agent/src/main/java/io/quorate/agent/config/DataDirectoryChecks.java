@@ -74,7 +74,7 @@ final class DataDirectoryChecks {
         }
     }
 
-    private void fail(String sentence) {
-        failures.add(Schema.POSTGRES_DATA.path() + ": " + sentence);
+    private void fail(String message) {
+        failures.add(Schema.POSTGRES_DATA.path() + ": " + message);
     }
 }

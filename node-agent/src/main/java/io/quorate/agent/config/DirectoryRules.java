@@ -15,7 +15,7 @@ final class DirectoryRules {
     record Named(Setting<?> setting, Path path) {}
 
     /** An error about two directories that overlap but must be separate. */
-    record Overlap(Setting<?> setting, String sentence) {}
+    record Overlap(Setting<?> setting, String message) {}
 
     private DirectoryRules() {}
 

@@ -1,6 +1,6 @@
 package io.quorate.agent.config;
 
-import io.quorate.agent.config.SettingValues.Found;
+import io.quorate.agent.config.SettingValues.RawValue;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,13 +15,13 @@ import java.util.TreeMap;
  */
 final class EnvironmentOverrides {
     static final String PEERS_VARIABLE = Setting.VARIABLE_PREFIX + "PEERS";
-    static final String PLACE = "environment";
+    static final String SOURCE = "environment";
 
     /**
      * The variables that have the Quorate prefix but are not settings. They configure the launcher, the command line,
      * logging and the service.
      */
-    static final Set<String> NO_SETTINGS = Set.of(
+    static final Set<String> NON_SETTING_VARIABLES = Set.of(
             "QUORATE_CONFIG",
             "QUORATE_AGENT_JAVA_OPTS",
             "QUORATE_AGENT_LOG_LEVEL",
@@ -34,12 +34,12 @@ final class EnvironmentOverrides {
      * The maximum edit distance for a suggestion. Variable names are long and similar, so a larger distance would
      * produce wrong suggestions.
      */
-    private static final int MOST_SLIPS = 2;
+    private static final int MAX_EDIT_DISTANCE = 2;
 
     private final Map<String, String> environment;
-    private final Problems problems;
+    private final ConfigErrors problems;
 
-    EnvironmentOverrides(Map<String, String> environment, Problems problems) {
+    EnvironmentOverrides(Map<String, String> environment, ConfigErrors problems) {
         this.environment = new TreeMap<>(environment);
         this.problems = problems;
     }
@@ -48,21 +48,21 @@ final class EnvironmentOverrides {
      * Returns the raw values by setting path. A variable that has the prefix but matches no setting is reported as a
      * problem.
      */
-    Map<String, Found> read(List<Setting<?>> settings) {
+    Map<String, RawValue> read(List<Setting<?>> settings) {
         Map<String, String> paths = new LinkedHashMap<>();
         settings.forEach(setting -> paths.put(setting.variable(), setting.path()));
-        Map<String, Found> found = new LinkedHashMap<>();
+        Map<String, RawValue> found = new LinkedHashMap<>();
         environment.forEach((variable, text) -> {
             if (!variable.startsWith(Setting.VARIABLE_PREFIX)
                     || variable.startsWith(SCRIPTS_PREFIX)
-                    || NO_SETTINGS.contains(variable)) {
+                    || NON_SETTING_VARIABLES.contains(variable)) {
                 return;
             }
             String path = paths.get(variable);
             if (path != null) {
-                found.put(path, new Found(text, PLACE + " " + variable));
+                found.put(path, new RawValue(text, SOURCE + " " + variable));
             } else if (!variable.equals(PEERS_VARIABLE)) {
-                problems.add(PLACE, variable, "unknown setting" + suggestion(variable, paths.keySet()));
+                problems.add(SOURCE, variable, "unknown setting" + suggestion(variable, paths.keySet()));
             }
         });
         return found;
@@ -75,7 +75,7 @@ final class EnvironmentOverrides {
 
     private static String suggestion(String variable, Set<String> known) {
         return NearMiss.of(variable, known)
-                .filter(near -> NearMiss.slips(variable, near) <= MOST_SLIPS)
+                .filter(near -> NearMiss.editDistance(variable, near) <= MAX_EDIT_DISTANCE)
                 .map(near -> ": did you mean " + near + "?")
                 .orElse(": expected " + Setting.VARIABLE_PREFIX + " followed by the path of a setting in upper case, such as QUORATE_POSTGRES_LISTEN");
     }

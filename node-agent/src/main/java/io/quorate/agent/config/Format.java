@@ -17,10 +17,10 @@ import java.util.regex.Pattern;
  * Defines how the text of a setting is parsed into a value.
  *
  * @param unit the type of the value, as shown in the example configuration file
- * @param allowed describes the accepted values, for error messages
+ * @param expected describes the accepted values, for error messages
  * @param reader parses the text, and throws IllegalArgumentException or ArithmeticException if it is invalid
  */
-record Format<T>(Class<T> type, String unit, String allowed, Function<String, T> reader) {
+record Format<T>(Class<T> type, String unit, String expected, Function<String, T> reader) {
     private static final Map<String, Long> BYTES =
             Map.of("kB", 1L << 10, "MB", 1L << 20, "GB", 1L << 30, "TB", 1L << 40);
     private static final Pattern SIZE_TEXT = Pattern.compile("([0-9]{1,9}) ?(kB|MB|GB|TB)");
@@ -60,7 +60,7 @@ record Format<T>(Class<T> type, String unit, String allowed, Function<String, T>
     /**
      * Parses the text.
      *
-     * @throws IllegalArgumentException or ArithmeticException if the text does not match {@link #allowed}
+     * @throws IllegalArgumentException or ArithmeticException if the text does not match {@link #expected}
      */
     T read(String text) {
         return reader.apply(text);
@@ -92,8 +92,8 @@ record Format<T>(Class<T> type, String unit, String allowed, Function<String, T>
                 text -> within(Integer.parseInt(text), min, max));
     }
 
-    private static <T> Format<T> choice(String allowed, Class<T> type, Map<String, T> values) {
-        return new Format<>(type, allowed, allowed, text -> {
+    private static <T> Format<T> choice(String expected, Class<T> type, Map<String, T> values) {
+        return new Format<>(type, expected, expected, text -> {
             T value = values.get(text);
             if (value == null) {
                 throw new IllegalArgumentException(text);

@@ -15,12 +15,12 @@ public record LoadedConfig(AgentConfig config, List<EffectiveValue> values, List
      * The effective value of one setting.
      *
      * @param value the value as it would be written in the file
-     * @param place the source of the value: {@code default}, {@code environment}, or a file and line
+     * @param source the source of the value: {@code default}, {@code environment}, or a file and line
      */
-    public record EffectiveValue(String path, String value, String place) {
+    public record EffectiveValue(String path, String value, String source) {
 
-        static EffectiveValue of(String path, Object content, String place) {
-            return new EffectiveValue(path, text(content), place);
+        static EffectiveValue of(String path, Object content, String source) {
+            return new EffectiveValue(path, text(content), source);
         }
 
         static String text(Object content) {

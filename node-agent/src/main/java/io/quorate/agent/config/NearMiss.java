@@ -6,16 +6,16 @@ import java.util.Optional;
 
 /** Suggests the intended spelling for a mistyped word. */
 final class NearMiss {
-    private static final int LETTERS_PER_SLIP = 3;
+    private static final int LETTERS_PER_EDIT = 3;
 
     private NearMiss() {}
 
     /** Returns the closest candidate, if its edit distance is at most about one third of the word's length. */
     static Optional<String> of(String word, Collection<String> candidates) {
-        int allowed = Math.max(1, word.length() / LETTERS_PER_SLIP);
+        int allowed = Math.max(1, word.length() / LETTERS_PER_EDIT);
         return candidates.stream()
-                .filter(candidate -> slips(word, candidate) <= allowed)
-                .min(Comparator.comparingInt((String candidate) -> slips(word, candidate))
+                .filter(candidate -> editDistance(word, candidate) <= allowed)
+                .min(Comparator.comparingInt((String candidate) -> editDistance(word, candidate))
                         .thenComparing(candidate -> candidate));
     }
 
@@ -23,7 +23,7 @@ final class NearMiss {
      * Returns the optimal string alignment distance: the number of letters that must be inserted, deleted, replaced or
      * swapped with a neighbor.
      */
-    static int slips(String one, String other) {
+    static int editDistance(String one, String other) {
         int[][] distance = new int[one.length() + 1][other.length() + 1];
         for (int i = 0; i <= one.length(); i++) {
             for (int j = 0; j <= other.length(); j++) {

@@ -31,7 +31,7 @@ final class PeerRules {
         own().ifPresentOrElse(this::kind, this::missing);
         if (peers.stream().allMatch(peer -> peer.isMissing(PeerSettings.POSTGRES))) {
             peers.get(0)
-                    .complain(
+                    .reportError(
                             PeerSettings.POSTGRES,
                             "the setting is missing for every peer: expected host:port for at least one, because a cluster needs a node that runs PostgreSQL");
         }
@@ -50,7 +50,7 @@ final class PeerRules {
         for (SettingValues peer : peers) {
             peer.find(PeerSettings.NAME)
                     .filter(name -> !seen.add(name))
-                    .ifPresent(name -> peer.complain(
+                    .ifPresent(name -> peer.reportError(
                             PeerSettings.NAME,
                             "the name \"" + name + "\" is already used by an earlier peer: names must be unique"));
         }
@@ -68,13 +68,13 @@ final class PeerRules {
     private static void address(
             SettingValues peer, Setting<Address> setting, Address address, Map<Address, NodeId> seen) {
         if (address.isWildcard()) {
-            peer.complain(setting, "invalid value \"" + address + "\": expected an address that the other nodes can connect to");
+            peer.reportError(setting, "invalid value \"" + address + "\": expected an address that the other nodes can connect to");
             return;
         }
         Optional<NodeId> name = peer.find(PeerSettings.NAME);
         NodeId earlier = name.isEmpty() ? seen.get(address) : seen.putIfAbsent(address, name.get());
         if (earlier != null) {
-            peer.complain(
+            peer.reportError(
                     setting, "address " + address + " is already used by " + earlier + ": addresses must be unique");
         }
     }
@@ -83,17 +83,17 @@ final class PeerRules {
         Optional<MemberKind> kind = node.find(Schema.KIND);
         boolean hasAddress = !own.isMissing(PeerSettings.POSTGRES);
         if (kind.isPresent() && kind.get() == MemberKind.DATA && !hasAddress) {
-            own.complain(
+            own.reportError(
                     PeerSettings.POSTGRES,
                     "the setting is missing: expected the host:port of this node's PostgreSQL, because its kind is data");
         } else if (kind.isPresent() && kind.get() == MemberKind.WITNESS && hasAddress) {
-            own.complain(PeerSettings.POSTGRES, "a witness does not run PostgreSQL: remove this setting, or change the node's kind");
+            own.reportError(PeerSettings.POSTGRES, "a witness does not run PostgreSQL: remove this setting, or change the node's kind");
         }
     }
 
     private void missing() {
         node.find(Schema.NODE)
-                .ifPresent(name -> node.complain(
+                .ifPresent(name -> node.reportError(
                         Schema.NODE,
                         "invalid value \"" + name + "\": expected one of the names in peers: " + String.join(", ", peers.stream().flatMap(peer -> peer.find(PeerSettings.NAME).stream()).map(NodeId::toString).toList())));
     }

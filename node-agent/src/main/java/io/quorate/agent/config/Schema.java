@@ -94,7 +94,7 @@ final class Schema {
 
     static final Setting<Durability> DURABILITY = Setting.defaulted("durability", Format.DURABILITY, "quorum");
     static final Setting<Integer> ACKNOWLEDGEMENTS =
-            Setting.defaulted("acknowledgements", Format.integer(1, ClusterSettings.MOST_ACKNOWLEDGEMENTS), "1");
+            Setting.defaulted("acknowledgements", Format.integer(1, ClusterSettings.MAX_ACKNOWLEDGEMENTS), "1");
     static final Setting<Long> MAX_LAG_ON_FAILOVER = Setting.defaulted("max_lag_on_failover", Format.size(0), "16MB");
     static final Setting<Boolean> EAGER_FAILOVER = Setting.defaulted("eager_failover", Format.SWITCH, "false");
 
@@ -109,12 +109,12 @@ final class Schema {
      * The upper limit for the election timeouts. Followers detect a failed leader after up to twice the timeout, and
      * the lease timing assumes an election within 3 s.
      */
-    static final Duration LONGEST_ELECTION_TIMEOUT = Duration.ofMillis(1200);
+    static final Duration MAX_ELECTION_TIMEOUT = Duration.ofMillis(1200);
 
     static final Setting<Duration> RAFT_ELECTION_TIMEOUT_MIN = Setting.defaulted(
-            "raft.election_timeout_min", Format.duration(Duration.ofMillis(150), LONGEST_ELECTION_TIMEOUT), "700ms");
+            "raft.election_timeout_min", Format.duration(Duration.ofMillis(150), MAX_ELECTION_TIMEOUT), "700ms");
     static final Setting<Duration> RAFT_ELECTION_TIMEOUT_MAX = Setting.defaulted(
-            "raft.election_timeout_max", Format.duration(Duration.ofMillis(200), LONGEST_ELECTION_TIMEOUT), "1200ms");
+            "raft.election_timeout_max", Format.duration(Duration.ofMillis(200), MAX_ELECTION_TIMEOUT), "1200ms");
     static final Setting<Long> RAFT_MIN_FREE_SPACE =
             Setting.defaulted("raft.min_free_space", Format.size(16L << 20), "64MB");
     static final Setting<Duration> STATUS_INTERVAL = Setting.defaulted(
@@ -123,7 +123,7 @@ final class Schema {
     /** The key of the peer list. Each entry has the settings defined in {@link PeerSettings}. */
     static final String PEERS = "peers";
 
-    static final List<Setting<?>> OF_A_NODE = List.of(
+    static final List<Setting<?>> NODE_SETTINGS = List.of(
             CLUSTER,
             NODE,
             KIND,
@@ -181,6 +181,6 @@ final class Schema {
     }
 
     static Stream<Setting<?>> all() {
-        return Stream.concat(OF_A_NODE.stream(), PeerSettings.ALL.stream());
+        return Stream.concat(NODE_SETTINGS.stream(), PeerSettings.ALL.stream());
     }
 }

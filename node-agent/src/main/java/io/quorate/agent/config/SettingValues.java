@@ -17,55 +17,55 @@ import org.jspecify.annotations.Nullable;
 final class SettingValues {
     static final String DEFAULT = "default";
 
-    private record Value(Object content, String place) {}
+    private record Value(Object content, String location) {}
 
     private final String source;
     private final String displayPrefix;
-    private final Problems problems;
+    private final ConfigErrors problems;
     private final Map<Setting<?>, Value> values = new LinkedHashMap<>();
-    private final Set<Setting<?>> broken = new HashSet<>();
+    private final Set<Setting<?>> invalid = new HashSet<>();
 
     /**
      * Creates an empty set of values.
      *
      * @param source the location to report for a setting that is missing
      */
-    SettingValues(String source, String displayPrefix, Problems problems) {
+    SettingValues(String source, String displayPrefix, ConfigErrors problems) {
         this.source = source;
         this.displayPrefix = displayPrefix;
         this.problems = problems;
     }
 
-    void readAll(List<Setting<?>> settings, Map<String, Found> texts) {
+    void readAll(List<Setting<?>> settings, Map<String, RawValue> texts) {
         settings.forEach(setting -> {
-            Found found = texts.get(setting.path());
+            RawValue found = texts.get(setting.path());
             if (found != null) {
                 read(setting, found);
             } else if (setting.presence() == Setting.Presence.DEFAULTED) {
-                read(setting, new Found(setting.defaultText(), DEFAULT));
+                read(setting, new RawValue(setting.defaultText(), DEFAULT));
             } else if (setting.presence() == Setting.Presence.REQUIRED) {
                 problems.add(
                         source,
                         displayPrefix + setting.path(),
-                        "the setting is missing: expected " + setting.format().allowed());
+                        "the setting is missing: expected " + setting.format().expected());
             }
         });
     }
 
-    private <T> void read(Setting<T> setting, Found found) {
+    private <T> void read(Setting<T> setting, RawValue found) {
         String text = found.text();
         if (text == null) {
-            broken.add(setting);
+            invalid.add(setting);
             return;
         }
         try {
-            values.put(setting, new Value(setting.format().read(text), found.place()));
+            values.put(setting, new Value(setting.format().read(text), found.location()));
         } catch (IllegalArgumentException | ArithmeticException e) {
-            broken.add(setting);
+            invalid.add(setting);
             problems.add(
-                    found.place(),
+                    found.location(),
                     displayPrefix + setting.path(),
-                    "invalid value \"" + text + "\": expected " + setting.format().allowed());
+                    "invalid value \"" + text + "\": expected " + setting.format().expected());
         }
     }
 
@@ -83,7 +83,7 @@ final class SettingValues {
 
     /**
      * Returns the value of a setting that is known to have one. Call this method only after
-     * {@link Problems#throwIfAny}.
+     * {@link ConfigErrors#throwIfAny}.
      */
     <T> T get(Setting<T> setting) {
         return find(setting)
@@ -91,20 +91,20 @@ final class SettingValues {
                         () -> new IllegalStateException("setting " + setting.path() + " has no value, but no error was recorded"));
     }
 
-    boolean isWritten(Setting<?> setting) {
+    boolean isSpecified(Setting<?> setting) {
         Value value = values.get(setting);
-        return value != null && !value.place().equals(DEFAULT);
+        return value != null && !value.location().equals(DEFAULT);
     }
 
     /** Returns true if the setting was not specified at all. An invalid value does not count as missing. */
     boolean isMissing(Setting<?> setting) {
-        return !values.containsKey(setting) && !broken.contains(setting);
+        return !values.containsKey(setting) && !invalid.contains(setting);
     }
 
-    void complain(Setting<?> setting, String sentence) {
+    void reportError(Setting<?> setting, String message) {
         Value value = values.get(setting);
-        String place = value == null || value.place().equals(DEFAULT) ? source : value.place();
-        problems.add(place, displayPrefix + setting.path(), sentence);
+        String location = value == null || value.location().equals(DEFAULT) ? source : value.location();
+        problems.add(location, displayPrefix + setting.path(), message);
     }
 
     /** Returns the effective values of the given settings in the same order, omitting settings that have no value. */
@@ -113,7 +113,7 @@ final class SettingValues {
         for (Setting<?> setting : settings) {
             Value value = values.get(setting);
             if (value != null) {
-                effective.add(EffectiveValue.of(displayPrefix + setting.path(), value.content(), value.place()));
+                effective.add(EffectiveValue.of(displayPrefix + setting.path(), value.content(), value.location()));
             }
         }
         return effective;
@@ -123,8 +123,8 @@ final class SettingValues {
      * The unparsed text of a setting and its location.
      *
      * @param text the text; null if the value is not a scalar, in which case an error has been recorded
-     * @param place the location for messages, such as {@code /etc/quorate/quorate-agent.yaml:12}, {@code environment}
+     * @param location the location for messages, such as {@code /etc/quorate/quorate-agent.yaml:12}, {@code environment}
      *     or {@code default}
      */
-    record Found(@Nullable String text, String place) {}
+    record RawValue(@Nullable String text, String location) {}
 }

@@ -3,7 +3,7 @@ package io.quorate.agent.config;
 import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
 import io.quorate.agent.os.LockFile;
-import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.IdentityException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -60,7 +60,7 @@ public final class StartChecks {
 
     List<String> run() {
         directories();
-        authority();
+        certificateAuthority();
         config.postgres().ifPresent(postgres -> {
             server(postgres);
             failures.addAll(SecretFiles.failures(config.directories().secrets(), Schema.SECRETS_DIRECTORY.path()));
@@ -77,12 +77,12 @@ public final class StartChecks {
         config.listen().role().ifPresent(address -> listening(Schema.LISTEN_ROLE, address));
     }
 
-    private void authority() {
+    private void certificateAuthority() {
         Path secrets = config.directories().secrets();
         if (!config.isPlaintext()
-                && Authority.isNeeded(secrets, config.directories().state())) {
+                && CertificateAuthority.isNeeded(secrets, config.directories().state())) {
             try {
-                Authority unused = Authority.read(secrets);
+                CertificateAuthority unused = CertificateAuthority.read(secrets);
             } catch (IdentityException e) {
                 failures.add(Schema.SECRETS_DIRECTORY.path() + ": " + e.getMessage());
             }
@@ -133,7 +133,7 @@ public final class StartChecks {
         own.forEach((setting, path) -> named.add(new DirectoryRules.Named(setting, path)));
         config.postgres().ifPresent(server -> named.add(new DirectoryRules.Named(Schema.POSTGRES_DATA, server.data())));
         DirectoryRules.overlaps(named, Paths::withLinksFollowed)
-                .forEach(overlap -> failures.add(overlap.setting().path() + ": " + overlap.sentence()));
+                .forEach(overlap -> failures.add(overlap.setting().path() + ": " + overlap.message()));
     }
 
     private void writable(String name, Path directory) {

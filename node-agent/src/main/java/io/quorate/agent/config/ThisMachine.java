@@ -14,7 +14,7 @@ import java.util.Optional;
 /** Implements {@link Machine} for the machine on which the agent runs. This class is stateless. */
 final class ThisMachine implements Machine {
     /** The first unprivileged port. This user may not be allowed to listen on lower ports. */
-    private static final int FIRST_FOR_EVERYBODY = 1024;
+    private static final int FIRST_UNPRIVILEGED_PORT = 1024;
 
     private static final Path SELF = Path.of("/proc/self");
 
@@ -72,7 +72,7 @@ final class ThisMachine implements Machine {
         } catch (IOException e) {
             return "bind failed: " + e.getMessage();
         }
-        return address.getPort() < FIRST_FOR_EVERYBODY
+        return address.getPort() < FIRST_UNPRIVILEGED_PORT
                 ? "bind failed: " + reason.getMessage()
                 : "port " + address.getPort() + " is in use by another process (run 'ss -ltnp' to see which)";
     }

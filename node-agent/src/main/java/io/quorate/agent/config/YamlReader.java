@@ -19,14 +19,14 @@ import java.util.stream.Collectors;
  */
 final class YamlReader {
     private final String source;
-    private final Problems problems;
+    private final ConfigErrors problems;
 
     /**
      * Creates a reader that records errors in {@code problems}.
      *
      * @param source the name of the input in messages, such as a file or an environment variable
      */
-    YamlReader(String source, Problems problems) {
+    YamlReader(String source, ConfigErrors problems) {
         this.source = source;
         this.problems = problems;
     }

@@ -21,16 +21,16 @@ final class AwaitedPromises {
     /**
      * How long an election waits for a node that is sending status reports but has not yet reported its WAL position.
      */
-    private static final Duration LONGEST_WAIT = Duration.ofSeconds(5);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(5);
 
     /** How long a new coordinator waits for nodes from which it has never received a status. */
-    private static final Duration INTRODUCTION = Duration.ofSeconds(3);
+    private static final Duration FIRST_STATUS_WAIT = Duration.ofSeconds(3);
 
     private AwaitedPromises() {}
 
     static List<NodeId> of(CoordinatorView view) {
         Candidacy candidacy = Candidacy.of(view.cluster());
-        return view.cluster().dataMembersBut(Optional.empty()).stream()
+        return view.cluster().dataMembersExcept(Optional.empty()).stream()
                 .map(Member::id)
                 .filter(node -> !view.state().isInMaintenance(node))
                 .filter(node -> candidacy.promise(node).isEmpty())
@@ -40,10 +40,10 @@ final class AwaitedPromises {
 
     private static boolean isAwaited(CoordinatorView view, @Nullable SeenStatus seen) {
         if (seen == null) {
-            return view.leadingFor().compareTo(INTRODUCTION) < 0;
+            return view.leadingFor().compareTo(FIRST_STATUS_WAIT) < 0;
         }
-        boolean speaks = seen.isFresh() && couldReport(view, seen.status());
-        return speaks && view.vacantFor().compareTo(LONGEST_WAIT) < 0 && !isTheOneThatWasLost(view, seen.status());
+        boolean isReporting = seen.isFresh() && couldReport(view, seen.status());
+        return isReporting && view.withoutHolderFor().compareTo(MAX_WAIT) < 0 && !isFailedLastHolder(view, seen.status());
     }
 
     /**
@@ -65,16 +65,16 @@ final class AwaitedPromises {
      * messages) cannot promise until its server is in recovery. With async durability that holder is still awaited,
      * because it may have WAL that no other node has.
      */
-    private static boolean isTheOneThatWasLost(CoordinatorView view, NodeStatus status) {
+    private static boolean isFailedLastHolder(CoordinatorView view, NodeStatus status) {
         return view.state()
                 .vacancy()
                 .filter(vacancy -> vacancy.lastHolder().equals(status.node()))
                 .filter(vacancy -> !vacancy.positionIsFinal())
-                .filter(vacancy -> vacancy.released() || hasNothingForUs(view, status))
+                .filter(vacancy -> vacancy.released() || isNotNeeded(view, status))
                 .isPresent();
     }
 
-    private static boolean hasNothingForUs(CoordinatorView view, NodeStatus status) {
+    private static boolean isNotNeeded(CoordinatorView view, NodeStatus status) {
         return status.role() != NodeRole.STANDBY && view.state().settings().durability() != Durability.ASYNC;
     }
 }

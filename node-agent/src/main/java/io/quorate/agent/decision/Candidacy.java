@@ -49,31 +49,31 @@ public record Candidacy(
      */
     public static Candidacy of(ClusterView view) {
         return of(
-                vacancy(view),
-                view.state().lease().isEmpty() ? new GivenPromises(view.state()) : new ForeseenPromises(view));
+                withoutLease(view),
+                view.state().lease().isEmpty() ? new ActualPromises(view.state()) : new PredictedPromises(view));
     }
 
     /**
      * Evaluates an eager failover, using the promises made during the current suspicion. The suspected lease holder is
      * excluded.
      */
-    static Candidacy inDoubt(ClusterView view) {
-        return of(vacancy(view), new GivenPromises(view.state()));
+    static Candidacy duringSuspicion(ClusterView view) {
+        return of(withoutLease(view), new ActualPromises(view.state()));
     }
 
     /**
      * Returns a view of the cluster without a lease: the actual view if no node holds the lease, or else the view that
      * would result if the holder failed now.
      */
-    public static ClusterView vacancy(ClusterView view) {
-        return view.state().lease().isEmpty() ? view : ForeseenPromises.vacancy(view);
+    public static ClusterView withoutLease(ClusterView view) {
+        return view.state().lease().isEmpty() ? view : PredictedPromises.afterHolderFailure(view);
     }
 
     private static Candidacy of(ClusterView vacant, PromiseSource source) {
         List<Promise> candidates = new ArrayList<>();
         List<Promise> promises = new ArrayList<>();
         Map<NodeId, List<Obstacle>> refusals = new TreeMap<>();
-        for (Member member : vacant.dataMembersBut(Optional.empty())) {
+        for (Member member : vacant.dataMembersExcept(Optional.empty())) {
             List<Obstacle> obstacles = new ArrayList<>(Eligibility.obstacles(vacant, member));
             if (!vacant.state().isInMaintenance(member.id())) {
                 Optional<Promise> promise = vacant.fresh(member.id()).flatMap(source::promise);
@@ -109,7 +109,7 @@ public record Candidacy(
      */
     private static boolean hasMuchToReplay(ClusterView vacant, NodeId node) {
         return vacant.fresh(node)
-                .filter(status -> status.bytesToReplay() > StandbySelection.CLOSE_BYTES)
+                .filter(status -> status.bytesToReplay() > StandbySelection.CAUGHT_UP_LAG_BYTES)
                 .isPresent();
     }
 
@@ -123,7 +123,7 @@ public record Candidacy(
 
     private static int priority(ClusterState state, NodeId node) {
         Member member = state.members().get(node);
-        return member == null || member.isMaintenanceAsked() ? 0 : member.priority();
+        return member == null || member.isMaintenanceRequested() ? 0 : member.priority();
     }
 
     /**
@@ -131,24 +131,24 @@ public record Candidacy(
      * over all others, even if it lacks WAL.
      */
     public Choice choice() {
-        return named().map(this::named).orElseGet(this::best);
+        return manualFailover().map(this::manualFailover).orElseGet(this::best);
     }
 
     /** Returns the pending manual failover, if there is one. */
-    public Optional<Switchover> named() {
+    public Optional<Switchover> manualFailover() {
         return state.switchover().filter(pending -> pending.kind() == Switchover.Kind.FAILOVER);
     }
 
-    private Choice named(Switchover asked) {
-        NodeId to = asked.to();
+    private Choice manualFailover(Switchover failover) {
+        NodeId to = failover.to();
         Optional<Obstacle> obstacle = obstacles.getOrDefault(to, List.of()).stream()
                 .filter(each -> !each.isWaivable())
                 .findFirst();
         Optional<Promise> promise = promise(to);
         if (obstacle.isPresent() || promise.isEmpty()) {
-            return Choice.nobody(Obstacle.firm(
+            return Choice.none(Obstacle.blocking(
                     "the operator requested a failover to " + to + ", which " + obstacle.map(Obstacle::what).orElse("is not a candidate"),
-                    obstacle.map(Obstacle::sentence).orElse(to + " is not a candidate")));
+                    obstacle.map(Obstacle::message).orElse(to + " is not a candidate")));
         }
         Optional<NodeId> last = state.vacancy()
                 .map(Vacancy::lastHolder)
@@ -167,7 +167,7 @@ public record Candidacy(
         }
         Optional<Obstacle> first = Optional.empty();
         for (Promise candidate : candidates) {
-            Optional<Obstacle> loss = lossOf(candidate);
+            Optional<Obstacle> loss = dataLossObstacle(candidate);
             if (loss.isEmpty()) {
                 return new Choice(Optional.of(candidate), Optional.empty());
             }
@@ -180,7 +180,7 @@ public record Candidacy(
      * Returns the reason why electing this candidate could lose more data than is allowed, or empty if the election is
      * safe.
      */
-    public Optional<Obstacle> lossOf(Promise candidate) {
+    public Optional<Obstacle> dataLossObstacle(Promise candidate) {
         return new LossLimit(this, candidate).check();
     }
 
@@ -214,10 +214,10 @@ public record Candidacy(
      */
     public record Choice(Optional<Promise> chosen, Optional<Obstacle> obstacle) {
         private static Choice nobody(String why) {
-            return nobody(Obstacle.firm(why, why));
+            return none(Obstacle.blocking(why, why));
         }
 
-        private static Choice nobody(Obstacle why) {
+        private static Choice none(Obstacle why) {
             return new Choice(Optional.empty(), Optional.of(why));
         }
     }

@@ -23,15 +23,15 @@ public final class ClusterFactsText {
     private ClusterFactsText() {}
 
     /** Returns a one-sentence description of a command that a coordinator rule has proposed. */
-    public static String words(ClusterState state, ClusterCommand command) {
+    public static String describe(ClusterState state, ClusterCommand command) {
         if (command instanceof GrantLease grant) {
             return "granted the lease of epoch " + grant.epoch() + " to " + grant.holder() + ": " + grant.reason();
         }
         if (command instanceof ExpireLease expiry) {
             return "expired the lease of epoch " + expiry.epoch() + state.lease().map(lease -> ", held by " + lease.holder()).orElse("");
         }
-        if (command instanceof DoubtLease doubt) {
-            return "started an eager failover election: suspecting a failure of the primary of epoch " + doubt.epoch() + state.lease().map(lease -> ", node " + lease.holder()).orElse("");
+        if (command instanceof DoubtLease suspicion) {
+            return "started an eager failover election: suspecting a failure of the primary of epoch " + suspicion.epoch() + state.lease().map(lease -> ", node " + lease.holder()).orElse("");
         }
         if (command instanceof UseEagerFailover) {
             return "enabled eager failover";
@@ -39,8 +39,8 @@ public final class ClusterFactsText {
         if (command instanceof EndSwitchover end) {
             return "cancelled switchover " + end.id() + " because it " + end.detail();
         }
-        return command instanceof FoundCluster founding
-                ? "created cluster " + founding.cluster() + " with " + founding.members().size() + " nodes"
+        return command instanceof FoundCluster bootstrap
+                ? "created cluster " + bootstrap.cluster() + " with " + bootstrap.members().size() + " nodes"
                 : command.toString();
     }
 
@@ -51,7 +51,7 @@ public final class ClusterFactsText {
     public static String requestedBy(ClusterState state, ClusterCommand command) {
         return command instanceof GrantLease grant
                 ? state.switchover()
-                        .filter(asked -> asked.to().equals(grant.holder()))
+                        .filter(switchover -> switchover.to().equals(grant.holder()))
                         .map(Switchover::requestedBy)
                         .orElse("")
                 : "";
@@ -68,7 +68,7 @@ public final class ClusterFactsText {
         List<String> facts =
                 new ArrayList<>(List.of(lease(view, view.state().lease().get())));
         if (view.state().settings().eagerFailover()) {
-            facts.addAll(Doubts.facts(view));
+            facts.addAll(SuspicionRules.facts(view));
         }
         return facts;
     }

@@ -22,22 +22,22 @@ import java.util.Optional;
  */
 public final class ClusterRules {
     /** A pending switchover is cancelled when the lease holder has reported no progress for this long. */
-    static final Duration LONGEST_SWITCHOVER = Duration.ofSeconds(45);
+    static final Duration SWITCHOVER_STALL_TIMEOUT = Duration.ofSeconds(45);
 
     private static final Duration SETTLED = Duration.ofSeconds(2);
     private static final Duration BETWEEN_TRANSFERS = Duration.ofSeconds(10);
 
-    private static final List<ClusterRule> BOOK = List.of(
+    private static final List<ClusterRule> RULES = List.of(
             new ClusterRule(
                     "C01",
                     "the cluster is paused or resuming: take no action",
-                    view -> view.state().pause().holdsDecisions()
+                    view -> view.state().pause().blocksLeaseChanges()
                             ? Optional.of(new Wait("the cluster is paused"))
                             : Optional.empty()),
             new ClusterRule(
                     "C11",
                     "the cluster is being detached or has been detached: take no action",
-                    view -> view.state().release().map(release -> new Wait(release.words()))),
+                    view -> view.state().release().map(release -> new Wait(release.describe()))),
             new ClusterRule(
                     "C02",
                     "a newly granted lease was not renewed within the maximum Raft election time: expire the lease",
@@ -46,11 +46,11 @@ public final class ClusterRules {
             new ClusterRule(
                     "C04",
                     "a switchover has made no progress for too long: cancel the switchover",
-                    ClusterRules::callOffSwitchover),
+                    ClusterRules::cancelSwitchover),
             new ClusterRule(
                     "C12",
                     "the new cluster is configured for eager failover: enable it before the first lease grant",
-                    Doubts::switchOn),
+                    SuspicionRules::enable),
             new ClusterRule(
                     "C05",
                     "the cluster has no first primary yet: choose one when every data member has reported whether it has data",
@@ -58,23 +58,23 @@ public final class ClusterRules {
             new ClusterRule(
                     "C06",
                     "an operator requested a failover: grant the lease to the chosen node, even if it lacks WAL",
-                    Grants::toOperatorsChoice),
+                    GrantRules::toOperatorsChoice),
             new ClusterRule(
                     "C07",
                     "the previous primary handed over to a standby that has all its WAL: grant the lease to that standby",
-                    Grants::toSuccessor),
-            new ClusterRule("C08", "some nodes have not made their election promise yet: wait for a limited time", Grants::awaitPositions),
+                    GrantRules::toSuccessor),
+            new ClusterRule("C08", "some nodes have not made their election promise yet: wait for a limited time", GrantRules::awaitPositions),
             new ClusterRule(
                     "C09",
                     "no node holds the lease: grant it to the candidate with the most advanced WAL, using priority to break ties",
-                    Grants::toMostAdvanced),
+                    GrantRules::toMostAdvanced),
             new ClusterRule(
-                    "C13", "the lease holder is not renewing, and enough standbys cannot reach it either: suspect a failure and start an election", Doubts::doubt),
+                    "C13", "the lease holder is not renewing, and enough standbys cannot reach it either: suspect a failure and start an election", SuspicionRules::suspect),
             new ClusterRule(
                     "C14",
                     "the lease holder is suspected of having failed: grant the next lease as soon as there are enough promises",
-                    Doubts::grant),
-            new ClusterRule("C15", "eager failover is disabled, but would start an election now: record this", Doubts::note),
+                    SuspicionRules::grant),
+            new ClusterRule("C15", "eager failover is disabled, but would start an election now: record this", SuspicionRules::reportIfDisabled),
             new ClusterRule(
                     "C10",
                     "the coordinator runs on the node of an established primary, and the others are a majority: hand Raft leadership to another voter",
@@ -88,13 +88,13 @@ public final class ClusterRules {
 
     /** Returns the rules in evaluation order. */
     public static List<ClusterRule> rules() {
-        return BOOK;
+        return RULES;
     }
 
     /** Returns the decision of the first matching rule. The cluster must have been created. */
     public static ClusterDecision decide(CoordinatorView view) {
-        for (ClusterRule rule : BOOK) {
-            Optional<ClusterAction> action = rule.judge().apply(view);
+        for (ClusterRule rule : RULES) {
+            Optional<ClusterAction> action = rule.evaluator().apply(view);
             if (action.isPresent()) {
                 return new ClusterDecision(rule.id(), rule.sentence(), action.get());
             }
@@ -121,12 +121,12 @@ public final class ClusterRules {
         return new Propose(new ExpireLease(lease.epoch(), lease.renewals()));
     }
 
-    private static Optional<ClusterAction> callOffSwitchover(CoordinatorView view) {
+    private static Optional<ClusterAction> cancelSwitchover(CoordinatorView view) {
         return view.state()
                 .switchover()
-                .filter(pending -> view.switchoverFor().compareTo(LONGEST_SWITCHOVER) > 0)
+                .filter(pending -> view.switchoverFor().compareTo(SWITCHOVER_STALL_TIMEOUT) > 0)
                 .map(pending -> new Propose(new EndSwitchover(
-                        pending.id(), false, "made no progress for " + LONGEST_SWITCHOVER.toSeconds() + " s")));
+                        pending.id(), false, "made no progress for " + SWITCHOVER_STALL_TIMEOUT.toSeconds() + " s")));
     }
 
     /**

@@ -94,21 +94,21 @@ public final class CrashRules {
         return actionAfterCrash(view)
                         .filter(action -> action == Action.RESTART || (action == Action.AUTO && isAsync))
                         .isPresent()
-                && FactReadings.canHandOver(view);
+                && FactEvaluation.canHandOver(view);
     }
 
     static boolean wouldLeaveNoStandby(NodeView view) {
         return actionAfterCrash(view)
                 .filter(Action.AUTO::equals)
-                .flatMap(action -> FactReadings.successor(view))
-                .filter(successor -> !FactReadings.hasStandbyBesides(view, successor))
+                .flatMap(action -> FactEvaluation.successor(view))
+                .filter(successor -> !FactEvaluation.hasStandbyBesides(view, successor))
                 .isPresent();
     }
 
     static boolean followsFailover(NodeView view) {
         return actionAfterCrash(view).filter(Action.AUTO::equals).isPresent()
                 && view.memory().crashes().isFailoverRecent()
-                && FactReadings.canHandOver(view);
+                && FactEvaluation.canHandOver(view);
     }
 
     /**
@@ -134,6 +134,6 @@ public final class CrashRules {
                 && view.memory().operation().isEmpty();
         return history.isRestartOverdue()
                 && ((history.isRestarting() && !history.isRecoveryAdvancing()) || hasCrashedAgain)
-                && FactReadings.successor(view).isPresent();
+                && FactEvaluation.successor(view).isPresent();
     }
 }

@@ -29,10 +29,10 @@ public final class Eligibility {
     private static final String REFUSING = "rejects connections from its agent and cannot be promoted";
     private static final String UNFINISHED = "has an unfinished clone or rewind";
     private static final String FOREIGN = "holds the data of another cluster";
-    private static final String FORMER = "holds data that the cluster has replaced";
-    private static final String BROUGHT = "holds data that does not belong to the cluster";
+    private static final String REPLACED = "holds data that the cluster has replaced";
+    private static final String UNMANAGED = "holds data that does not belong to the cluster";
 
-    /** Lists the obstacles that a node reports itself and that {@link #ofServer} also derives from its status. */
+    /** Lists the obstacles that a node reports itself and that {@link #serverObstacles} also derives from its status. */
     private static final Map<ProblemCode, String> ALSO_DERIVED = Map.of(
             ProblemCode.REPLAY_PAUSED,
             REPLAY_PAUSED,
@@ -41,7 +41,7 @@ public final class Eligibility {
             ProblemCode.DATA_FOREIGN,
             FOREIGN,
             ProblemCode.DATA_REPLACED,
-            FORMER);
+            REPLACED);
 
     private Eligibility() {}
 
@@ -60,7 +60,7 @@ public final class Eligibility {
         List<Obstacle> found = new ArrayList<>();
         Optional<NodeStatus> status = view.fresh(node);
         if (status.isEmpty()) {
-            found.add(silence(view, node));
+            found.add(unreachable(view, node));
         }
         if (member.priority() == 0 && !wasLastHolder(view, node)) {
             found.add(Obstacle.waivable("has priority 0", node + " has priority 0 and is never elected"));
@@ -69,7 +69,7 @@ public final class Eligibility {
                 .filter(late -> !wasLastHolder(view, node))
                 .ifPresent(late -> found.add(Obstacle.waivable(
                         "has delayed WAL replay", node + " " + LegacyText.replayDelay(late) + ": it is never chosen")));
-        status.ifPresent(said -> found.addAll(ofStatus(view, said)));
+        status.ifPresent(reported -> found.addAll(statusObstacles(view, reported)));
         return List.copyOf(found);
     }
 
@@ -77,16 +77,16 @@ public final class Eligibility {
      * Returns the reason why a node's own server cannot be promoted, if there is one. The node reports this reason in
      * its status.
      */
-    public static Optional<Remark> ofItself(ServerObservation server, ClusterState state) {
+    public static Optional<Remark> localObstacle(ServerObservation server, ClusterState state) {
         Optional<Long> systemIdentifier = state.systemIdentifier();
-        if (server.systemIdentifier().filter(state.formerSystems()::contains).isPresent()) {
-            return Optional.of(ProblemCode.DATA_REPLACED.remark(FORMER));
+        if (server.systemIdentifier().filter(state.previousSystemIdentifiers()::contains).isPresent()) {
+            return Optional.of(ProblemCode.DATA_REPLACED.remark(REPLACED));
         }
         if (server.process() == ServerProcess.FOREIGN) {
             return Optional.of(
                     isOther(server.systemIdentifier(), systemIdentifier)
                             ? ProblemCode.DATA_FOREIGN.remark(FOREIGN)
-                            : ProblemCode.DATA_UNMANAGED.remark(BROUGHT));
+                            : ProblemCode.DATA_UNMANAGED.remark(UNMANAGED));
         }
         if (server.isReplayPaused()) {
             return Optional.of(ProblemCode.REPLAY_PAUSED.remark(REPLAY_PAUSED));
@@ -109,21 +109,21 @@ public final class Eligibility {
      */
     public static boolean mayPromise(ClusterState state, NodeId node, Timeline timeline) {
         boolean isChosen = state.switchover()
-                .filter(asked -> asked.kind() == Switchover.Kind.FAILOVER)
+                .filter(switchover -> switchover.kind() == Switchover.Kind.FAILOVER)
                 .filter(asked -> asked.to().equals(node))
                 .isPresent();
         boolean isLastReserved = state.lastTimeline()
                 .filter(last -> last.timeline().equals(timeline))
                 .isPresent();
-        return isChosen || isLastReserved || !state.walHistory().isOpenedByHand(timeline);
+        return isChosen || isLastReserved || !state.walHistory().isFromManualPromotion(timeline);
     }
 
     public static Obstacle witness(NodeId node) {
-        return Obstacle.firm("is a witness", node + " is a witness and does not run PostgreSQL");
+        return Obstacle.blocking("is a witness", node + " is a witness and does not run PostgreSQL");
     }
 
     public static Obstacle maintenance(NodeId node) {
-        return Obstacle.firm(
+        return Obstacle.blocking(
                 "is in maintenance mode",
                 node + " is in maintenance mode: run 'clusterctl member set " + node + " --maintenance off' to end it");
     }
@@ -136,21 +136,21 @@ public final class Eligibility {
                 .isPresent();
     }
 
-    private static Obstacle silence(ClusterView view, NodeId node) {
+    private static Obstacle unreachable(ClusterView view, NodeId node) {
         return view.seen(node)
                 .map(seen ->
-                        Obstacle.firm("is unreachable", node + " has not reported its status for " + Wording.seconds(seen.age())))
-                .orElse(Obstacle.firm("has never reported its status", node + " has not reported its status yet"));
+                        Obstacle.blocking("is unreachable", node + " has not reported its status for " + Wording.seconds(seen.age())))
+                .orElse(Obstacle.blocking("has never reported its status", node + " has not reported its status yet"));
     }
 
-    private static List<Obstacle> ofStatus(ClusterView view, NodeStatus status) {
-        List<Obstacle> seen = ofServer(view, status);
+    private static List<Obstacle> statusObstacles(ClusterView view, NodeStatus status) {
+        List<Obstacle> seen = serverObstacles(view, status);
         List<Obstacle> all = new ArrayList<>();
         status.notElectable()
                 .filter(reason ->
                         seen.stream().noneMatch(obstacle -> obstacle.what().equals(ALSO_DERIVED.get(reason.code()))))
                 .map(Remark::text)
-                .map(reason -> Obstacle.firm(reason, status.node() + " " + LegacyText.CANNOT_TAKE_OVER + reason))
+                .map(reason -> Obstacle.blocking(reason, status.node() + " " + LegacyText.CANNOT_TAKE_OVER + reason))
                 .ifPresent(all::add);
         all.addAll(seen);
         return all;
@@ -160,23 +160,23 @@ public final class Eligibility {
      * Returns the obstacles that follow from the state of the node's server, independently of the reason that the node
      * itself reports.
      */
-    static List<Obstacle> ofServer(ClusterView view, NodeStatus status) {
+    static List<Obstacle> serverObstacles(ClusterView view, NodeStatus status) {
         NodeId node = status.node();
         List<Obstacle> found = new ArrayList<>();
         if (status.dataDirectory() != DataDirectory.PRESENT) {
-            found.add(Obstacle.firm(
+            found.add(Obstacle.blocking(
                     status.dataDirectory() == DataDirectory.UNFINISHED ? UNFINISHED : NOT_PROMISED,
                     node + " does not have a complete data directory: the directory is " + Wording.word(status.dataDirectory())));
         } else if (isOther(status.systemIdentifier(), view.systemIdentifier())) {
             boolean isFormer = status.systemIdentifier()
-                    .filter(view.state().formerSystems()::contains)
+                    .filter(view.state().previousSystemIdentifiers()::contains)
                     .isPresent();
-            found.add(Obstacle.firm(
-                    isFormer ? FORMER : FOREIGN,
+            found.add(Obstacle.blocking(
+                    isFormer ? REPLACED : FOREIGN,
                     node + " has system identifier " + unsigned(status.systemIdentifier()) + ", but the cluster has " + unsigned(view.systemIdentifier())));
         }
         if (status.replayPaused()) {
-            found.add(Obstacle.firm(
+            found.add(Obstacle.blocking(
                     REPLAY_PAUSED, "WAL replay is paused on " + node + ": run SELECT pg_wal_replay_resume() on that node"));
         }
         return found;

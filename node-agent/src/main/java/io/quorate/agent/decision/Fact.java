@@ -16,7 +16,7 @@ import java.util.function.BiPredicate;
 public enum Fact {
     LOG_DEAD(Scope.ALONE, "the Raft server of this agent has failed", (view, sync) -> view.isLogDead()),
     /** The cluster is paused. For the lease holder, {@link Standing} also shows this. */
-    PAUSED(Scope.OTHER_NODES, "the cluster is paused", (view, sync) -> FactReadings.isPaused(view)),
+    PAUSED(Scope.OTHER_NODES, "the cluster is paused", (view, sync) -> FactEvaluation.isPaused(view)),
     IN_MAINTENANCE(
             Scope.OPERATORS_SERVER,
             "this node is in maintenance mode",
@@ -35,11 +35,11 @@ public enum Fact {
     GIVEN_BACK(
             Scope.ENDING_HOLDER,
             "the cluster is being detached with this node's data",
-            (view, sync) -> FactReadings.isGivenBack(view)),
+            (view, sync) -> FactEvaluation.isBeingDetached(view)),
     RELEASED(
             Scope.ENDED_CLUSTER,
             "the cluster has been detached",
-            (view, sync) -> view.state().isReleased()),
+            (view, sync) -> view.state().isDetached()),
     /** The server is down, and each of its recent starts failed because of a problem with its data. */
     DATA_UNUSABLE(
             Scope.OTHER_NODES_DOWN,
@@ -49,7 +49,7 @@ public enum Fact {
      * The server is down, and if the lease ended now, it would be granted to a standby that was streaming from this
      * node.
      */
-    CAN_HAND_OVER(Scope.HOLDER, "a standby could take over", (view, sync) -> FactReadings.canHandOver(view)),
+    CAN_HAND_OVER(Scope.HOLDER, "a standby could take over", (view, sync) -> FactEvaluation.canHandOver(view)),
     /**
      * This fact and the next two are the reasons to restart a crashed primary in place. They have no text, because the
      * rule's description states the reason.
@@ -69,9 +69,9 @@ public enum Fact {
     FAILED(
             Scope.EVERYBODY,
             "this node failed as the primary of this epoch, or its data directory is not the one that it was elected with",
-            (view, sync) -> FactReadings.hasFailed(view)),
+            (view, sync) -> FactEvaluation.hasFailed(view)),
     HANDOVER_ASKED(
-            Scope.HOLDER, "an operator requested a switchover", (view, sync) -> FactReadings.isHandoverAsked(view)),
+            Scope.HOLDER, "an operator requested a switchover", (view, sync) -> FactEvaluation.isHandoverRequested(view)),
     /**
      * The server was stopped and will restart on this node, because a switchover was cancelled or an operator requested
      * a restart.
@@ -81,9 +81,9 @@ public enum Fact {
             "PostgreSQL was stopped and will restart on this node, because of a requested restart or a cancelled switchover",
             (view, sync) -> view.memory().restartInPlace()),
     /** Another node holds the lease, and the Raft log records its promotion in the current epoch. */
-    PRIMARY_RECORDED(Scope.BESIDE_HOLDER, "", (view, sync) -> FactReadings.isPrimaryRecorded(view)),
+    PRIMARY_RECORDED(Scope.BESIDE_HOLDER, "", (view, sync) -> FactEvaluation.isPrimaryRecorded(view)),
     /** The recorded primary also reports in its own status that it is primary. */
-    PRIMARY_UP(Scope.BESIDE_PRIMARY, "", (view, sync) -> FactReadings.isPrimaryUp(view)),
+    PRIMARY_UP(Scope.BESIDE_PRIMARY, "", (view, sync) -> FactEvaluation.isPrimaryUp(view)),
     /**
      * The cluster relies on this node's data: its promise counts in an election until the synchronous replication
      * record changes.
@@ -91,11 +91,11 @@ public enum Fact {
     COUNTED(
             Scope.BESIDE_PRIMARY,
             "",
-            (view, sync) -> FactReadings.isPrimaryRecorded(view) && FactReadings.isCounted(view)),
+            (view, sync) -> FactEvaluation.isPrimaryRecorded(view) && FactEvaluation.isCounted(view)),
     /** The Raft log records a promotion of this node in the current epoch. */
-    PROMOTION_RECORDED(Scope.MAY_WRITE, "", (view, sync) -> FactReadings.isPromotionRecorded(view)),
+    PROMOTION_RECORDED(Scope.MAY_WRITE, "", (view, sync) -> FactEvaluation.isPromotionRecorded(view)),
     /** This node has stopped its WAL receiver and read its WAL position for the current election. */
-    CUT_KNOWN(Scope.OTHER_NODES, "", (view, sync) -> FactReadings.isCutKnown(view)),
+    CUT_KNOWN(Scope.OTHER_NODES, "", (view, sync) -> FactEvaluation.hasElectionPosition(view)),
     /**
      * The standby is not streaming, and it is not yet known whether its data must be replaced, so the primary has to be
      * queried.
@@ -103,24 +103,24 @@ public enum Fact {
     QUESTION_DUE(
             Scope.STANDBY_BESIDE_PRIMARY,
             "the standby is not streaming, and the primary has not recently been queried for the reason",
-            (view, sync) -> LineageReading.isQuestionDue(view)),
+            (view, sync) -> LineageEvaluation.isUpstreamQueryDue(view)),
     /** Another node holds the lease and is suspected of having failed. */
     DOUBTED(
             Scope.EAGER_FAILOVER,
             "the lease holder is suspected of having failed",
-            (view, sync) -> view.othersDoubt().isPresent()),
+            (view, sync) -> view.suspicionOfOtherHolder().isPresent()),
     MISSES_PRIMARY(
             Scope.EAGER_FAILOVER,
             "the primary's agent is silent, its postmaster does not respond, and no WAL is arriving",
-            (view, sync) -> view.memory().hearing().missed().isPresent()),
+            (view, sync) -> view.memory().detectorResult().unreachableEpoch().isPresent()),
     PROMISE_VOID(
             Scope.EAGER_FAILOVER,
             "the lease has been renewed since this node made its promise",
-            (view, sync) -> FactReadings.isPromiseVoid(view)),
+            (view, sync) -> FactEvaluation.isPromiseVoid(view)),
     UNHEARD(
             Scope.EAGER_FAILOVER,
             "no other node responds",
-            (view, sync) -> view.memory().hearing().isUnheard()),
+            (view, sync) -> view.memory().detectorResult().isIsolated()),
     REWIND_TRIED(Scope.OTHER_NODES, "", (view, sync) -> view.memory().rewindTried()),
     REWIND_RESUMABLE(
             Scope.OTHER_NODES_UNFINISHED,
@@ -128,7 +128,7 @@ public enum Fact {
             (view, sync) -> view.memory().canResumeRewind()
                     && view.server().dataDirectory() == DataDirectory.UNFINISHED
                     && (view.server().process() == ServerProcess.DOWN || NodeFactsReader.isRecoveringFromRewind(view))),
-    FENCE_STANDS(Scope.EVERYBODY, "", (view, sync) -> view.server().fenceStands()),
+    FENCE_STANDS(Scope.EVERYBODY, "", (view, sync) -> view.server().isFenceRaised()),
     ADMITS_CLIENTS(Scope.HOLDER, "", (view, sync) -> view.server().admitsClients()),
     SLOTS_DUE(Scope.HOLDER, "", (view, sync) -> view.memory().slotsAreDue()),
     /** The synchronous standbys in PostgreSQL, or their record in the Raft log, must be updated. */
@@ -137,7 +137,7 @@ public enum Fact {
     MAY_ADMIT(Scope.PRIMARY, "", (view, sync) -> sync.mayAdmitClients());
 
     private final Scope scope;
-    private final String words;
+    private final String description;
 
     @SuppressWarnings("ImmutableEnumChecker") // The predicate is stateless.
     private final BiPredicate<NodeView, SyncWork> reading;
@@ -145,11 +145,11 @@ public enum Fact {
     /**
      * Defines a fact.
      *
-     * @param words the text to report when the fact is true; empty if the fact is not worth reporting
+     * @param description the text to report when the fact is true; empty if the fact is not worth reporting
      */
-    Fact(Scope scope, String words, BiPredicate<NodeView, SyncWork> reading) {
+    Fact(Scope scope, String description, BiPredicate<NodeView, SyncWork> reading) {
         this.scope = scope;
-        this.words = words;
+        this.description = description;
         this.reading = reading;
     }
 
@@ -157,8 +157,8 @@ public enum Fact {
         return scope;
     }
 
-    String words() {
-        return words;
+    String description() {
+        return description;
     }
 
     static FactSet read(NodeView view, SyncWork sync) {

@@ -25,8 +25,8 @@ public record FactSet(int bits) {
         return (bits & bit(fact)) != 0;
     }
 
-    FactSet with(Fact fact, boolean isSo) {
-        return new FactSet(isSo ? bits | bit(fact) : bits & ~bit(fact));
+    FactSet with(Fact fact, boolean isTrue) {
+        return new FactSet(isTrue ? bits | bit(fact) : bits & ~bit(fact));
     }
 
     @SuppressWarnings("EnumOrdinal") // Using the ordinal is safe, because the bits are never stored or sent.

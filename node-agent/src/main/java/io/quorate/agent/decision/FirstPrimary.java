@@ -31,48 +31,48 @@ public final class FirstPrimary {
         if (view.state().lease().isPresent() || view.state().systemIdentifier().isPresent()) {
             return Optional.empty();
         }
-        List<NodeId> unheard = unheard(view);
-        if (!unheard.isEmpty()) {
+        List<NodeId> unreported = unreported(view);
+        if (!unreported.isEmpty()) {
             return Optional.of(new Wait(
-                    "waiting for every data member to report before choosing the first primary; no report from " + unheard));
+                    "waiting for every data member to report before choosing the first primary; no report from " + unreported));
         }
-        List<NodeStatus> holders = holders(view);
-        if (holders.size() > 1) {
-            return Optional.of(new Wait(severalHoldData(holders)));
+        List<NodeStatus> nodesWithData = nodesWithData(view);
+        if (nodesWithData.size() > 1) {
+            return Optional.of(new Wait(severalHaveData(nodesWithData)));
         }
-        return holders.isEmpty()
-                ? emptiest(view, view.dataMembersBut(Optional.empty()))
-                : grant(view, holders.get(0).node(), LegacyText.ADOPTION_REASON);
+        return nodesWithData.isEmpty()
+                ? chooseByPriority(view, view.dataMembersExcept(Optional.empty()))
+                : grant(view, nodesWithData.get(0).node(), LegacyText.ADOPTION_REASON);
     }
 
     /**
      * Returns the node from whose existing data the cluster will be created. Returns empty while this is uncertain, and
      * if no node has data.
      */
-    public static Optional<NodeId> bringer(ClusterView view) {
-        List<NodeStatus> holders = holders(view);
-        return unheard(view).isEmpty() && holders.size() == 1
-                ? Optional.of(holders.get(0).node())
+    public static Optional<NodeId> nodeWithExistingData(ClusterView view) {
+        List<NodeStatus> nodesWithData = nodesWithData(view);
+        return unreported(view).isEmpty() && nodesWithData.size() == 1
+                ? Optional.of(nodesWithData.get(0).node())
                 : Optional.empty();
     }
 
-    private static List<NodeId> unheard(ClusterView view) {
-        return view.dataMembersBut(Optional.empty()).stream()
+    private static List<NodeId> unreported(ClusterView view) {
+        return view.dataMembersExcept(Optional.empty()).stream()
                 .map(Member::id)
                 .filter(node -> !view.isReachable(node))
                 .toList();
     }
 
-    private static List<NodeStatus> holders(ClusterView view) {
-        return view.dataMembersBut(Optional.empty()).stream()
+    private static List<NodeStatus> nodesWithData(ClusterView view) {
+        return view.dataMembersExcept(Optional.empty()).stream()
                 .flatMap(member -> view.fresh(member.id()).stream())
                 .filter(status -> status.dataDirectory() == DataDirectory.PRESENT)
                 .toList();
     }
 
-    private static Optional<ClusterAction> emptiest(ClusterView view, List<Member> data) {
+    private static Optional<ClusterAction> chooseByPriority(ClusterView view, List<Member> data) {
         return data.stream()
-                .filter(member -> member.priority() > 0 && !member.isMaintenanceAsked())
+                .filter(member -> member.priority() > 0 && !member.isMaintenanceRequested())
                 .filter(member -> view.fresh(member.id())
                         .flatMap(NodeStatus::notElectable)
                         .isEmpty())
@@ -90,8 +90,8 @@ public final class FirstPrimary {
                 new Propose(new GrantLease(node, view.state().lastEpoch().next(), new Evidence.FirstPrimary(), why)));
     }
 
-    private static String severalHoldData(List<NodeStatus> holders) {
-        List<String> found = holders.stream()
+    private static String severalHaveData(List<NodeStatus> nodesWithData) {
+        List<String> found = nodesWithData.stream()
                 .map(status -> status.node() + " has system identifier " + status.systemIdentifier().map(Long::toUnsignedString).orElse("(unknown)"))
                 .toList();
         return "more than one node has existing data: " + String.join(", ", found) + "; keep exactly one data directory in place and move the others elsewhere";

@@ -21,23 +21,23 @@ import java.util.function.ToIntFunction;
 public record FormatPlan(int storable, int usable) {
 
     public static FormatPlan of(ClusterState state, Map<NodeId, SeenStatus> statuses) {
-        return new FormatPlan(ofAll(state, statuses, LogFormats::known), ofAll(state, statuses, LogFormats::stored));
+        return new FormatPlan(commonVersion(state, statuses, LogFormats::known), commonVersion(state, statuses, LogFormats::stored));
     }
 
     /**
      * Returns the latest format version that all members have reached, but never one earlier than the cluster's current
      * version.
      */
-    private static int ofAll(ClusterState state, Map<NodeId, SeenStatus> statuses, ToIntFunction<LogFormats> format) {
-        int least = ClusterState.FORMAT_VERSION;
+    private static int commonVersion(ClusterState state, Map<NodeId, SeenStatus> statuses, ToIntFunction<LogFormats> format) {
+        int minimum = ClusterState.FORMAT_VERSION;
         for (NodeId member : state.members().keySet()) {
             SeenStatus seen = statuses.get(member);
             if (seen == null || !seen.isFresh()) {
                 return state.formatVersion();
             }
-            least = Math.min(least, format.applyAsInt(seen.status().formats()));
+            minimum = Math.min(minimum, format.applyAsInt(seen.status().formats()));
         }
-        return Math.max(least, state.formatVersion());
+        return Math.max(minimum, state.formatVersion());
     }
 
     /**
@@ -45,7 +45,7 @@ public record FormatPlan(int storable, int usable) {
      * The list is empty if that format is in use or about to be. A member that has never reported also blocks the
      * switch, but is reported to operators as unreachable instead.
      */
-    public static List<NodeId> waitsFor(ClusterState state, Map<NodeId, SeenStatus> statuses) {
+    public static List<NodeId> blockingMembers(ClusterState state, Map<NodeId, SeenStatus> statuses) {
         int latest = state.members().keySet().stream()
                 .mapToInt(member -> known(statuses, member).orElse(0))
                 .max()

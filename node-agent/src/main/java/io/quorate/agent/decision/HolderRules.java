@@ -15,7 +15,7 @@ final class HolderRules {
                     "N30",
                     "the first primary has no data yet: run initdb",
                     facts -> facts.standing() == Standing.MINE_SAFE
-                            && facts.isBare()
+                            && facts.hasNoUsableData()
                             && facts.identity() == Identity.NONE_RECORDED,
                     NodeAction.INITIALISE),
             CrashRules.RESTART_BY_PREFERENCE,
@@ -52,7 +52,7 @@ final class HolderRules {
                     "an operator requested a restart of the primary: stop PostgreSQL, which then restarts on this node",
                     facts -> facts.standing() == Standing.MINE_SAFE
                             && facts.isPrimary()
-                            && facts.order() == ServerRequest.RESTART,
+                            && facts.request() == ServerRequest.RESTART,
                     NodeAction.RESTART),
             new NodeRule(
                     "N37",

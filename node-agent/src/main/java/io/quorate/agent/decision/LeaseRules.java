@@ -13,7 +13,7 @@ final class LeaseRules {
             new NodeRule(
                     "N09",
                     "the Raft log has not caught up since this agent started: wait, while the guard enforces the lease deadline",
-                    facts -> !facts.standing().isTold(),
+                    facts -> !facts.standing().isKnown(),
                     NodeAction.WAIT),
             new NodeRule(
                     "N10",
@@ -41,14 +41,14 @@ final class LeaseRules {
                     "the cluster is resuming: arm the guard, and renew the lease with the resume number",
                     facts -> facts.standing() == Standing.MINE_RESUMING
                             && facts.renewal() == Renewal.DUE
-                            && facts.answers(),
+                            && facts.allowsRenewal(),
                     NodeAction.RENEW_TO_RESUME),
             new NodeRule(
                     "N14",
                     "this node holds the lease but cannot be primary: release the lease",
                     facts -> (facts.standing().renews()
                                     || (facts.standing() == Standing.MINE_RESUMING && facts.server() == Server.FOREIGN))
-                            && facts.isHopeless()
+                            && facts.cannotBePrimary()
                             && !facts.is(Fact.GIVEN_BACK)
                             && facts.isReadOnly(),
                     NodeAction.RELEASE),
@@ -70,7 +70,7 @@ final class LeaseRules {
                     "this node holds the lease and a renewal is due: renew the lease",
                     facts -> facts.standing().renews()
                             && facts.renewal() == Renewal.DUE
-                            && facts.answers()
+                            && facts.allowsRenewal()
                             && !(facts.is(Fact.STOPPING) && facts.standing() == Standing.MINE_NEW),
                     NodeAction.RENEW),
             new NodeRule(
@@ -79,7 +79,7 @@ final class LeaseRules {
                     facts -> facts.is(Fact.GIVEN_BACK)
                             && facts.standing().isMine()
                             && facts.work() == Work.IDLE
-                            && !facts.isBare()
+                            && !facts.hasNoUsableData()
                             && !facts.isForeign(),
                     NodeAction.GIVE_BACK));
 

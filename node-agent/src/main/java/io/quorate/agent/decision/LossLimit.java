@@ -25,13 +25,13 @@ import java.util.stream.Stream;
  */
 public record LossLimit(Candidacy candidacy, Promise candidate) {
     /** The value for a number of bytes that cannot be determined. */
-    public static final long NOT_KNOWN = Long.MAX_VALUE;
+    public static final long UNKNOWN_BYTES = Long.MAX_VALUE;
 
     /** Returns the reason why only an operator may choose this candidate, or empty if an automatic election is safe. */
     Optional<Obstacle> check() {
         ClusterState state = candidacy.state();
         boolean isAsync = state.settings().durability() == Durability.ASYNC;
-        boolean goesByPosition = isFinal() || (isAsync && !state.isRecordLost());
+        boolean goesByPosition = isFinal() || (isAsync && !state.isSyncRecordLost());
         return goesByPosition ? tooFarBehind() : tooFewPromises();
     }
 
@@ -39,12 +39,12 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
      * Returns the number of bytes of WAL that this candidate lacks, compared with the promising nodes and the last
      * lease holder.
      */
-    long lack() {
+    long missingBytes() {
         WalHistory history = candidacy.state().walHistory();
         Stream<WalPosition> last = candidacy.state().vacancy().flatMap(Vacancy::position).stream();
         Stream<WalPosition> reported = candidacy.promises().stream().map(Promise::position);
         return Stream.concat(last, reported)
-                .mapToLong(at -> history.lackedBytes(candidate.position(), at).orElse(NOT_KNOWN))
+                .mapToLong(at -> history.missingBytes(candidate.position(), at).orElse(UNKNOWN_BYTES))
                 .max()
                 .orElse(0);
     }
@@ -54,15 +54,15 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
     }
 
     private Optional<Obstacle> tooFarBehind() {
-        long lack = lack();
+        long missingBytes = missingBytes();
         long allowed = isFinal() ? 0 : candidacy.state().settings().maxLagOnFailoverBytes();
-        return lack <= allowed
+        return missingBytes <= allowed
                 ? Optional.empty()
                 : Optional.of(Obstacle.waivable(
-                        "the most advanced candidate " + candidate.node() + " lacks at least " + lack + " bytes of the last primary's WAL, but the limit is " + allowed + " bytes" + acceptsLoss(),
-                        isFinal() && lack != NOT_KNOWN
-                                ? candidate.node() + " lacks " + lack + " bytes of the last primary's WAL"
-                                : lagging(candidate.node(), lack, allowed)));
+                        "the most advanced candidate " + candidate.node() + " lacks at least " + missingBytes + " bytes of the last primary's WAL, but the limit is " + allowed + " bytes" + failoverHint(),
+                        isFinal() && missingBytes != UNKNOWN_BYTES
+                                ? candidate.node() + " lacks " + missingBytes + " bytes of the last primary's WAL"
+                                : lagging(candidate.node(), missingBytes, allowed)));
     }
 
     /**
@@ -70,7 +70,7 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
      * reason.
      */
     public static String lagging(NodeId node, long lag, long allowed) {
-        return lag == NOT_KNOWN
+        return lag == UNKNOWN_BYTES
                 ? "the replication lag of " + node + " is unknown"
                 : node + " has a replication lag of " + lag + " bytes, but max_lag_on_failover is " + allowed + " bytes";
     }
@@ -83,13 +83,13 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
         ClusterState state = candidacy.state();
         Set<NodeId> promised = new TreeSet<>();
         candidacy.promisesFor(candidate).forEach(promise -> promised.add(promise.node()));
-        if (state.isRecordLost()) {
+        if (state.isSyncRecordLost()) {
             Set<NodeId> missing = state.survivors();
             missing.removeAll(promised);
             String why = "after a quorum recovery, the election needs a promise from every surviving data node; missing: " + missing;
             return missing.isEmpty()
                     ? Optional.empty()
-                    : Optional.of(Obstacle.waivable(why + acceptsLoss() + reasonsInBrackets(), why));
+                    : Optional.of(Obstacle.waivable(why + failoverHint() + reasonsInBrackets(), why));
         }
         if (state.sync().isEmpty()) {
             Optional<NodeId> last = state.vacancy().map(Vacancy::lastHolder);
@@ -97,29 +97,29 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
                     ? Optional.empty()
                     : Optional.of(notEstablished(last.get()));
         }
-        return Promises.holdEverything(state, candidacy.promisesFor(candidate))
+        return Promises.coverAllAcknowledgedWrites(state, candidacy.promisesFor(candidate))
                 ? Optional.empty()
                 : Optional.of(unsafe(state.sync().get(), promised));
     }
 
     private Obstacle notEstablished(NodeId last) {
         String why = "only " + last + " can be elected, because no epoch has been established yet";
-        return Obstacle.waivable(why + acceptsLoss(), why);
+        return Obstacle.waivable(why + failoverHint(), why);
     }
 
     private Obstacle unsafe(SyncReplication recorded, Set<NodeId> promised) {
         String members = recorded.isAlone()
                 ? ""
                 : recorded.promises() + " of " + recorded.members().keySet() + ", or from ";
-        String what = candidate.node() + " may lack acknowledged writes: the election has promises from " + promised + ", but needs them from " + members + recorded.holder() + orLastHolder(recorded) + acceptsLoss() + reasonsInBrackets();
-        List<NodeId> copies = otherDirectories(recorded);
+        String what = candidate.node() + " may lack acknowledged writes: the election has promises from " + promised + ", but needs them from " + members + recorded.holder() + orLastHolder(recorded) + failoverHint() + reasonsInBrackets();
+        List<NodeId> copies = nodesWithOtherIncarnation(recorded);
         if (copies.isEmpty()) {
             return Obstacle.waivable(what, tooFew(recorded, promised));
         }
         boolean isEach = promised.equals(Set.copyOf(copies));
         String why = "the data directory of " + Wording.list(copies) + " was copied or replaced, so it may not contain every acknowledged write";
         return Obstacle.waivable(what, isEach ? why : tooFew(recorded, promised) + "; " + why)
-                .withWay(Hint.of(
+                .withHint(Hint.of(
                         "if all nodes were moved by copying their data, run 'clusterctl failover --to " + candidate.node() + "' to make the cluster writable",
                         "clusterctl failover --to " + candidate.node()));
     }
@@ -134,12 +134,12 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
      * Returns the nodes in the synchronous replication record that promised with a different incarnation than the
      * recorded one.
      */
-    private List<NodeId> otherDirectories(SyncReplication recorded) {
-        Map<NodeId, Incarnation> meant = new TreeMap<>(recorded.members());
-        meant.put(recorded.holder(), recorded.incarnation());
+    private List<NodeId> nodesWithOtherIncarnation(SyncReplication recorded) {
+        Map<NodeId, Incarnation> expected = new TreeMap<>(recorded.members());
+        expected.put(recorded.holder(), recorded.incarnation());
         return candidacy.promises().stream()
-                .filter(promise -> meant.containsKey(promise.node())
-                        && !promise.incarnation().equals(meant.get(promise.node())))
+                .filter(promise -> expected.containsKey(promise.node())
+                        && !promise.incarnation().equals(expected.get(promise.node())))
                 .map(Promise::node)
                 .toList();
     }
@@ -159,7 +159,7 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
         return candidacy.obstacles().isEmpty() ? "" : " (" + candidacy.reasons() + ")";
     }
 
-    private String acceptsLoss() {
+    private String failoverHint() {
         return "; run 'clusterctl failover --to " + candidate.node() + "' to accept the possible data loss";
     }
 }

@@ -9,7 +9,7 @@ import io.quorate.agent.observation.ServerRequest;
  * @param guard the state of the guard process
  * @param work whether a long operation is running
  * @param lineage how this node's WAL relates to the timeline history of the current primary
- * @param order the pending operator request for this node's server
+ * @param request the pending operator request for this node's server
  * @param others the remaining boolean facts
  */
 public record NodeFacts(
@@ -21,7 +21,7 @@ public record NodeFacts(
         Identity identity,
         Receiver receiver,
         Lineage lineage,
-        ServerRequest order,
+        ServerRequest request,
         FactSet others) {
 
     public boolean is(Fact fact) {
@@ -34,7 +34,7 @@ public record NodeFacts(
      * primary that cannot write to its disk does not qualify even during an operation, because it is of no use and the
      * operation may hang on the same disk.
      */
-    boolean answers() {
+    boolean allowsRenewal() {
         return switch (server) {
             case SILENT, HUNG, DISPLACED -> work == Work.BUSY;
             case STALLED, FOREIGN -> false;
@@ -62,7 +62,7 @@ public record NodeFacts(
      * Returns true if the cluster is paused as far as this node knows. Until the Raft log has caught up, a suspended
      * guard indicates the pause.
      */
-    boolean isLeftAlone() {
+    boolean isKnownPaused() {
         return is(Fact.PAUSED) || (standing == Standing.NOT_TOLD_SAFE && guard == Guard.PAUSED);
     }
 
@@ -83,7 +83,7 @@ public record NodeFacts(
     }
 
     /** Returns true if there is no complete data directory in which a server could be started. */
-    boolean isBare() {
+    boolean hasNoUsableData() {
         return server == Server.NO_DATA || server == Server.UNFINISHED;
     }
 
@@ -96,27 +96,27 @@ public record NodeFacts(
      * Returns true if the data directory's system identifier is not the cluster's current one, so that any write would
      * go to the wrong database.
      */
-    boolean isOfOtherSystem() {
+    boolean hasOtherSystemIdentifier() {
         return identity == Identity.FOREIGN || identity == Identity.FORMER;
     }
 
     /** Returns true if this node cannot be primary in this epoch. */
-    boolean isHopeless() {
-        return is(Fact.FAILED) || isForeign() || isOfOtherSystem() || (isBare() && identity != Identity.NONE_RECORDED);
+    boolean cannotBePrimary() {
+        return is(Fact.FAILED) || isForeign() || hasOtherSystemIdentifier() || (hasNoUsableData() && identity != Identity.NONE_RECORDED);
     }
 
     /**
      * Returns true if this node must replace its data but has to wait, because the cluster still relies on that data
      * for elections.
      */
-    public boolean waitsToLeave() {
+    public boolean waitsToLeaveQuorum() {
         return is(Fact.COUNTED)
                 && is(Fact.PRIMARY_UP)
-                && (isBare() || is(Fact.DATA_UNUSABLE) || !canGoOn() || order == ServerRequest.REINIT);
+                && (hasNoUsableData() || is(Fact.DATA_UNUSABLE) || !canKeepData() || request == ServerRequest.REINIT);
     }
 
     /** Returns true unless this node's WAL is known to require a rewind or a clone. */
-    private boolean canGoOn() {
+    private boolean canKeepData() {
         return switch (lineage) {
             case NOT_TOLD, IN_LINE -> true;
             case DIVERGED, WAL_GONE -> false;
@@ -166,7 +166,7 @@ public record NodeFacts(
         }
 
         public boolean isMine() {
-            return isTold() && (mayWrite() || this == MINE_NEW || this == MINE_PASSED);
+            return isKnown() && (mayWrite() || this == MINE_NEW || this == MINE_PASSED);
         }
 
         /** Returns true if the lease needs renewals, either to keep it or to make it usable for the first time. */
@@ -174,7 +174,7 @@ public record NodeFacts(
             return this == MINE_NEW || this == MINE_SAFE || this == MINE_PASSED;
         }
 
-        public boolean isTold() {
+        public boolean isKnown() {
             return this != NOT_TOLD && this != NOT_TOLD_SAFE;
         }
     }
@@ -257,7 +257,7 @@ public record NodeFacts(
         ELSEWHERE
     }
 
-    /** The relation of this node's WAL to the primary's timeline history. See {@link LineageReading}. */
+    /** The relation of this node's WAL to the primary's timeline history. See {@link LineageEvaluation}. */
     public enum Lineage {
         /** There is no promoted lease holder, or neither the Raft log nor the primary has provided the answer yet. */
         NOT_TOLD,

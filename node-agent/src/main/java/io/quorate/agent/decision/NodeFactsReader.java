@@ -20,13 +20,13 @@ import java.util.Optional;
 /** Reduces a node's view to the facts that its rules depend on. */
 public final class NodeFactsReader {
     /** A server that has not responded, or has not completed a write to its disk, for this long is considered hung. */
-    public static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
+    public static final Duration MAX_SILENCE = Duration.ofSeconds(5);
 
     /**
      * Backends whose postmaster has died exit by themselves within this time, unless they are executing a statement.
      * Those would run until the statement finishes, and no other node can take over before they have exited.
      */
-    static final Duration LONGEST_ORPHANS = Duration.ofMillis(50);
+    static final Duration MAX_ORPHAN_LIFETIME = Duration.ofMillis(50);
 
     /**
      * The lease holder's server is considered hung if it is still starting after this time outside of an operation,
@@ -35,19 +35,19 @@ public final class NodeFactsReader {
      * deadline of several minutes, and if that fails, the lease is released. A standby has no such limit, because
      * nothing waits for it.
      */
-    public static final Duration LONGEST_START = Duration.ofMinutes(1);
+    public static final Duration MAX_START_TIME = Duration.ofMinutes(1);
 
     /**
      * If a standby has neither streamed from a running primary nor made progress for this long, it queries the primary
      * for the reason.
      */
-    public static final Duration LONGEST_WITHOUT_STREAM = Duration.ofSeconds(10);
+    public static final Duration MAX_TIME_WITHOUT_STREAMING = Duration.ofSeconds(10);
 
     /**
      * The shorter delay for a standby that requires TLS from a primary that no longer offers it. The query corrects the
      * standby's configuration.
      */
-    static final Duration LONGEST_WITHOUT_TLS = Duration.ofSeconds(1);
+    static final Duration MAX_TIME_WITHOUT_TLS = Duration.ofSeconds(1);
 
     private NodeFactsReader() {}
 
@@ -67,8 +67,8 @@ public final class NodeFactsReader {
                 work(view),
                 identity(view),
                 receiver(view, primary),
-                LineageReading.read(view),
-                view.memory().order(),
+                LineageEvaluation.read(view),
+                view.memory().request(),
                 Fact.read(view, sync));
     }
 
@@ -79,7 +79,7 @@ public final class NodeFactsReader {
             boolean isHeld = view.lease().isSafe() || view.guard() == GuardView.PAUSED;
             return isHeld ? Standing.NOT_TOLD_SAFE : Standing.NOT_TOLD;
         }
-        if (!view.state().isFounded()) {
+        if (!view.state().isBootstrapped()) {
             return Standing.NOT_FOUNDED;
         }
         if (!view.state().members().containsKey(view.self())) {
@@ -121,22 +121,22 @@ public final class NodeFactsReader {
         }
         boolean isMissing = seen.dataDirectory() != DataDirectory.PRESENT;
         return switch (seen.process()) {
-            case DOWN -> isMissing ? bare(seen.dataDirectory()) : Server.DOWN;
+            case DOWN -> isMissing ? withoutData(seen.dataDirectory()) : Server.DOWN;
             case STARTING -> standing.isMine() && startsForTooLong(view) ? Server.HUNG : Server.STARTING;
-            case IN_RECOVERY -> seen.position().isPresent() ? Server.STANDBY : silentAs(Server.SILENT, view);
-            case PRIMARY -> seen.writesHang() ? silentAs(Server.STALLED, view) : Server.PRIMARY;
-            case UNRESPONSIVE -> outlivesItsPostmaster(view) ? Server.HUNG : silentAs(Server.SILENT, view);
+            case IN_RECOVERY -> seen.position().isPresent() ? Server.STANDBY : hungOr(Server.SILENT, view);
+            case PRIMARY -> seen.writesHang() ? hungOr(Server.STALLED, view) : Server.PRIMARY;
+            case UNRESPONSIVE -> outlivesItsPostmaster(view) ? Server.HUNG : hungOr(Server.SILENT, view);
             case DISPLACED -> Server.DISPLACED;
             case FOREIGN -> Server.FOREIGN;
             // Clients are waiting for this standby's promise or promotion. A restart disconnects the readers that keep
             // it busy.
             case SLOW_STANDBY ->
                 standing == Standing.VACANT || standing.isMine()
-                        ? silentAs(Server.SLOW_STANDBY, view)
+                        ? hungOr(Server.SLOW_STANDBY, view)
                         : Server.SLOW_STANDBY;
-            case SLOW_PRIMARY -> seen.writesHang() ? silentAs(Server.STALLED, view) : Server.SLOW_PRIMARY;
+            case SLOW_PRIMARY -> seen.writesHang() ? hungOr(Server.STALLED, view) : Server.SLOW_PRIMARY;
             case REFUSING -> Server.REFUSING;
-            case REFUSING_PRIMARY -> seen.writesHang() ? silentAs(Server.STALLED, view) : Server.REFUSING_PRIMARY;
+            case REFUSING_PRIMARY -> seen.writesHang() ? hungOr(Server.STALLED, view) : Server.REFUSING_PRIMARY;
         };
     }
 
@@ -148,27 +148,27 @@ public final class NodeFactsReader {
         ServerObservation seen = view.server();
         return view.memory().canResumeRewind()
                 && seen.dataDirectory() == DataDirectory.UNFINISHED
-                && seen.fenceStands()
+                && seen.isFenceRaised()
                 && (seen.process() == ServerProcess.STARTING || seen.process() == ServerProcess.IN_RECOVERY);
     }
 
-    private static Server bare(DataDirectory directory) {
+    private static Server withoutData(DataDirectory directory) {
         return directory == DataDirectory.EMPTY ? Server.NO_DATA : Server.UNFINISHED;
     }
 
     private static boolean outlivesItsPostmaster(NodeView view) {
         return view.memory()
                 .orphaned()
-                .filter(time -> time.compareTo(LONGEST_ORPHANS) > 0)
+                .filter(time -> time.compareTo(MAX_ORPHAN_LIFETIME) > 0)
                 .isPresent();
     }
 
     private static boolean startsForTooLong(NodeView view) {
-        return view.memory().starting().compareTo(LONGEST_START) > 0;
+        return view.memory().starting().compareTo(MAX_START_TIME) > 0;
     }
 
-    private static Server silentAs(Server forNow, NodeView view) {
-        return view.memory().silence().compareTo(LONGEST_SILENCE) > 0 ? Server.HUNG : forNow;
+    private static Server hungOr(Server forNow, NodeView view) {
+        return view.memory().silence().compareTo(MAX_SILENCE) > 0 ? Server.HUNG : forNow;
     }
 
     private static Guard guard(NodeView view) {
@@ -190,7 +190,7 @@ public final class NodeFactsReader {
 
     private static Work work(NodeView view) {
         if (view.memory().operation().isPresent()) {
-            return view.memory().onlyTends() ? Work.TENDING : Work.BUSY;
+            return view.memory().isNonDisruptive() ? Work.TENDING : Work.BUSY;
         }
         return view.memory().isBackingOff() ? Work.BACKING_OFF : Work.IDLE;
     }
@@ -204,11 +204,11 @@ public final class NodeFactsReader {
         if (local.isEmpty() || local.equals(recorded)) {
             return Identity.SAME;
         }
-        return view.state().formerSystems().contains(local.get()) ? Identity.FORMER : Identity.FOREIGN;
+        return view.state().previousSystemIdentifiers().contains(local.get()) ? Identity.FORMER : Identity.FOREIGN;
     }
 
     private static Receiver receiver(NodeView view, Optional<Promotion> primary) {
-        if (view.server().receiver().isCut()) {
+        if (view.server().receiver().isStopped()) {
             return Receiver.CUT;
         }
         // The epoch must match too. With the application name of an older epoch, the standby would stream but never

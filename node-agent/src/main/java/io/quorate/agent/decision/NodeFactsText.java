@@ -17,32 +17,32 @@ public final class NodeFactsText {
     private NodeFactsText() {}
 
     public static List<String> facts(NodeFacts facts) {
-        List<String> words = new ArrayList<>();
-        words.add(lease(facts.standing()));
-        words.add(server(facts.server()));
-        say(words, facts.is(Fact.LOG_DEAD), Fact.LOG_DEAD.words());
-        say(words, facts.guard() == Guard.DEAD, "no guard is running");
-        say(words, facts.work() == Work.BACKING_OFF, "the last operation failed recently");
-        say(words, facts.identity() == Identity.FOREIGN, "the data directory belongs to another cluster");
-        say(words, facts.identity() == Identity.FORMER, "this node's data was replaced by an upgrade or restore");
-        say(words, facts.server() == Server.STANDBY, receiver(facts));
+        List<String> descriptions = new ArrayList<>();
+        descriptions.add(lease(facts.standing()));
+        descriptions.add(server(facts.server()));
+        addIf(descriptions, facts.is(Fact.LOG_DEAD), Fact.LOG_DEAD.description());
+        addIf(descriptions, facts.guard() == Guard.DEAD, "no guard is running");
+        addIf(descriptions, facts.work() == Work.BACKING_OFF, "the last operation failed recently");
+        addIf(descriptions, facts.identity() == Identity.FOREIGN, "the data directory belongs to another cluster");
+        addIf(descriptions, facts.identity() == Identity.FORMER, "this node's data was replaced by an upgrade or restore");
+        addIf(descriptions, facts.server() == Server.STANDBY, receiver(facts));
         for (Fact fact : EnumSet.complementOf(EnumSet.of(Fact.LOG_DEAD))) {
-            say(words, facts.is(fact), fact.words());
+            addIf(descriptions, facts.is(fact), fact.description());
             if (fact == Fact.DATA_UNUSABLE && facts.is(fact)) {
-                say(words, facts.is(Fact.PRIMARY_UP), "the primary is up");
-                say(words, !facts.is(Fact.COUNTED), "no election needs this node's data");
+                addIf(descriptions, facts.is(Fact.PRIMARY_UP), "the primary is up");
+                addIf(descriptions, !facts.is(Fact.COUNTED), "no election needs this node's data");
             }
         }
-        say(
-                words,
-                !facts.isBare() && !facts.isForeign() && !facts.is(Fact.FENCE_STANDS),
+        addIf(
+                descriptions,
+                !facts.hasNoUsableData() && !facts.isForeign() && !facts.is(Fact.FENCE_STANDS),
                 "the fence is missing from the data directory");
-        return words;
+        return descriptions;
     }
 
-    private static void say(List<String> words, boolean isSo, String what) {
-        if (isSo && !what.isEmpty()) {
-            words.add(what);
+    private static void addIf(List<String> descriptions, boolean isTrue, String what) {
+        if (isTrue && !what.isEmpty()) {
+            descriptions.add(what);
         }
     }
 

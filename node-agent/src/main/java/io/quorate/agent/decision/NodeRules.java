@@ -20,7 +20,7 @@ public final class NodeRules {
             facts -> facts.work() != Work.IDLE,
             NodeAction.WAIT);
     /** Without this rule, clients would wait for commits that no standby confirms, and could read stale data. */
-    private static final NodeRule UNHEARD = new NodeRule(
+    private static final NodeRule ISOLATED = new NodeRule(
             "N64",
             "no other node responds to this primary, and the others may be electing a new one: reject client connections",
             facts -> facts.is(Fact.UNHEARD) && facts.server() == Server.PRIMARY && facts.is(Fact.ADMITS_CLIENTS),
@@ -30,7 +30,7 @@ public final class NodeRules {
      * This rule also applies while the cluster is paused. A pause may start right after the suspicion, and the primary
      * would otherwise be left without its standbys.
      */
-    private static final NodeRule DOUBT_IS_OVER = new NodeRule(
+    private static final NodeRule SUSPICION_CLEARED = new NodeRule(
             "N65",
             "a lease renewal has cleared the suspicion during which this node made its promise: follow the lease holder again",
             facts -> facts.is(Fact.PROMISE_VOID)
@@ -44,7 +44,7 @@ public final class NodeRules {
     private static final NodeRule PAUSED = new NodeRule(
             "N21", "the cluster is paused: leave PostgreSQL unchanged", facts -> facts.is(Fact.PAUSED), NodeAction.WAIT);
 
-    private static final NodeRule RELEASED = new NodeRule(
+    private static final NodeRule DETACHED = new NodeRule(
             "N61",
             "the cluster is being detached or has been detached: start no other operation",
             facts -> facts.is(Fact.GIVEN_BACK) || facts.is(Fact.RELEASED),
@@ -80,7 +80,7 @@ public final class NodeRules {
     private static final NodeRule RELOAD = new NodeRule(
             "N25",
             "an operator requested a configuration reload: reload PostgreSQL",
-            facts -> facts.order() == ServerRequest.RELOAD && (facts.isPrimary() || facts.server() == Server.STANDBY),
+            facts -> facts.request() == ServerRequest.RELOAD && (facts.isPrimary() || facts.server() == Server.STANDBY),
             NodeAction.RELOAD);
 
     /**
@@ -105,15 +105,15 @@ public final class NodeRules {
     private static final NodeRule LAST =
             new NodeRule("N99", "no action is needed", facts -> true, NodeAction.WAIT);
 
-    private static final List<NodeRule> BOOK = Stream.of(
+    private static final List<NodeRule> RULES = Stream.of(
                     SafetyRules.RULES,
                     LeaseRules.RULES,
-                    List.of(BUSY, UNHEARD),
+                    List.of(BUSY, ISOLATED),
                     DURABILITY,
-                    List.of(RELOAD, DOUBT_IS_OVER, PAUSED, RELEASED),
+                    List.of(RELOAD, SUSPICION_CLEARED, PAUSED, DETACHED),
                     MAINTENANCE,
                     HolderRules.RULES,
-                    FollowerRules.RULES,
+                    StandbyRules.RULES,
                     List.of(LAST))
             .flatMap(List::stream)
             .toList();
@@ -122,13 +122,13 @@ public final class NodeRules {
 
     /** Returns the rules in evaluation order. */
     public static List<NodeRule> rules() {
-        return BOOK;
+        return RULES;
     }
 
     /** Returns the decision of the first matching rule. The last rule always matches. */
     public static NodeDecision decide(NodeFacts facts) {
-        for (NodeRule rule : BOOK) {
-            if (rule.holds().test(facts)) {
+        for (NodeRule rule : RULES) {
+            if (rule.condition().test(facts)) {
                 return rule.decide();
             }
         }

@@ -7,11 +7,11 @@ import io.quorate.common.Hint;
  *
  * @param what a phrase that follows the member's name in logs and events; it does not change while the obstacle lasts
  * @param reason a sentence for operators, with the current values
- * @param way a hint on how to remove the obstacle; empty if the reason already contains one, or there is none
+ * @param hint a hint on how to remove the obstacle; empty if the reason already contains one, or there is none
  * @param isWaivable true if a manual failover to the member overrides this obstacle
  */
-public record Obstacle(String what, String reason, Hint way, boolean isWaivable) {
-    static Obstacle firm(String what, String reason) {
+public record Obstacle(String what, String reason, Hint hint, boolean isWaivable) {
+    static Obstacle blocking(String what, String reason) {
         return new Obstacle(what, reason, Hint.NONE, false);
     }
 
@@ -19,12 +19,12 @@ public record Obstacle(String what, String reason, Hint way, boolean isWaivable)
         return new Obstacle(what, reason, Hint.NONE, true);
     }
 
-    Obstacle withWay(Hint out) {
-        return new Obstacle(what, reason, out, isWaivable);
+    Obstacle withHint(Hint newHint) {
+        return new Obstacle(what, reason, newHint, isWaivable);
     }
 
     /** Returns the reason followed by the hint. */
-    public String sentence() {
-        return way.text().isEmpty() ? reason : reason + "; " + way.text();
+    public String message() {
+        return hint.text().isEmpty() ? reason : reason + "; " + hint.text();
     }
 }

@@ -25,7 +25,7 @@ final class SafetyRules {
             new NodeRule(
                     "N18",
                     "the data directory was renamed, removed or hidden by a mount: kill PostgreSQL, unless the cluster is paused",
-                    facts -> facts.server() == Server.DISPLACED && facts.work() != Work.BUSY && !facts.isLeftAlone(),
+                    facts -> facts.server() == Server.DISPLACED && facts.work() != Work.BUSY && !facts.isKnownPaused(),
                     NodeAction.END_AT_ONCE),
             new NodeRule(
                     "N02",
@@ -37,20 +37,20 @@ final class SafetyRules {
                     "PostgreSQL has exceeded the timeout for responding, starting up or writing to disk: kill it, unless the cluster is paused or the node is in maintenance mode",
                     facts -> facts.server() == Server.HUNG
                             && facts.work() != Work.BUSY
-                            && !facts.isLeftAlone()
+                            && !facts.isKnownPaused()
                             && !facts.is(Fact.IN_MAINTENANCE),
                     NodeAction.END_AT_ONCE),
             new NodeRule(
                     "N04",
                     "PostgreSQL accepts writes, but its data does not belong to this cluster: kill it immediately",
-                    facts -> facts.isWritable() && facts.isOfOtherSystem(),
+                    facts -> facts.isWritable() && facts.hasOtherSystemIdentifier(),
                     NodeAction.END_AT_ONCE),
             new NodeRule(
                     "N05",
                     "PostgreSQL accepts writes, but its promotion is not recorded in the Raft log: kill it and promote it again, unless the cluster is paused",
                     facts -> facts.isPrimary()
                             && !facts.is(Fact.PROMOTION_RECORDED)
-                            && facts.standing().isTold()
+                            && facts.standing().isKnown()
                             && !facts.isOperating()
                             && !facts.is(Fact.PAUSED),
                     NodeAction.END_AT_ONCE),
@@ -60,7 +60,7 @@ final class SafetyRules {
                     facts -> facts.isPrimary()
                             && !facts.is(Fact.FENCE_STANDS)
                             && !facts.isOperating()
-                            && !facts.isLeftAlone(),
+                            && !facts.isKnownPaused(),
                     NodeAction.END_AT_ONCE),
             new NodeRule(
                     "N07",
@@ -68,7 +68,7 @@ final class SafetyRules {
                     facts -> facts.isPrimary()
                             && !facts.is(Fact.FENCE_STANDS)
                             && facts.work() == Work.IDLE
-                            && facts.isLeftAlone(),
+                            && facts.isKnownPaused(),
                     NodeAction.RESTORE_FENCE),
             new NodeRule(
                     "N19",
@@ -80,14 +80,14 @@ final class SafetyRules {
                     "the data directory does not belong to this cluster, and a guard would kill any server in it: stop the guard",
                     facts -> facts.server() == Server.FOREIGN
                             && facts.guard() != Guard.DEAD
-                            && facts.standing().isTold()
+                            && facts.standing().isKnown()
                             && !facts.isOperating(),
                     NodeAction.DISMISS_GUARD),
             new NodeRule(
                     "N08",
                     "this node was removed from the cluster: kill PostgreSQL",
                     facts -> facts.standing() == Standing.NO_MEMBER
-                            && !facts.isBare()
+                            && !facts.hasNoUsableData()
                             && facts.server() != Server.DOWN
                             && facts.server() != Server.FOREIGN,
                     NodeAction.END_AT_ONCE),

@@ -5,7 +5,7 @@ import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.DataIncarnation;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.Problems;
@@ -50,10 +50,10 @@ public final class CopiedData {
     }
 
     /** Turns the copy into an ordinary data directory. Returns messages that describe what was done. */
-    public ActionResult<List<String>> release() {
+    public ActionResult<List<String>> detach() {
         try {
             requireCopy();
-            return ActionResult.done(takeOff());
+            return ActionResult.done(removeFence());
         } catch (OperationFailed e) {
             return ActionResult.failed("detach: " + e.getMessage());
         } catch (IOException | UncheckedIOException e) {
@@ -62,14 +62,14 @@ public final class CopiedData {
     }
 
     private void requireCopy() throws IOException, OperationFailed {
-        if (DataDirectoryLook.majorVersion(copy).isEmpty()) {
+        if (DataDirectoryProbe.majorVersion(copy).isEmpty()) {
             throw new OperationFailed(copy + " is not a PostgreSQL data directory: it has no PG_VERSION");
         }
         if (own.filter(Files::exists).isPresent() && Files.isSameFile(own.get(), copy)) {
             throw new OperationFailed(
                     copy + " is a node's own data directory, not a copy; use 'quorate-agent detach-data' to detach it");
         }
-        if (isOfNode()) {
+        if (belongsToNode()) {
             throw new OperationFailed(copy + " is not a copy, but the data directory of the node whose state directory is " + state().orElseThrow() + "; use 'quorate-agent detach-data' to detach it");
         }
         requireOwnLinks();
@@ -86,32 +86,32 @@ public final class CopiedData {
         if (own.filter(Files::exists).isEmpty()) {
             return;
         }
-        Set<Path> shared = new TreeSet<>(linked(copy));
-        shared.retainAll(linked(own.get()));
+        Set<Path> shared = new TreeSet<>(linkTargets(copy));
+        shared.retainAll(linkTargets(own.get()));
         if (!shared.isEmpty()) {
             throw new OperationFailed(copy + " is not a complete copy: its symbolic links point to " + shared + ", which the node itself uses; copy those directories too, and update the links");
         }
     }
 
-    private static Set<Path> linked(Path data) throws IOException {
-        Set<Path> places = new TreeSet<>();
+    private static Set<Path> linkTargets(Path data) throws IOException {
+        Set<Path> targets = new TreeSet<>();
         for (Path directory : List.of(data, data.resolve("pg_tblspc"))) {
             if (Files.isDirectory(directory)) {
                 try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, Files::isSymbolicLink)) {
                     for (Path entry : entries) {
-                        places.add(Files.exists(entry) ? entry.toRealPath() : Files.readSymbolicLink(entry));
+                        targets.add(Files.exists(entry) ? entry.toRealPath() : Files.readSymbolicLink(entry));
                     }
                 }
             }
         }
-        return places;
+        return targets;
     }
 
     /**
      * Returns true if the directory is a node's own data directory. This needs no agent configuration: the options of
      * the last start name the state directory, which identifies these exact files.
      */
-    private boolean isOfNode() throws IOException {
+    private boolean belongsToNode() throws IOException {
         Optional<Path> state = state();
         if (state.isEmpty()) {
             return false;
@@ -129,13 +129,13 @@ public final class CopiedData {
         return config.find() ? Optional.ofNullable(Path.of(config.group(1)).getParent()) : Optional.empty();
     }
 
-    private List<String> takeOff() throws IOException {
+    private List<String> removeFence() throws IOException {
         StandingFence fence = new StandingFence(copy);
         if (!fence.isMarked()) {
             return List.of(copy + " has no Quorate fence; nothing was changed");
         }
         List<String> done = new ArrayList<>();
-        List<String> slots = new SlotFiles(copy, DurableFiles.ownedBy(FileOwner.of(copy))).dropNodes();
+        List<String> slots = new SlotFiles(copy, DurableFiles.ownedBy(FileOwner.of(copy))).dropNodeSlots();
         if (!slots.isEmpty()) {
             done.add("dropped the replication slots that retained WAL for the cluster's nodes: " + String.join(", ", slots));
         }
@@ -146,7 +146,7 @@ public final class CopiedData {
         // These files belong to the original server, and PostgreSQL would mistake them for the copy's.
         Files.deleteIfExists(copy.resolve("postmaster.pid"));
         Files.deleteIfExists(copy.resolve(START_OPTIONS));
-        fence.removeForGood();
+        fence.removePermanently();
         done.add("removed the standing fence from " + copy + "; the next start accepts writes");
         done.add("for point-in-time recovery, or recovery to the latest state, set restore_command, the recovery target, archive_mode = off and" + " hot_standby = off in the copy's postgresql.conf, and create " + copy.resolve("recovery.signal") + " before starting it");
         return done;

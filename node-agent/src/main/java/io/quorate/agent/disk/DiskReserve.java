@@ -15,7 +15,7 @@ public final class DiskReserve {
     public static final String FILE = "disk-reserve";
 
     private static final Logger LOG = LoggerFactory.getLogger(DiskReserve.class);
-    private static final long LARGEST = 256L << 20;
+    private static final long MAX_SIZE = 256L << 20;
     private static final long FOR_STATE_FILES = 16L << 20;
 
     private final Path directory;
@@ -35,7 +35,7 @@ public final class DiskReserve {
      * @param home an existing directory on the same volume, which receives the file
      */
     public static DiskReserve forRaftLog(Path raftDirectory, Path home, long minFreeSpace) {
-        return new DiskReserve(raftDirectory, home, new ReservePolicy(Math.min(LARGEST, minFreeSpace), minFreeSpace));
+        return new DiskReserve(raftDirectory, home, new ReservePolicy(Math.min(MAX_SIZE, minFreeSpace), minFreeSpace));
     }
 
     /** Creates the reserve of a state directory that is not on the volume of the Raft log. */

@@ -57,7 +57,7 @@ public record Note(Epoch epoch, String rule, String what, List<String> facts, St
     }
 
     /** Returns an event for an operator request. */
-    public static Note asked(Epoch epoch, String what, String requestedBy) {
+    public static Note requested(Epoch epoch, String what, String requestedBy) {
         return new Note(epoch, "", what, List.of(), requestedBy);
     }
 }

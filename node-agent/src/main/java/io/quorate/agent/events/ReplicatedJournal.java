@@ -21,17 +21,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Appends events to the cluster's event log, in order, on the thread {@code journal}. While the Raft leader is
- * unreachable, up to {@link #LONGEST_QUEUE} events are queued, and the oldest are dropped beyond that.
+ * unreachable, up to {@link #MAX_QUEUE_SIZE} events are queued, and the oldest are dropped beyond that.
  */
 public final class ReplicatedJournal implements Journal, AutoCloseable {
-    static final int LONGEST_QUEUE = 200;
+    static final int MAX_QUEUE_SIZE = 200;
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedJournal.class);
     private static final Duration PROPOSAL_DEADLINE = Duration.ofSeconds(5);
     private static final Duration PAUSE = Duration.ofMillis(500);
-    private static final Duration GATHERING = Duration.ofMillis(100);
-    private static final Duration LONGEST_GATHERING = Duration.ofSeconds(1);
-    private static final Duration LONGEST_END = Duration.ofSeconds(1);
+    private static final Duration BATCH_DELAY = Duration.ofMillis(100);
+    private static final Duration MAX_BATCH_DELAY = Duration.ofSeconds(1);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
 
     private final NodeId self;
     private final ClusterLog log;
@@ -62,7 +62,7 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
 
     @Override
     public synchronized void note(Note note) {
-        if (waiting.size() == LONGEST_QUEUE) {
+        if (waiting.size() == MAX_QUEUE_SIZE) {
             waiting.removeFirst();
             dropped++;
         }
@@ -72,7 +72,7 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
                 shortened(note.rule()),
                 shortened(note.what().isEmpty() ? "?" : note.what()),
                 note.facts().stream()
-                        .limit(LoggedDecision.MOST_FACTS)
+                        .limit(LoggedDecision.MAX_FACTS)
                         .map(ReplicatedJournal::shortened)
                         .toList(),
                 shortened(note.requestedBy()),
@@ -81,21 +81,21 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
     }
 
     private static String shortened(String text) {
-        return text.length() <= LoggedDecision.LONGEST_TEXT
+        return text.length() <= LoggedDecision.MAX_TEXT_LENGTH
                 ? text
-                : text.substring(0, LoggedDecision.LONGEST_TEXT - 1) + "…";
+                : text.substring(0, LoggedDecision.MAX_TEXT_LENGTH - 1) + "…";
     }
 
     private void run() {
         try {
             while (awaitNotes()) {
-                giveWay();
-                forgetRecorded();
+                delayDuringPrimaryChange();
+                removeRecorded();
                 List<LoggedDecision> next = next();
                 if (next.isEmpty() || record(next)) {
-                    recorded(next);
+                    onRecorded(next);
                 } else {
-                    rest();
+                    pauseBeforeRetry();
                 }
             }
         } catch (InterruptedException closed) {
@@ -115,17 +115,17 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
      * Briefly delays the events while the primary is changing. Clients then wait for every Raft command, so events are
      * sent afterwards, in one batch.
      */
-    private synchronized void giveWay() throws InterruptedException {
+    private synchronized void delayDuringPrimaryChange() throws InterruptedException {
         long begin = System.nanoTime();
         boolean waits = !isClosing;
         while (waits) {
-            wait(GATHERING.toMillis());
+            wait(BATCH_DELAY.toMillis());
             ClusterState state = log.applied().state();
             waits = !isClosing
                     && (state.lease().isEmpty()
                             || state.established().isEmpty()
                             || state.switchover().isPresent())
-                    && System.nanoTime() - begin < LONGEST_GATHERING.toNanos();
+                    && System.nanoTime() - begin < MAX_BATCH_DELAY.toNanos();
         }
     }
 
@@ -137,7 +137,7 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
      * Removes queued events that are already in the event log, because a proposal with an unknown outcome may have been
      * applied.
      */
-    private synchronized void forgetRecorded() {
+    private synchronized void removeRecorded() {
         waiting.removeAll(log.applied().state().decisions().latest());
     }
 
@@ -147,7 +147,7 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
      */
     private boolean record(List<LoggedDecision> decisions) throws InterruptedException {
         DecisionLog known = log.applied().state().decisions();
-        if (!log.applied().state().isFounded()) {
+        if (!log.applied().state().isBootstrapped()) {
             return false;
         }
         try {
@@ -161,7 +161,7 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
         }
     }
 
-    private synchronized void recorded(List<LoggedDecision> decisions) {
+    private synchronized void onRecorded(List<LoggedDecision> decisions) {
         waiting.removeAll(decisions);
         if (dropped > 0) {
             LOG.atWarn()
@@ -173,7 +173,7 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
     }
 
     /** Pauses before a retry. If the journal is closed meanwhile, one more attempt is made immediately. */
-    private synchronized void rest() throws InterruptedException {
+    private synchronized void pauseBeforeRetry() throws InterruptedException {
         if (isClosing) {
             throw new InterruptedException("closed");
         }
@@ -192,8 +192,8 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
             notifyAll();
         }
         try {
-            thread.join(LONGEST_END.toMillis());
-        } catch (InterruptedException hurried) {
+            thread.join(STOP_TIMEOUT.toMillis());
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
         thread.interrupt();

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 public final class DeadlineFence implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DeadlineFence.class);
 
-    private static final Duration LONGEST_WAIT = Duration.ofMillis(50);
-    private static final Duration LONGEST_STOP = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
     private final LeaseClock lease;
     private final BootClock clock;
@@ -36,7 +36,7 @@ public final class DeadlineFence implements AutoCloseable {
     /** The number of consecutive failed attempts. Accessed only by the deadline thread. */
     private int failures;
 
-    /** Creates an instance without starting its thread, for callers that invoke {@link #look} themselves. */
+    /** Creates an instance without starting its thread, for callers that invoke {@link #check} themselves. */
     DeadlineFence(LeaseClock lease, BootClock clock, BooleanSupplier fence) {
         this.lease = lease;
         this.clock = clock;
@@ -72,7 +72,7 @@ public final class DeadlineFence implements AutoCloseable {
         isClosed = true;
         LockSupport.unpark(thread);
         try {
-            thread.join(LONGEST_STOP.toMillis());
+            thread.join(STOP_TIMEOUT.toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -81,19 +81,19 @@ public final class DeadlineFence implements AutoCloseable {
     private void watch() {
         while (!isClosed) {
             try {
-                look();
+                check();
             } catch (Throwable broken) {
                 // Catch everything, because this thread must never stop checking the deadline. The next check retries
                 // whatever failed.
-                reportBroken(broken);
+                reportException(broken);
             }
             // This thread is never interrupted on purpose, and an interrupt flag that stayed set would make it spin.
             Thread.interrupted();
-            LockSupport.parkNanos(untilNextLook().toNanos());
+            LockSupport.parkNanos(untilNextCheck().toNanos());
         }
     }
 
-    void look() {
+    void check() {
         Optional<Duration> deadline = lease.deadline();
         if (deadline.isEmpty() || deadline.get().equals(fenced) || !isPassed(deadline.get())) {
             return;
@@ -125,7 +125,7 @@ public final class DeadlineFence implements AutoCloseable {
     private boolean isPassed(Duration deadline) {
         try {
             return clock.now().compareTo(deadline) >= 0;
-        } catch (RuntimeException notKnown) {
+        } catch (RuntimeException unreadable) {
             return true;
         }
     }
@@ -133,13 +133,13 @@ public final class DeadlineFence implements AutoCloseable {
     /**
      * Returns the time until the next check: the polling interval, or the time until the deadline if that is shorter.
      */
-    private Duration untilNextLook() {
+    private Duration untilNextCheck() {
         return lease.remaining()
-                .filter(left -> left.compareTo(LONGEST_WAIT) < 0)
-                .orElse(LONGEST_WAIT);
+                .filter(left -> left.compareTo(POLL_INTERVAL) < 0)
+                .orElse(POLL_INTERVAL);
     }
 
-    private void reportBroken(Throwable broken) {
+    private void reportException(Throwable broken) {
         try {
             reportFailure("could not kill PostgreSQL after the lease deadline; retrying", broken);
         } catch (Throwable unloggable) {

@@ -18,7 +18,7 @@ import java.util.function.Predicate;
  *
  * <p>One process is enough to hold a lease, because each does the whole job. The second covers the case that the first
  * is killed while the agent cannot notice. A missing process is therefore restarted at once, by the agent
- * ({@link #complete}) or by the remaining process.
+ * ({@link #restartMissing}) or by the remaining process.
  *
  * <p>A guard treats an unreadable instruction as a deadline that has passed. So {@link #markNoLease} must be called
  * before a fenced start of PostgreSQL, and {@link #arm} before a promotion. A first {@link #ensureRunning} without an
@@ -31,11 +31,11 @@ import java.util.function.Predicate;
  * caller must then not assume that the instruction was delivered or that the guard is alive.
  */
 public final class Guard {
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final BootClock clock;
     private final GuardFiles files;
-    private final List<GuardSeat> seats;
+    private final List<GuardSlot> slots;
 
     /**
      * Creates a controller for guards without real-time priority.
@@ -65,8 +65,8 @@ public final class Guard {
         Path lease = leaseDirectory.toAbsolutePath().normalize();
         this.clock = clock;
         this.files = new GuardFiles(lease, boot);
-        this.seats = GuardProgram.SEATS.stream()
-                .map(name -> new GuardSeat(name, program, data, lease, clock, files))
+        this.slots = GuardProgram.SLOTS.stream()
+                .map(name -> new GuardSlot(name, program, data, lease, clock, files))
                 .toList();
     }
 
@@ -81,11 +81,11 @@ public final class Guard {
             return true;
         }
         files.createDirectory();
-        if (files.order().equals(Optional.of(GuardFiles.STOP))) {
+        if (files.instruction().equals(Optional.of(GuardFiles.STOP))) {
             // A clean shutdown left this instruction behind, and a new guard that read it would exit immediately.
             markNoLease();
         }
-        seats.stream().filter(Predicate.not(GuardSeat::isAtWork)).forEach(GuardSeat::start);
+        slots.stream().filter(Predicate.not(GuardSlot::isRunnable)).forEach(GuardSlot::start);
         awaitFirstRounds();
         return isAlive();
     }
@@ -96,16 +96,16 @@ public final class Guard {
      *
      * @return true if a guard was missing
      */
-    public synchronized boolean complete() {
-        if (seats.stream().allMatch(GuardSeat::isAlive) || !isAlive() || !isOrderAhead()) {
+    public synchronized boolean restartMissing() {
+        if (slots.stream().allMatch(GuardSlot::isAlive) || !isAlive() || !isSafeToStartGuard()) {
             return false;
         }
-        List<GuardSeat> missing = seats.stream()
-                .filter(Predicate.not(GuardSeat::isAlive))
-                .filter(Predicate.not(GuardSeat::isStarting))
-                .filter(Predicate.not(GuardSeat::isAtWork))
+        List<GuardSlot> missing = slots.stream()
+                .filter(Predicate.not(GuardSlot::isAlive))
+                .filter(Predicate.not(GuardSlot::isStarting))
+                .filter(Predicate.not(GuardSlot::isRunnable))
                 .toList();
-        missing.forEach(GuardSeat::start);
+        missing.forEach(GuardSlot::start);
         return !missing.isEmpty();
     }
 
@@ -114,21 +114,21 @@ public final class Guard {
      * for the new guard.
      */
     public synchronized void replaceOutdated() {
-        seats.stream()
-                .filter(GuardSeat::isOutdated)
+        slots.stream()
+                .filter(GuardSlot::isOutdated)
                 .findFirst()
-                .filter(seat -> seats.stream().allMatch(GuardSeat::isAlive) && isOrderAhead())
-                .ifPresent(GuardSeat::replace);
+                .filter(slot -> slots.stream().allMatch(GuardSlot::isAlive) && isSafeToStartGuard())
+                .ifPresent(GuardSlot::replace);
     }
 
     /** Returns the process IDs of the guards that exist. */
     List<Long> pids() {
-        return seats.stream().flatMap(seat -> seat.livingGuard().stream()).toList();
+        return slots.stream().flatMap(slot -> slot.liveGuardPid().stream()).toList();
     }
 
     /** Returns the latest measurement of each guard. */
     List<FenceDelay> delays() {
-        return seats.stream().flatMap(seat -> seat.lastDelay().stream()).toList();
+        return slots.stream().flatMap(slot -> slot.lastDelay().stream()).toList();
     }
 
     /**
@@ -136,12 +136,12 @@ public final class Guard {
      * completed a round. Reads a few small files.
      */
     public boolean isAlive() {
-        return seats.stream().anyMatch(GuardSeat::isAlive);
+        return slots.stream().anyMatch(GuardSlot::isAlive);
     }
 
     /** Returns how many of the two guards are working; see {@link #isAlive}. */
     public int countWorking() {
-        return (int) seats.stream().filter(GuardSeat::isAlive).count();
+        return (int) slots.stream().filter(GuardSlot::isAlive).count();
     }
 
     /**
@@ -150,18 +150,18 @@ public final class Guard {
      * extended.
      */
     public synchronized void arm(Duration deadlineBootTime) {
-        files.writeOrder(GuardFiles.valueOf(deadlineBootTime));
+        files.writeInstruction(GuardFiles.valueOf(deadlineBootTime));
     }
 
     /** Instructs the guard to do nothing, because no lease is held and PostgreSQL is stopped or fenced. */
     public synchronized void markNoLease() {
         files.createDirectory();
-        files.writeOrder(GuardFiles.NO_LEASE);
+        files.writeInstruction(GuardFiles.NO_LEASE);
     }
 
     /** Instructs the guard to do nothing for as long as the cluster is paused. */
     public synchronized void markPaused() {
-        files.writeOrder(GuardFiles.PAUSED);
+        files.writeInstruction(GuardFiles.PAUSED);
     }
 
     /**
@@ -169,12 +169,12 @@ public final class Guard {
      * writable is running.
      */
     public synchronized void dismiss() {
-        files.writeOrder(GuardFiles.STOP);
+        files.writeInstruction(GuardFiles.STOP);
     }
 
     /** Returns true if at least one guard process exists, whether or not it is working. */
-    public boolean isThere() {
-        return seats.stream().anyMatch(GuardSeat::isThere);
+    public boolean exists() {
+        return slots.stream().anyMatch(GuardSlot::exists);
     }
 
     /**
@@ -182,22 +182,22 @@ public final class Guard {
      *
      * @return false if a guard is still running
      */
-    public synchronized boolean leave(Duration limit) {
-        if (files.haveDirectory()) {
+    public synchronized boolean stopAndWait(Duration limit) {
+        if (files.directoryExists()) {
             dismiss();
         }
-        if (!awaitNone(limit)) {
-            seats.forEach(GuardSeat::kill);
+        if (!awaitExit(limit)) {
+            slots.forEach(GuardSlot::kill);
         }
-        return awaitNone(limit);
+        return awaitExit(limit);
     }
 
-    private boolean awaitNone(Duration limit) {
+    private boolean awaitExit(Duration limit) {
         long start = System.nanoTime();
-        while (isThere() && System.nanoTime() - start < limit.toNanos()) {
-            LockSupport.parkNanos(LOOK_NANOS);
+        while (exists() && System.nanoTime() - start < limit.toNanos()) {
+            LockSupport.parkNanos(POLL_NANOS);
         }
-        return !isThere();
+        return !exists();
     }
 
     /**
@@ -209,24 +209,24 @@ public final class Guard {
     }
 
     /** Returns the last instruction in the format of guard.sh, or empty if none was written during this boot. */
-    Optional<String> order() {
-        return files.order();
+    Optional<String> instruction() {
+        return files.instruction();
     }
 
     /** Returns true if a guard that started now would have no reason to kill PostgreSQL. */
-    private boolean isOrderAhead() {
-        boolean isRest = files.order()
-                .filter(order -> order.equals(GuardFiles.NO_LEASE) || order.equals(GuardFiles.PAUSED))
+    private boolean isSafeToStartGuard() {
+        boolean isIdle = files.instruction()
+                .filter(instruction -> instruction.equals(GuardFiles.NO_LEASE) || instruction.equals(GuardFiles.PAUSED))
                 .isPresent();
-        return isRest
+        return isIdle
                 || files.deadline()
                         .filter(deadline -> clock.now().compareTo(deadline) < 0)
                         .isPresent();
     }
 
     private void awaitFirstRounds() {
-        while (seats.stream().anyMatch(seat -> seat.isStarting() && !seat.isAlive())) {
-            LockSupport.parkNanos(LOOK_NANOS);
+        while (slots.stream().anyMatch(slot -> slot.isStarting() && !slot.isAlive())) {
+            LockSupport.parkNanos(POLL_NANOS);
         }
     }
 }

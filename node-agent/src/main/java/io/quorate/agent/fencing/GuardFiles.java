@@ -25,7 +25,7 @@ final class GuardFiles {
 
     private static final long MILLIS_PER_TICK = 10;
 
-    private static final int MOST_DIGITS = 15;
+    private static final int MAX_DIGITS = 15;
     private static final int DELAY_FIELDS = 3;
 
     private final Path directory;
@@ -46,7 +46,7 @@ final class GuardFiles {
     }
 
     /** Returns true if the lease directory exists. Guards exit when it is missing. */
-    boolean haveDirectory() {
+    boolean directoryExists() {
         return Files.isDirectory(directory);
     }
 
@@ -61,7 +61,7 @@ final class GuardFiles {
      * Replaces the guard's instruction atomically. The guard reads either the old or the new line, and always the new
      * one after this method returns.
      */
-    void writeOrder(String value) {
+    void writeInstruction(String value) {
         Path next = directory.resolve("deadline.next");
         try {
             Files.writeString(next, boot + " " + value + "\n", StandardCharsets.US_ASCII);
@@ -76,7 +76,7 @@ final class GuardFiles {
     }
 
     /** Returns the guard's instruction, or empty if there is none or it was written during another boot. */
-    Optional<String> order() {
+    Optional<String> instruction() {
         String prefix = boot + " ";
         return read("deadline")
                 .filter(line -> line.startsWith(prefix))
@@ -84,12 +84,12 @@ final class GuardFiles {
     }
 
     Optional<Duration> deadline() {
-        return order().flatMap(GuardFiles::number).map(ticks -> Duration.ofMillis(ticks * MILLIS_PER_TICK));
+        return instruction().flatMap(GuardFiles::number).map(ticks -> Duration.ofMillis(ticks * MILLIS_PER_TICK));
     }
 
     /** Returns the process ID of the guard that most recently occupied this slot. */
-    Optional<Long> guardPid(String seat) {
-        return read("guard." + seat + ".pid")
+    Optional<Long> guardPid(String slot) {
+        return read("guard." + slot + ".pid")
                 .flatMap(text -> text.lines().findFirst())
                 .flatMap(GuardFiles::number);
     }
@@ -98,9 +98,9 @@ final class GuardFiles {
      * Returns the boot time of the last round of the guard with this pid, or empty if it has completed none in this
      * slot.
      */
-    Optional<Duration> lastRound(String seat, long pid) {
+    Optional<Duration> lastRound(String slot, long pid) {
         String prefix = pid + " ";
-        return read(aliveFile(seat))
+        return read(aliveFile(slot))
                 .flatMap(text -> text.lines().findFirst())
                 .filter(line -> line.startsWith(prefix))
                 .flatMap(line -> number(line.substring(prefix.length())))
@@ -108,8 +108,8 @@ final class GuardFiles {
     }
 
     /** Returns the last measurement of the guard with this pid. A guard of an earlier version reports none. */
-    Optional<FenceDelay> lastDelay(String seat, long pid) {
-        List<Long> fields = read("guard." + seat + ".delay")
+    Optional<FenceDelay> lastDelay(String slot, long pid) {
+        List<Long> fields = read("guard." + slot + ".delay")
                 .flatMap(text -> text.lines().findFirst())
                 .stream()
                 .flatMap(line -> Stream.of(line.split(" ", -1)))
@@ -126,21 +126,21 @@ final class GuardFiles {
      * Deletes the heartbeat file of this slot, so that a guard from an earlier boot is not mistaken for a new guard
      * with the same pid.
      */
-    void forgetLastRound(String seat) {
+    void deleteLastRound(String slot) {
         try {
-            Files.deleteIfExists(directory.resolve(aliveFile(seat)));
+            Files.deleteIfExists(directory.resolve(aliveFile(slot)));
         } catch (IOException e) {
-            throw new UncheckedIOException("could not remove file " + aliveFile(seat) + " in directory " + directory, e);
+            throw new UncheckedIOException("could not remove file " + aliveFile(slot) + " in directory " + directory, e);
         }
     }
 
-    private static String aliveFile(String seat) {
-        return "guard." + seat + ".alive";
+    private static String aliveFile(String slot) {
+        return "guard." + slot + ".alive";
     }
 
     private static Optional<Long> number(String text) {
         boolean isNumber = !text.isEmpty()
-                && text.length() <= MOST_DIGITS
+                && text.length() <= MAX_DIGITS
                 && text.chars().allMatch(digit -> digit >= '0' && digit <= '9');
         return isNumber ? Optional.of(Long.valueOf(text)) : Optional.empty();
     }

@@ -11,10 +11,10 @@ import java.util.Optional;
 
 /** Starts the program {@code guard.sh} and recognizes its running processes. */
 final class GuardProgram {
-    static final List<String> SEATS = List.of("1", "2");
+    static final List<String> SLOTS = List.of("1", "2");
 
     private static final String NAME = "guard.sh";
-    private static final int OWN = 3;
+    private static final int ARGUMENT_COUNT = 3;
 
     private final Path script;
     private final List<String> realTimePrefix;
@@ -46,10 +46,10 @@ final class GuardProgram {
     }
 
     /** Starts a guard in a new session. The returned process has the pid of the guard. */
-    Process start(Path dataDirectory, Path leaseDirectory, String seat) {
+    Process start(Path dataDirectory, Path leaseDirectory, String slot) {
         List<String> command = new ArrayList<>(realTimePrefix);
         command.addAll(
-                List.of("setsid", "sh", script.toString(), dataDirectory.toString(), leaseDirectory.toString(), seat));
+                List.of("setsid", "sh", script.toString(), dataDirectory.toString(), leaseDirectory.toString(), slot));
         ProcessBuilder builder = new ProcessBuilder(command);
         Map<String, String> environment = builder.environment();
         environment.clear();
@@ -67,8 +67,8 @@ final class GuardProgram {
         }
     }
 
-    static boolean isRunBy(List<String> arguments, Path dataDirectory, Path leaseDirectory, String seat) {
-        return ownOf(arguments).equals(List.of(dataDirectory.toString(), leaseDirectory.toString(), seat));
+    static boolean matchesArguments(List<String> arguments, Path dataDirectory, Path leaseDirectory, String slot) {
+        return scriptArguments(arguments).equals(List.of(dataDirectory.toString(), leaseDirectory.toString(), slot));
     }
 
     /**
@@ -76,8 +76,8 @@ final class GuardProgram {
      * for any other process, including a guard that runs for a measurement.
      */
     static Optional<Path> leaseDirectoryOf(List<String> arguments, Path dataDirectory) {
-        List<String> own = ownOf(arguments);
-        return own.size() == OWN && own.get(0).equals(dataDirectory.toString()) && SEATS.contains(own.get(2))
+        List<String> own = scriptArguments(arguments);
+        return own.size() == ARGUMENT_COUNT && own.get(0).equals(dataDirectory.toString()) && SLOTS.contains(own.get(2))
                 ? Optional.of(Path.of(own.get(1)))
                 : Optional.empty();
     }
@@ -86,10 +86,10 @@ final class GuardProgram {
      * Returns the arguments of the script: data directory, lease directory and slot. The script is found by name,
      * because the shell precedes it and an earlier version may have installed it elsewhere.
      */
-    private static List<String> ownOf(List<String> arguments) {
+    private static List<String> scriptArguments(List<String> arguments) {
         for (int i = 0; i < arguments.size(); i++) {
             if (arguments.get(i).endsWith(NAME) && Path.of(arguments.get(i)).endsWith(NAME)) {
-                return arguments.subList(i + 1, Math.min(arguments.size(), i + 1 + OWN));
+                return arguments.subList(i + 1, Math.min(arguments.size(), i + 1 + ARGUMENT_COUNT));
             }
         }
         return List.of();

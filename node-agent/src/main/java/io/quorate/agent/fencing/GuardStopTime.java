@@ -12,9 +12,9 @@ import java.util.stream.Stream;
  * @param floor the minimum stop time to assume, however fast the measurements were
  * @param runs the durations of the most recent test runs, oldest first; empty until the first measurement has finished
  * @param failure why the last measurement failed; empty if it succeeded
- * @param ofServer the estimate for the running server, see {@link ServerStopTime}; the measurements use dummy processes
+ * @param serverEstimate the estimate for the running server, see {@link ServerStopTime}; the measurements use dummy processes
  */
-public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String> failure, Duration ofServer) {
+public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String> failure, Duration serverEstimate) {
     /**
      * Keeps the last three measurements of three runs each, so that a brief load peak does not affect the result
      * permanently.
@@ -26,7 +26,7 @@ public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String
      * process must release shared memory and files, and may first have to finish work in the kernel. Also, no
      * measurement captures the worst case.
      */
-    private static final int CAUTION = 2;
+    private static final int SAFETY_FACTOR = 2;
 
     public GuardStopTime {
         runs = List.copyOf(runs);
@@ -38,18 +38,18 @@ public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String
     }
 
     /** Returns the initial value, before any measurement. */
-    public static GuardStopTime untried(Duration floor) {
+    public static GuardStopTime unmeasured(Duration floor) {
         return new GuardStopTime(floor, List.of(), Optional.empty());
     }
 
-    GuardStopTime afterTrial(List<Duration> newRuns) {
+    GuardStopTime afterMeasurement(List<Duration> newRuns) {
         List<Duration> all = Stream.concat(runs.stream(), newRuns.stream()).toList();
         List<Duration> kept = all.subList(Math.max(0, all.size() - KEPT_RUNS), all.size());
-        return new GuardStopTime(floor, kept, Optional.empty(), ofServer);
+        return new GuardStopTime(floor, kept, Optional.empty(), serverEstimate);
     }
 
     GuardStopTime afterFailure(String reason) {
-        return new GuardStopTime(floor, runs, Optional.of(reason), ofServer);
+        return new GuardStopTime(floor, runs, Optional.of(reason), serverEstimate);
     }
 
     /** Returns a copy with the given estimate for the running server. */
@@ -57,7 +57,7 @@ public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String
         return new GuardStopTime(floor, runs, failure, estimate);
     }
 
-    public boolean isTried() {
+    public boolean isMeasured() {
         return !runs.isEmpty();
     }
 
@@ -67,9 +67,9 @@ public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String
     }
 
     /** Returns the stop time that the lease calculation assumes: twice the slowest run, and at least the floor. */
-    public Duration counted() {
-        return worst().map(run -> Duration.ofNanos(CAUTION * run.toNanos()))
-                .filter(cautious -> cautious.compareTo(floor) > 0)
+    public Duration assumed() {
+        return worst().map(run -> Duration.ofNanos(SAFETY_FACTOR * run.toNanos()))
+                .filter(padded -> padded.compareTo(floor) > 0)
                 .orElse(floor);
     }
 }

@@ -118,7 +118,7 @@ public final class LeaseClock {
      * Returns true if the renewal belongs to the lease that is currently held, so that applying it would extend the
      * lease.
      */
-    public boolean isOf(SentAt sentAt) {
+    public boolean belongsToCurrentLease(SentAt sentAt) {
         Tenure held = current.get();
         return held != null && held.identity == sentAt.tenure();
     }
@@ -146,7 +146,7 @@ public final class LeaseClock {
         try {
             Duration left = until.get().minus(clock.now());
             return left.isNegative() || left.isZero() ? Optional.empty() : Optional.of(left);
-        } catch (UncheckedIOException notKnown) {
+        } catch (UncheckedIOException unreadable) {
             return Optional.empty();
         }
     }

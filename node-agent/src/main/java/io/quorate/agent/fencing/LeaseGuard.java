@@ -29,7 +29,7 @@ public interface LeaseGuard {
      *
      * @return the state that {@link #view} would return, from the same check
      */
-    GuardView complete();
+    GuardView restartMissing();
 
     /**
      * Sets the deadline, in boot time. The deadline is in effect when this method returns.

@@ -19,7 +19,7 @@ public final class LeaseMargin {
     private static final int KEPT_ROUND_TRIPS = 100;
 
     /** Bounds how much longer a failover can take because of {@link #extension}. */
-    private static final Duration LONGEST_EXTENSION = Duration.ofMinutes(1);
+    private static final Duration MAX_EXTENSION = Duration.ofMinutes(1);
 
     private static final long NANOS_PER_SECOND = 1_000_000_000;
     private static final int MILLION = 1_000_000;
@@ -30,13 +30,13 @@ public final class LeaseMargin {
     private volatile List<Duration> roundTrips = List.of();
 
     /** Caches the last report, which is requested several times in every loop iteration. */
-    private volatile Optional<Reported> reported = Optional.empty();
+    private volatile Optional<CachedReport> reported = Optional.empty();
 
-    private record Reported(
+    private record CachedReport(
             ClusterSettings settings, GuardStopTime stopTime, List<Duration> roundTrips, LeaseReport report) {
         @SuppressWarnings(
                 "ReferenceEquality") // The compared values are immutable, and comparing their contents would cost as much as the cache saves.
-        boolean isOf(ClusterSettings otherSettings, GuardStopTime otherTime, List<Duration> otherTrips) {
+        boolean matches(ClusterSettings otherSettings, GuardStopTime otherTime, List<Duration> otherTrips) {
             return roundTrips == otherTrips && stopTime.equals(otherTime) && settings.equals(otherSettings);
         }
     }
@@ -55,7 +55,7 @@ public final class LeaseMargin {
      * measurement, so a renewal never waits for one, and an adopted deadline stays unchanged.
      */
     public Duration effective(Duration duration, Duration recorded) {
-        Duration needed = LeaseArithmetic.leastMargin(duration, stopTime.get().counted());
+        Duration needed = LeaseArithmetic.minimumMargin(duration, stopTime.get().assumed());
         return needed.compareTo(recorded) > 0 ? needed : recorded;
     }
 
@@ -66,16 +66,16 @@ public final class LeaseMargin {
      */
     public Duration extension(ClusterSettings settings) {
         Duration usual = settings.leaseDuration();
-        Duration needed = LeaseArithmetic.leastMargin(
-                usual.plus(LONGEST_EXTENSION), stopTime.get().ofServer());
+        Duration needed = LeaseArithmetic.minimumMargin(
+                usual.plus(MAX_EXTENSION), stopTime.get().serverEstimate());
         Duration missing = needed.minus(effective(usual, settings.leaseMargin()));
         if (missing.isNegative()
-                || stopTime.get().ofServer().compareTo(stopTime.get().counted()) <= 0) {
+                || stopTime.get().serverEstimate().compareTo(stopTime.get().assumed()) <= 0) {
             return Duration.ZERO;
         }
         Duration rounded =
                 Duration.ofSeconds(missing.plusNanos(NANOS_PER_SECOND - 1).toSeconds());
-        return rounded.compareTo(LONGEST_EXTENSION) < 0 ? rounded : LONGEST_EXTENSION;
+        return rounded.compareTo(MAX_EXTENSION) < 0 ? rounded : MAX_EXTENSION;
     }
 
     /** Returns the margin for a renewal of this duration. It includes the extension as far as the duration does. */
@@ -92,21 +92,21 @@ public final class LeaseMargin {
      */
     public Optional<String> notElectableReason(ClusterSettings settings) {
         GuardStopTime known = stopTime.get();
-        if (!known.isTried()) {
+        if (!known.isMeasured()) {
             return Optional.of(known.failure()
                     .map(reason -> "its guard " + LegacyText.NOT_TESTED + reason)
                     .orElse("the guard's stop time has not been measured yet"));
         }
         Duration margin = effective(settings.leaseDuration(), settings.leaseMargin());
-        Duration least = LeaseArithmetic.leastDuration(margin, settings.renewalInterval());
+        Duration least = LeaseArithmetic.minimumDuration(margin, settings.renewalInterval());
         if (settings.leaseDuration().compareTo(least) >= 0) {
             return Optional.empty();
         }
-        return Optional.of("the guard needs up to " + known.counted().toMillis() + " ms to kill PostgreSQL, which requires a lease duration of " + least.toMillis() + " ms instead of " + settings.leaseDuration().toMillis() + " ms");
+        return Optional.of("the guard needs up to " + known.assumed().toMillis() + " ms to kill PostgreSQL, which requires a lease duration of " + least.toMillis() + " ms instead of " + settings.leaseDuration().toMillis() + " ms");
     }
 
     /** Records the time from sending a renewal until it was applied. Only one thread may call this method. */
-    public void renewed(Duration roundTrip) {
+    public void recordRoundTrip(Duration roundTrip) {
         List<Duration> before = roundTrips;
         int surplus = Math.max(0, before.size() + 1 - KEPT_ROUND_TRIPS);
         roundTrips = Stream.concat(before.stream().skip(surplus), Stream.of(roundTrip))
@@ -117,12 +117,12 @@ public final class LeaseMargin {
     public LeaseReport report(ClusterSettings settings) {
         GuardStopTime known = stopTime.get();
         List<Duration> trips = roundTrips;
-        Optional<Reported> last = reported.filter(before -> before.isOf(settings, known, trips));
+        Optional<CachedReport> last = reported.filter(before -> before.matches(settings, known, trips));
         if (last.isPresent()) {
             return last.get().report();
         }
         LeaseReport report = report(settings, known, trips);
-        reported = Optional.of(new Reported(settings, known, trips, report));
+        reported = Optional.of(new CachedReport(settings, known, trips, report));
         return report;
     }
 
@@ -130,11 +130,11 @@ public final class LeaseMargin {
         Duration margin = effective(settings.leaseDuration(), settings.leaseMargin());
         return new LeaseReport(
                 margin.plus(extension(settings)),
-                Collections.max(List.of(known.counted(), known.ofServer())),
+                Collections.max(List.of(known.assumed(), known.serverEstimate())),
                 known.floor(),
                 known.worst(),
                 known.runs().size(),
-                LeaseArithmetic.leastDuration(margin, settings.renewalInterval()),
+                LeaseArithmetic.minimumDuration(margin, settings.renewalInterval()),
                 trips.isEmpty() ? Optional.empty() : Optional.of(trips.get(trips.size() - 1)),
                 trips.stream().max(Duration::compareTo),
                 (int) Math.round(LeaseArithmetic.DRIFT_BOUND * MILLION),

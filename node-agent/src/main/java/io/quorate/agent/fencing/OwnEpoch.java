@@ -14,7 +14,7 @@ public final class OwnEpoch {
     private final NodeId self;
     private final LeaseClock clock;
     private Optional<Epoch> known = Optional.empty();
-    private boolean hasLooked;
+    private boolean hasChecked;
 
     public OwnEpoch(NodeId self, LeaseClock clock) {
         this.self = self;
@@ -30,10 +30,10 @@ public final class OwnEpoch {
     public boolean hasChanged(ClusterState state) {
         Optional<Epoch> own =
                 state.lease().filter(lease -> lease.holder().equals(self)).map(Lease::epoch);
-        if (hasLooked && own.equals(known)) {
+        if (hasChecked && own.equals(known)) {
             return false;
         }
-        hasLooked = true;
+        hasChecked = true;
         known.ifPresent(clock::end);
         known = own;
         if (state.lease().filter(Lease::isRenewed).isEmpty() || own.isEmpty()) {

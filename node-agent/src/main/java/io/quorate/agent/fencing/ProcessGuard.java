@@ -25,21 +25,21 @@ public final class ProcessGuard implements LeaseGuard {
     public GuardView view() {
         try {
             return view(guard.isAlive());
-        } catch (UncheckedIOException notKnown) {
+        } catch (UncheckedIOException unreadable) {
             return GuardView.DEAD;
         }
     }
 
     private GuardView view(boolean isAlive) {
-        return isAlive ? view(guard.order().orElse("")) : GuardView.DEAD;
+        return isAlive ? view(guard.instruction().orElse("")) : GuardView.DEAD;
     }
 
     /**
      * Maps an instruction to the state of the guard. A missing instruction counts as a deadline that has passed, until
      * the agent writes another one.
      */
-    private static GuardView view(String order) {
-        return switch (order) {
+    private static GuardView view(String instruction) {
+        return switch (instruction) {
             case GuardFiles.NO_LEASE -> GuardView.IDLE;
             case GuardFiles.PAUSED -> GuardView.PAUSED;
             default -> GuardView.ARMED;
@@ -61,21 +61,21 @@ public final class ProcessGuard implements LeaseGuard {
     }
 
     @Override
-    public GuardView complete() {
+    public GuardView restartMissing() {
         try {
             int working = guard.countWorking();
             if (working == 1) {
-                putBack();
+                restartMissingGuard();
             }
             return view(working > 0);
-        } catch (UncheckedIOException notKnown) {
+        } catch (UncheckedIOException unreadable) {
             return GuardView.DEAD;
         }
     }
 
-    private void putBack() {
+    private void restartMissingGuard() {
         boolean unused = attempted(() -> {
-            if (guard.complete()) {
+            if (guard.restartMissing()) {
                 LOG.atWarn().log("restarted a guard process: one of the two was missing");
             }
             return true;
@@ -118,7 +118,7 @@ public final class ProcessGuard implements LeaseGuard {
     public Optional<Duration> armedUntil() {
         try {
             return guard.isAlive() ? guard.isArmedUntil() : Optional.empty();
-        } catch (UncheckedIOException notKnown) {
+        } catch (UncheckedIOException unreadable) {
             return Optional.empty();
         }
     }

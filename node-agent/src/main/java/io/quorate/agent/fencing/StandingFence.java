@@ -38,7 +38,7 @@ public final class StandingFence {
     }
 
     /** Returns true if both fence directories exist. */
-    public boolean stands() {
+    public boolean isRaised() {
         return isDirectory(STANDBY) && isDirectory(RECOVERY);
     }
 
@@ -65,7 +65,7 @@ public final class StandingFence {
     /**
      * Returns true if neither signal file exists, so the data directory is not set up for standby mode or for recovery.
      */
-    public boolean isPlaceFree() {
+    public boolean hasNoSignalFiles() {
         return Files.notExists(data.resolve(STANDBY), LinkOption.NOFOLLOW_LINKS)
                 && Files.notExists(data.resolve(RECOVERY), LinkOption.NOFOLLOW_LINKS);
     }
@@ -74,7 +74,7 @@ public final class StandingFence {
      * Returns true if {@code standby.signal} is missing, normally because a promotion has removed the file of a lowered
      * fence.
      */
-    public boolean isPassed() {
+    public boolean isStandbySignalRemoved() {
         return Files.notExists(data.resolve(STANDBY), LinkOption.NOFOLLOW_LINKS);
     }
 
@@ -90,7 +90,7 @@ public final class StandingFence {
      * Calls {@link #restore} only if the directory contains a database cluster. Any other directory may be the empty
      * target of a clone.
      */
-    public void restoreWhereData() throws IOException {
+    public void restoreIfInitialized() throws IOException {
         if (Files.exists(data.resolve("PG_VERSION"))) {
             restore();
         }
@@ -103,7 +103,7 @@ public final class StandingFence {
         Path signal = data.resolve(STANDBY);
         Files.deleteIfExists(signal);
         Files.createFile(signal);
-        owner.give(signal);
+        owner.assignTo(signal);
         sync();
     }
 
@@ -120,7 +120,7 @@ public final class StandingFence {
      * Removes the fence permanently, so that the server starts writable without Quorate. This is used only to detach a
      * data directory. The second deletion completes the detachment, and every start fails until then.
      */
-    public synchronized void removeForGood() throws IOException {
+    public synchronized void removePermanently() throws IOException {
         Files.deleteIfExists(data.resolve(STANDBY));
         Files.deleteIfExists(data.resolve(RECOVERY));
         sync();
@@ -133,7 +133,7 @@ public final class StandingFence {
             try {
                 Files.deleteIfExists(path);
                 Files.createDirectory(path);
-                owner.give(path);
+                owner.assignTo(path);
             } catch (FileAlreadyExistsException | NoSuchFileException e) {
                 if (attempt >= 3) {
                     throw e;

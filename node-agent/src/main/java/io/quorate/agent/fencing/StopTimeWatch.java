@@ -20,16 +20,16 @@ import org.slf4j.LoggerFactory;
 public final class StopTimeWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StopTimeWatch.class);
     private static final Duration PAUSE = Duration.ofMinutes(10);
-    private static final Duration PAUSE_IN_DOUBT = Duration.ofSeconds(10);
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(10);
 
-    private final Trial trial;
+    private final Measurement measurement;
     private final Thread thread;
     private final CountDownLatch first = new CountDownLatch(1);
     private volatile GuardStopTime current;
     private volatile Duration firstDelay = Duration.ZERO;
 
     /** Performs one measurement, and throws an exception if it produces no result. */
-    interface Trial {
+    interface Measurement {
         List<Duration> run() throws IOException, InterruptedException;
     }
 
@@ -46,7 +46,7 @@ public final class StopTimeWatch implements AutoCloseable {
             BootId boot,
             Duration floor) {
         this(
-                new StopTimeTrial(
+                new StopTimeMeasurement(
                         new GuardProgram(script, realTimePrefix),
                         leaseDirectory.toAbsolutePath().normalize().resolve("trial"),
                         clock,
@@ -54,9 +54,9 @@ public final class StopTimeWatch implements AutoCloseable {
                 floor);
     }
 
-    StopTimeWatch(Trial trial, Duration floor) {
-        this.trial = trial;
-        this.current = GuardStopTime.untried(floor);
+    StopTimeWatch(Measurement measurement, Duration floor) {
+        this.measurement = measurement;
+        this.current = GuardStopTime.unmeasured(floor);
         this.thread = new Thread(this::watch, "guard-trial");
         thread.setDaemon(true);
     }
@@ -73,8 +73,8 @@ public final class StopTimeWatch implements AutoCloseable {
     }
 
     /** Waits until the first measurement has finished, successfully or not, or until the timeout expires. */
-    public void awaitFirst(Duration longest) throws InterruptedException {
-        boolean unused = first.await(longest.toMillis(), TimeUnit.MILLISECONDS);
+    public void awaitFirst(Duration timeout) throws InterruptedException {
+        boolean unused = first.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Stops measuring. Does not wait for a measurement in progress, which finishes on its own. */
@@ -87,18 +87,18 @@ public final class StopTimeWatch implements AutoCloseable {
         try {
             Thread.sleep(firstDelay.toMillis());
             while (!Thread.currentThread().isInterrupted()) {
-                Thread.sleep(pauseAfter(look()).toMillis());
+                Thread.sleep(pauseAfter(measure()).toMillis());
             }
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private GuardStopTime look() throws InterruptedException {
+    private GuardStopTime measure() throws InterruptedException {
         GuardStopTime before = current;
         try {
-            current = before.afterTrial(trial.run());
-            tell(before, current);
+            current = before.afterMeasurement(measurement.run());
+            logIfChanged(before, current);
         } catch (IOException | RuntimeException failed) {
             current = before.afterFailure(Objects.requireNonNullElse(failed.getMessage(), failed.toString()));
             if (!before.failure().equals(current.failure())) {
@@ -110,16 +110,16 @@ public final class StopTimeWatch implements AutoCloseable {
     }
 
     static Duration pauseAfter(GuardStopTime known) {
-        boolean isInDoubt = known.failure().isPresent() || known.counted().compareTo(known.floor()) > 0;
-        return isInDoubt ? PAUSE_IN_DOUBT : PAUSE;
+        boolean needsRetry = known.failure().isPresent() || known.assumed().compareTo(known.floor()) > 0;
+        return needsRetry ? RETRY_PAUSE : PAUSE;
     }
 
     /** Logs the first result, and every result that changes the assumed stop time. */
-    private static void tell(GuardStopTime before, GuardStopTime now) {
-        if (!before.isTried() || !before.counted().equals(now.counted())) {
+    private static void logIfChanged(GuardStopTime before, GuardStopTime now) {
+        if (!before.isMeasured() || !before.assumed().equals(now.assumed())) {
             LOG.atInfo()
                     .addKeyValue("runs", now.runs())
-                    .addKeyValue("counted", now.counted())
+                    .addKeyValue("counted", now.assumed())
                     .log("measured how long the guard needs to kill PostgreSQL after a deadline");
         }
     }

@@ -75,7 +75,7 @@ public final class HealthMonitor implements AutoCloseable {
 
     private void tick() {
         ClusterState state = views.get().state();
-        server.ifPresent(health -> health.poll(state.isFounded() && !state.isInMaintenance(self)));
+        server.ifPresent(health -> health.poll(state.isBootstrapped() && !state.isInMaintenance(self)));
         ClusterView view = views.get();
         view.fresh(self).flatMap(status -> status.remarks().health()).ifPresent(report -> logChanges(report.issues()));
         switchOverIfDue(view);

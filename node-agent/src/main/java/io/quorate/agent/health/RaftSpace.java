@@ -128,7 +128,7 @@ public final class RaftSpace implements AutoCloseable {
                 && found.isDownToAgentShare()
                 && config.postgres().isPresent()) {
             hasStoppedServer = true;
-            boolean isGone = loop.endServer();
+            boolean isGone = loop.killServer();
             LOG.atError()
                     .addKeyValue("gone", isGone)
                     .log("killed PostgreSQL to protect the Raft log: {}", found.describe());

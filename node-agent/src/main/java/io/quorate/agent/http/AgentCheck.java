@@ -18,12 +18,12 @@ final class AgentCheck extends ByteToMessageDecoder {
     private static final byte LINE_FEED = '\n';
 
     private final HeldChecks checks;
-    private final int longestLine;
+    private final int maxLineLength;
     private boolean isAnswered;
 
-    AgentCheck(HeldChecks checks, int longestLine) {
+    AgentCheck(HeldChecks checks, int maxLineLength) {
         this.checks = checks;
-        this.longestLine = longestLine;
+        this.maxLineLength = maxLineLength;
     }
 
     @Override
@@ -36,9 +36,9 @@ final class AgentCheck extends ByteToMessageDecoder {
         if (!isAnswered && length >= 0) {
             String line = read.toString(read.readerIndex(), length, StandardCharsets.UTF_8);
             isAnswered = true;
-            checks.ask(line.strip(), context.channel(), word -> answer(context, word));
-        } else if (!isAnswered && read.readableBytes() > longestLine) {
-            answer(context, "fail #the request line is longer than " + longestLine + " bytes");
+            checks.handle(line.strip(), context.channel(), response -> respond(context, response));
+        } else if (!isAnswered && read.readableBytes() > maxLineLength) {
+            respond(context, "fail #the request line is longer than " + maxLineLength + " bytes");
         }
         if (isAnswered) {
             // Discard further input, because closing a socket with unread data resets the connection and can lose the
@@ -48,10 +48,10 @@ final class AgentCheck extends ByteToMessageDecoder {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // A failure to deliver the response affects only the client.
-    private void answer(ChannelHandlerContext context, String word) {
+    private void respond(ChannelHandlerContext context, String response) {
         isAnswered = true;
         SocketChannel channel = (SocketChannel) context.channel();
-        context.writeAndFlush(Unpooled.copiedBuffer(word + "\n", StandardCharsets.UTF_8))
+        context.writeAndFlush(Unpooled.copiedBuffer(response + "\n", StandardCharsets.UTF_8))
                 .addListener(sent -> channel.shutdownOutput());
     }
 

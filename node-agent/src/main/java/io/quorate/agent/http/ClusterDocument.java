@@ -45,7 +45,7 @@ final class ClusterDocument {
         json.put("host", member.postgresAddress().substring(0, colon).replaceAll("[\\[\\]]", ""));
         json.put("port", Integer.parseInt(member.postgresAddress().substring(colon + 1)));
         json.put("timeline", timeline(member, snapshot));
-        if (status.filter(said -> said.remarks().restartWaits()).isPresent()) {
+        if (status.filter(reported -> reported.remarks().isRestartPending()).isPresent()) {
             json.put("pending_restart", true);
         }
         if (!isLeader) {
@@ -69,7 +69,7 @@ final class ClusterDocument {
     }
 
     private static String standbyRole(Member member, NodeSnapshot snapshot) {
-        if (!snapshot.isCounted(member.id())) {
+        if (!snapshot.isInSyncSet(member.id())) {
             return "replica";
         }
         return snapshot.isSynchronous(member.id()) ? "sync_standby" : "quorum_standby";
@@ -79,6 +79,6 @@ final class ClusterDocument {
         boolean isStreaming = status.map(NodeStatus::state)
                 .filter(state -> state == NodeState.STREAMING)
                 .isPresent();
-        return isStreaming ? "streaming" : PatroniState.of(status).word;
+        return isStreaming ? "streaming" : PatroniState.of(status).label;
     }
 }

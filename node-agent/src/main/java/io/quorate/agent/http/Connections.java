@@ -20,15 +20,15 @@ import java.util.function.Supplier;
  * without affecting other clients. Confined to the server's thread.
  */
 final class Connections extends ChannelInitializer<SocketChannel> {
-    private static final int LONGEST_LINE = 4096;
-    private static final int LONGEST_HEADERS = 8192;
-    private static final int MOST = 100;
-    private static final Duration LONGEST = Duration.ofSeconds(5);
+    private static final int MAX_LINE_LENGTH = 4096;
+    private static final int MAX_HEADER_SIZE = 8192;
+    private static final int MAX_CONNECTIONS = 100;
+    private static final Duration MAX_AGE = Duration.ofSeconds(5);
 
     private final Protocol protocol;
     private final Runnable onChange;
-    private final int most;
-    private final Duration longest;
+    private final int maxConnections;
+    private final Duration maxAge;
     /** The open connections, each with the timer that closes it. */
     private final Map<Channel, Future<?>> open = new LinkedHashMap<>();
 
@@ -36,7 +36,7 @@ final class Connections extends ChannelInitializer<SocketChannel> {
      * The keep-alive connections of the web page. They are closed first, because a browser reconnects automatically,
      * whereas a closed health check counts as failed.
      */
-    private final Set<Channel> kept = new LinkedHashSet<>();
+    private final Set<Channel> keepAlive = new LinkedHashSet<>();
 
     private interface Protocol {
         /**
@@ -44,38 +44,38 @@ final class Connections extends ChannelInitializer<SocketChannel> {
          *
          * @param renew restarts the connection's timer and makes it the newest connection
          */
-        void speak(ChannelPipeline pipeline, Runnable renew);
+        void install(ChannelPipeline pipeline, Runnable renew);
     }
 
-    Connections(Answers answers) {
-        this(answers, MOST, LONGEST);
+    Connections(HttpRouter answers) {
+        this(answers, MAX_CONNECTIONS, MAX_AGE);
     }
 
     /**
      * Creates a tracker for HTTP connections with the given limits.
      *
-     * @param most the maximum number of concurrent connections
-     * @param longest the maximum age of a connection, measured from its first packet or from the last response to the
+     * @param maxConnections the maximum number of concurrent connections
+     * @param maxAge the maximum age of a connection, measured from its first packet or from the last response to the
      *     web page
      */
-    Connections(Answers answers, int most, Duration longest) {
-        this(answers, new HeldChecks(answers), most, longest);
+    Connections(HttpRouter answers, int maxConnections, Duration maxAge) {
+        this(answers, new HeldChecks(answers), maxConnections, maxAge);
     }
 
-    private Connections(Answers answers, HeldChecks checks, int most, Duration longest) {
-        this((pipeline, renew) -> speakHttp(pipeline, answers, checks, renew), checks::changed, most, longest);
+    private Connections(HttpRouter answers, HeldChecks checks, int maxConnections, Duration maxAge) {
+        this((pipeline, renew) -> installHttp(pipeline, answers, checks, renew), checks::changed, maxConnections, maxAge);
     }
 
-    private Connections(Protocol protocol, Runnable onChange, int most, Duration longest) {
+    private Connections(Protocol protocol, Runnable onChange, int maxConnections, Duration maxAge) {
         this.protocol = protocol;
         this.onChange = onChange;
-        this.most = most;
-        this.longest = longest;
+        this.maxConnections = maxConnections;
+        this.maxAge = maxAge;
     }
 
     /** Creates the tracker for the role port, whose clients receive the node's role without sending a request. */
     static Connections forRole(Supplier<NodeSnapshot> snapshots) {
-        return new Connections((pipeline, renew) -> pipeline.addLast(new RoleWord(snapshots)), () -> {}, MOST, LONGEST);
+        return new Connections((pipeline, renew) -> pipeline.addLast(new RolePortHandler(snapshots)), () -> {}, MAX_CONNECTIONS, MAX_AGE);
     }
 
     void changed() {
@@ -84,39 +84,39 @@ final class Connections extends ChannelInitializer<SocketChannel> {
 
     @Override
     protected void initChannel(SocketChannel channel) {
-        if (open.size() >= most) {
-            end((kept.isEmpty() ? open.keySet() : kept).iterator().next());
+        if (open.size() >= maxConnections) {
+            close((keepAlive.isEmpty() ? open.keySet() : keepAlive).iterator().next());
         }
-        remember(channel);
-        channel.closeFuture().addListener(closed -> forget(channel));
-        protocol.speak(channel.pipeline(), () -> {
-            forget(channel);
-            remember(channel);
-            kept.add(channel);
+        track(channel);
+        channel.closeFuture().addListener(closed -> untrack(channel));
+        protocol.install(channel.pipeline(), () -> {
+            untrack(channel);
+            track(channel);
+            keepAlive.add(channel);
         });
     }
 
-    private void remember(Channel channel) {
-        open.put(channel, channel.eventLoop().schedule(() -> end(channel), longest.toMillis(), TimeUnit.MILLISECONDS));
+    private void track(Channel channel) {
+        open.put(channel, channel.eventLoop().schedule(() -> close(channel), maxAge.toMillis(), TimeUnit.MILLISECONDS));
     }
 
-    private void forget(Channel channel) {
-        kept.remove(channel);
+    private void untrack(Channel channel) {
+        keepAlive.remove(channel);
         Future<?> timer = open.remove(channel);
         if (timer != null) {
             timer.cancel(false);
         }
     }
 
-    private static void speakHttp(ChannelPipeline pipeline, Answers answers, HeldChecks checks, Runnable renew) {
-        pipeline.addLast(new AgentCheck(checks, LONGEST_LINE))
-                .addLast(new HttpServerCodec(LONGEST_LINE, LONGEST_HEADERS, LONGEST_HEADERS))
+    private static void installHttp(ChannelPipeline pipeline, HttpRouter answers, HeldChecks checks, Runnable renew) {
+        pipeline.addLast(new AgentCheck(checks, MAX_LINE_LENGTH))
+                .addLast(new HttpServerCodec(MAX_LINE_LENGTH, MAX_HEADER_SIZE, MAX_HEADER_SIZE))
                 .addLast(new SiteRequest(answers.site(), renew))
-                .addLast(new OneRequest(answers));
+                .addLast(new SingleRequestHandler(answers));
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // There is no need to wait for the close to complete.
-    private static void end(Channel channel) {
+    private static void close(Channel channel) {
         channel.close();
     }
 }

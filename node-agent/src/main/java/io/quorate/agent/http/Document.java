@@ -9,13 +9,13 @@ import java.util.function.Function;
  *
  * @param type the media type of the body
  */
-record Document(String path, String meaning, String type, Function<NodeSnapshot, String> writer) {
+record Document(String path, String description, String type, Function<NodeSnapshot, String> writer) {
     static final List<Document> ALL = List.of(
-            new Document("/patroni", "The server state, role and WAL positions of this node.", Answer.JSON, StatusDocument::of),
-            new Document("/cluster", "All nodes that run PostgreSQL.", Answer.JSON, ClusterDocument::of),
-            new Document("/history", "All promotions, oldest first.", Answer.JSON, HistoryDocument::of),
+            new Document("/patroni", "The server state, role and WAL positions of this node.", HttpAnswer.JSON, StatusDocument::of),
+            new Document("/cluster", "All nodes that run PostgreSQL.", HttpAnswer.JSON, ClusterDocument::of),
+            new Document("/history", "All promotions, oldest first.", HttpAnswer.JSON, HistoryDocument::of),
             new Document("/metrics", "Metrics for Prometheus.", Gauges.TYPE, Metrics::of),
-            new Document("/openapi.json", "The OpenAPI description of this interface.", Answer.JSON, OpenApi::of));
+            new Document("/openapi.json", "The OpenAPI description of this interface.", HttpAnswer.JSON, OpenApi::of));
 
     String text(NodeSnapshot snapshot) {
         return writer.apply(snapshot);

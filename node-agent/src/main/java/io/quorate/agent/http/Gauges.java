@@ -28,8 +28,8 @@ final class Gauges {
         all.add(GaugeSnapshot.builder().name(name).help(help).dataPoint(point).build());
     }
 
-    void add(Labels labels, String name, String help, boolean isSo) {
-        add(labels, name, help, isSo ? 1 : 0);
+    void add(Labels labels, String name, String help, boolean value) {
+        add(labels, name, help, value ? 1 : 0);
     }
 
     /** Adds a gauge, or omits it if its value is unknown. */

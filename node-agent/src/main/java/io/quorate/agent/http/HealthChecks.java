@@ -20,7 +20,7 @@ final class HealthChecks {
                             "/read-write",
                             "/master",
                             "/leader")
-                    .whateverTags(),
+                    .ignoringTags(),
             HealthCheck.of(
                     "Always fails, because Quorate does not support standby clusters.",
                     (snapshot, query) -> false,
@@ -49,25 +49,25 @@ final class HealthChecks {
                     HealthChecks::isAsynchronous,
                     "/asynchronous",
                     "/async"),
-            HealthCheck.of("PostgreSQL responds on this node, in any role.", HealthChecks::answers, "/health"),
+            HealthCheck.of("PostgreSQL responds on this node, in any role.", HealthChecks::isServerResponding, "/health"),
             HealthCheck.of(
                             "The agent's control loop has run recently, or the cluster is paused.",
                             HealthChecks::isAlive,
                             "/liveness")
-                    .whateverTags(),
+                    .ignoringTags(),
             HealthCheck.of(
                             "/primary passes; or this node is a streaming standby whose lag is at most the lag parameter (default: max_lag_on_failover); or it is a witness that knows the Raft leader.",
                             HealthChecks::isReady,
                             "/readiness")
-                    .whateverTags());
+                    .ignoringTags());
 
     private HealthChecks() {}
 
     private static boolean isReplica(NodeSnapshot snapshot, Query query) {
         return snapshot.isStandby()
                 && (!query.wantsStreaming() || snapshot.isStreaming())
-                && query.longestLag()
-                        .map(longest -> isWithin(longest, lag(snapshot, false)))
+                && query.maxLag()
+                        .map(maxLag -> isWithin(maxLag, lag(snapshot, false)))
                         .orElse(true);
     }
 
@@ -76,7 +76,7 @@ final class HealthChecks {
      * partitioned node may have been removed from the set without knowing it.
      */
     private static boolean isInQuorum(NodeSnapshot snapshot, Query query) {
-        return isReplica(snapshot, query) && snapshot.hearsOfLeader() && snapshot.isCounted(snapshot.node());
+        return isReplica(snapshot, query) && snapshot.knowsLeader() && snapshot.isInSyncSet(snapshot.node());
     }
 
     private static boolean isSynchronous(NodeSnapshot snapshot, Query query) {
@@ -84,10 +84,10 @@ final class HealthChecks {
     }
 
     private static boolean isAsynchronous(NodeSnapshot snapshot, Query query) {
-        return isReplica(snapshot, query) && snapshot.hearsOfLeader() && !snapshot.isCounted(snapshot.node());
+        return isReplica(snapshot, query) && snapshot.knowsLeader() && !snapshot.isInSyncSet(snapshot.node());
     }
 
-    private static boolean answers(NodeSnapshot snapshot, Query query) {
+    private static boolean isServerResponding(NodeSnapshot snapshot, Query query) {
         return snapshot.status()
                 .map(NodeStatus::role)
                 .filter(role -> role == NodeRole.PRIMARY || role == NodeRole.STANDBY)
@@ -101,26 +101,26 @@ final class HealthChecks {
     private static boolean isAlive(NodeSnapshot snapshot, Query query) {
         Duration lease = snapshot.state().settings().leaseDuration();
         return snapshot.own()
-                .filter(said -> snapshot.isPaused()
-                        || said.isFresh(said.status().role() == NodeRole.PRIMARY ? lease : lease.multipliedBy(2)))
+                .filter(reported -> snapshot.isPaused()
+                        || reported.isFresh(reported.status().role() == NodeRole.PRIMARY ? lease : lease.multipliedBy(2)))
                 .isPresent();
     }
 
     private static boolean isReady(NodeSnapshot snapshot, Query query) {
         boolean isWitness = snapshot.status()
-                .filter(said -> said.role() == NodeRole.WITNESS)
+                .filter(reported -> reported.role() == NodeRole.WITNESS)
                 .isPresent();
         if (isWitness || snapshot.isPrimary()) {
-            return snapshot.isPrimary() || snapshot.hearsOfLeader();
+            return snapshot.isPrimary() || snapshot.knowsLeader();
         }
-        long longest = query.longestLag().orElse(snapshot.state().settings().maxLagOnFailoverBytes());
+        long maxLag = query.maxLag().orElse(snapshot.state().settings().maxLagOnFailoverBytes());
         return snapshot.isStandby()
                 && snapshot.isStreaming()
-                && isWithin(longest, lag(snapshot, query.countsReceived()));
+                && isWithin(maxLag, lag(snapshot, query.countsReceived()));
     }
 
-    private static boolean isWithin(long longest, Optional<Long> lag) {
-        return lag.filter(bytes -> bytes <= longest).isPresent();
+    private static boolean isWithin(long maxLag, Optional<Long> lag) {
+        return lag.filter(bytes -> bytes <= maxLag).isPresent();
     }
 
     private static Optional<Long> lag(NodeSnapshot snapshot, boolean countsReceived) {

@@ -18,18 +18,18 @@ import java.util.function.Consumer;
 final class HeldChecks {
     private static final String WAIT = "wait";
     /** The maximum wait time, which is well below the maximum age of a connection. */
-    private static final int MOST_SECONDS = 3;
+    private static final int MAX_WAIT_SECONDS = 3;
     /**
      * A request that arrives this soon after a change is answered immediately, because the client may have missed the
      * change between two checks.
      */
     private static final Duration FRESH = Duration.ofMillis(500);
 
-    private final Answers answers;
+    private final HttpRouter answers;
     private final Set<Held> held = new LinkedHashSet<>();
     private long changedAt = System.nanoTime() - FRESH.toNanos();
 
-    HeldChecks(Answers answers) {
+    HeldChecks(HttpRouter answers) {
         this.answers = answers;
     }
 
@@ -38,25 +38,25 @@ final class HeldChecks {
      *
      * @param reply receives the response once, now or later, but never after the channel has been closed
      */
-    void ask(String target, Channel channel, Consumer<String> reply) {
-        String word = answers.word(target);
+    void handle(String target, Channel channel, Consumer<String> reply) {
+        String response = answers.agentCheckResponse(target);
         // If the check returned an error, the target may not be a valid path.
-        List<String> wait = word.startsWith("fail")
+        List<String> wait = response.startsWith("fail")
                 ? null
                 : new QueryStringDecoder(target).parameters().get(WAIT);
-        if (wait != null && !wait.get(0).matches("[1-" + MOST_SECONDS + "]s")) {
-            reply.accept("fail #invalid value '" + wait.get(0).replaceAll("\\p{Cntrl}", " ") + "' for parameter wait: expected 1s to " + MOST_SECONDS + "s");
+        if (wait != null && !wait.get(0).matches("[1-" + MAX_WAIT_SECONDS + "]s")) {
+            reply.accept("fail #invalid value '" + wait.get(0).replaceAll("\\p{Cntrl}", " ") + "' for parameter wait: expected 1s to " + MAX_WAIT_SECONDS + "s");
         } else if (wait == null || System.nanoTime() - changedAt < FRESH.toNanos()) {
-            reply.accept(word);
+            reply.accept(response);
         } else {
-            hold(new Held(target, word, reply), channel, wait.get(0).charAt(0) - '0');
+            hold(new Held(target, response, reply), channel, wait.get(0).charAt(0) - '0');
         }
     }
 
     private void hold(Held check, Channel channel, int seconds) {
         held.add(check);
         Future<?> timeout = channel.eventLoop()
-                .schedule(() -> answer(check, answers.word(check.target())), seconds, TimeUnit.SECONDS);
+                .schedule(() -> respond(check, answers.agentCheckResponse(check.target())), seconds, TimeUnit.SECONDS);
         channel.closeFuture().addListener(closed -> {
             held.remove(check);
             timeout.cancel(false);
@@ -67,23 +67,23 @@ final class HeldChecks {
     void changed() {
         changedAt = System.nanoTime();
         for (Held check : List.copyOf(held)) {
-            String word = answers.word(check.target());
-            if (!word.equals(check.word())) {
-                answer(check, word);
+            String response = answers.agentCheckResponse(check.target());
+            if (!response.equals(check.response())) {
+                respond(check, response);
             }
         }
     }
 
-    private void answer(Held check, String word) {
+    private void respond(Held check, String response) {
         if (held.remove(check)) {
-            check.reply().accept(word);
+            check.reply().accept(response);
         }
     }
 
     /**
      * A request whose response is being held back.
      *
-     * @param word the response at the time when the request arrived
+     * @param response the response at the time when the request arrived
      */
-    private record Held(String target, String word, Consumer<String> reply) {}
+    private record Held(String target, String response, Consumer<String> reply) {}
 }

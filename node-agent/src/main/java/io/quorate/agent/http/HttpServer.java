@@ -28,9 +28,9 @@ public final class HttpServer implements AutoCloseable {
      * The size of the socket send buffer, which limits what the kernel holds for a client that does not read its
      * responses.
      */
-    private static final int UNREAD_BYTES = 64 << 10;
+    private static final int SEND_BUFFER_BYTES = 64 << 10;
 
-    private static final Duration LONGEST_END = Duration.ofSeconds(2);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
     private final NioEventLoopGroup thread;
     private final int port;
@@ -50,8 +50,8 @@ public final class HttpServer implements AutoCloseable {
      * @param setting the name of the setting that specifies the address, for the error message
      * @throws ListenException if the address cannot be bound
      */
-    public static HttpServer start(InetSocketAddress address, String setting, Answers answers) throws ListenException {
-        return start(address, setting, new Connections(answers));
+    public static HttpServer start(InetSocketAddress address, String setting, HttpRouter router) throws ListenException {
+        return start(address, setting, new Connections(router));
     }
 
     /**
@@ -72,11 +72,11 @@ public final class HttpServer implements AutoCloseable {
                 .childHandler(connections)
                 .childOption(ChannelOption.ALLOCATOR, UnpooledByteBufAllocator.DEFAULT)
                 .childOption(ChannelOption.RCVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(READ_BYTES))
-                .childOption(ChannelOption.SO_SNDBUF, UNREAD_BYTES)
+                .childOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES)
                 .bind(address)
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
-            end(thread);
+            shutDown(thread);
             throw new ListenException(address, setting, bound.cause());
         }
         return new HttpServer(thread, bound.channel(), connections);
@@ -108,13 +108,13 @@ public final class HttpServer implements AutoCloseable {
     /** Closes all connections and frees the address. This method is idempotent and waits at most two seconds. */
     @Override
     public void close() {
-        end(thread);
+        shutDown(thread);
         // The address is free only after the thread has exited.
-        boolean unused = thread.terminationFuture().awaitUninterruptibly(LONGEST_END.toMillis());
+        boolean unused = thread.terminationFuture().awaitUninterruptibly(STOP_TIMEOUT.toMillis());
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // A caller that needs to wait uses the group's termination future.
-    private static void end(NioEventLoopGroup thread) {
+    private static void shutDown(NioEventLoopGroup thread) {
         thread.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
 }

@@ -76,7 +76,7 @@ final class Metrics {
                 "quorate_raft_term",
                 "Current Raft term.",
                 snapshot.leadership().term());
-        add("quorate_has_leader", "1 if this node knows the current Raft leader.", snapshot.hearsOfLeader());
+        add("quorate_has_leader", "1 if this node knows the current Raft leader.", snapshot.knowsLeader());
         add(
                 "quorate_is_coordinator",
                 "1 if this node is the Raft leader.",
@@ -85,10 +85,10 @@ final class Metrics {
 
     private void durability() {
         ClusterState state = snapshot.state();
-        int asked = state.settings().acknowledgements();
+        int configured = state.settings().acknowledgements();
         int standbys =
                 (int) state.members().values().stream().filter(Member::isData).count() - 1;
-        int wanted = state.settings().durability() == Durability.ASYNC ? 0 : Math.min(asked, standbys);
+        int wanted = state.settings().durability() == Durability.ASYNC ? 0 : Math.min(configured, standbys);
         long streaming = state.members().keySet().stream()
                 .flatMap(member -> snapshot.statusOf(member).stream())
                 .filter(status -> status.state() == NodeState.STREAMING)
@@ -96,13 +96,13 @@ final class Metrics {
         add(
                 "quorate_writes_wait",
                 "1 on a primary whose writes block because durability is strict and too few standbys are streaming.",
-                snapshot.isPrimary() && state.settings().durability() == Durability.STRICT && streaming < asked);
+                snapshot.isPrimary() && state.settings().durability() == Durability.STRICT && streaming < configured);
         add(
                 "quorate_acknowledgements_missing",
                 "Number of standby acknowledgements per commit that are configured but not in effect. Absent until the epoch is established.",
                 state.established()
                         .map(sync -> sync.isAlone() ? 0 : sync.members().size() - sync.promises() + 1)
-                        .map(inForce -> Math.max(0, wanted - inForce)));
+                        .map(inEffect -> Math.max(0, wanted - inEffect)));
     }
 
     private void lease() {
@@ -227,7 +227,7 @@ final class Metrics {
         add(
                 "quorate_backup_proof_age_seconds",
                 "Time since this node last verified a backup with a test restore.",
-                report.proofAge().map(Metrics::seconds));
+                report.verificationAge().map(Metrics::seconds));
         add(
                 "quorate_dump_age_seconds",
                 "Time since the latest dump started.",
@@ -245,8 +245,8 @@ final class Metrics {
         gauges.add(labels, name, help, value);
     }
 
-    private void add(String name, String help, boolean isSo) {
-        gauges.add(labels, name, help, isSo);
+    private void add(String name, String help, boolean value) {
+        gauges.add(labels, name, help, value);
     }
 
     private void add(String name, String help, Optional<? extends Number> value) {

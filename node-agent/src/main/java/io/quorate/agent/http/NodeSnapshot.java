@@ -65,7 +65,7 @@ public record NodeSnapshot(
 
     /** Returns true if this node accepts writes from clients now. */
     boolean isPrimary() {
-        return status().filter(said -> said.role() == NodeRole.PRIMARY)
+        return status().filter(reported -> reported.role() == NodeRole.PRIMARY)
                 .filter(said -> said.admitsClients().orElse(false))
                 .filter(this::holdsLease)
                 .isPresent();
@@ -76,10 +76,10 @@ public record NodeSnapshot(
      * lease without a deadline, and then the status has no deadline either. A deadline that has disappeared since the
      * status means that the lease was released.
      */
-    private boolean holdsLease(NodeStatus said) {
+    private boolean holdsLease(NodeStatus reported) {
         boolean isConfirmed =
-                lease.hasDeadline() ? lease.isSafe() : said.leaseRemaining().isEmpty();
-        return said.holdsLease() && isConfirmed;
+                lease.hasDeadline() ? lease.isSafe() : reported.leaseRemaining().isEmpty();
+        return reported.holdsLease() && isConfirmed;
     }
 
     /**
@@ -90,14 +90,14 @@ public record NodeSnapshot(
         return status().filter(this::isSettled).isPresent();
     }
 
-    private boolean isSettled(NodeStatus said) {
-        return switch (said.role()) {
+    private boolean isSettled(NodeStatus reported) {
+        return switch (reported.role()) {
             // Just after it starts, an agent does not know yet whether its lease is valid. If there is no lease, the
             // server is killed.
-            case PRIMARY -> isPrimary() || !said.admitsClients().orElse(true);
+            case PRIMARY -> isPrimary() || !reported.admitsClients().orElse(true);
             // The server is down or unresponsive. Clients detect the former when they connect, and an unresponsive
             // server resumes or is killed.
-            case UNKNOWN -> said.state() != NodeState.STOPPED;
+            case UNKNOWN -> reported.state() != NodeState.STOPPED;
             case STANDBY, WITNESS -> true;
         };
     }
@@ -106,23 +106,23 @@ public record NodeSnapshot(
      * Returns true if this node accepts read-only connections and its data belongs to the cluster's timeline history.
      */
     boolean isStandby() {
-        return status().filter(said -> said.role() == NodeRole.STANDBY)
+        return status().filter(reported -> reported.role() == NodeRole.STANDBY)
                 .filter(said -> said.admitsClients().orElse(false))
                 .filter(said -> !said.leavesSync())
                 .isPresent();
     }
 
     boolean isStreaming() {
-        return status().filter(said -> said.state() == NodeState.STREAMING).isPresent();
+        return status().filter(reported -> reported.state() == NodeState.STREAMING).isPresent();
     }
 
     /** Returns true if a Raft leader is known, which means that this node's cluster state is not stale. */
-    boolean hearsOfLeader() {
+    boolean knowsLeader() {
         return leadership.leader().isPresent();
     }
 
     /** Returns true if the member is in the recorded set of synchronous standbys. */
-    boolean isCounted(NodeId member) {
+    boolean isInSyncSet(NodeId member) {
         return state.sync()
                 .map(SyncReplication::members)
                 .filter(members -> members.containsKey(member))
@@ -134,11 +134,11 @@ public record NodeSnapshot(
      * election.
      */
     boolean isSynchronous(NodeId member) {
-        return isCounted(member)
+        return isInSyncSet(member)
                 && state.sync().filter(recorded -> recorded.promises() == 1).isPresent();
     }
 
     boolean isPaused() {
-        return state.pause().holdsDecisions();
+        return state.pause().blocksLeaseChanges();
     }
 }

@@ -21,7 +21,7 @@ final class OpenApi {
         }
         for (Document document : Document.ALL) {
             ObjectNode get = paths.putObject(document.path()).putObject("get");
-            get.put("summary", document.meaning());
+            get.put("summary", document.description());
             get.putObject("responses").putObject("200").put("description", document.type());
         }
         return json.toString();
@@ -34,13 +34,13 @@ final class OpenApi {
                     .addObject()
                     .put("name", parameter.key)
                     .put("in", "query")
-                    .put("description", parameter.meaning + " Expected value: " + parameter.allowed + ".")
+                    .put("description", parameter.description + " Expected value: " + parameter.allowed + ".")
                     .putObject("schema")
                     .put("type", "string");
         }
-        for (String method : Answers.METHODS) {
+        for (String method : HttpRouter.METHODS) {
             ObjectNode operation = path.putObject(method.toLowerCase(Locale.ROOT));
-            operation.put("summary", check.meaning());
+            operation.put("summary", check.description());
             ObjectNode responses = operation.putObject("responses");
             responses.putObject("200").put("description", "the check passed");
             responses.putObject("503").put("description", "the check failed, or the state is unknown");

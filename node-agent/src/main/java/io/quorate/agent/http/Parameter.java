@@ -21,14 +21,14 @@ enum Parameter {
 
     final String key;
     final String allowed;
-    final String meaning;
+    final String description;
     private final Pattern pattern;
 
-    Parameter(String key, String pattern, String allowed, String meaning) {
+    Parameter(String key, String pattern, String allowed, String description) {
         this.key = key;
         this.pattern = Pattern.compile(pattern);
         this.allowed = allowed;
-        this.meaning = meaning;
+        this.description = description;
     }
 
     boolean allows(String value) {

@@ -35,8 +35,8 @@ final class PatroniMetrics {
     }
 
     private void role() {
-        boolean isCounted = snapshot.isStandby() && snapshot.isCounted(snapshot.node());
-        boolean isSynchronous = isCounted && snapshot.isSynchronous(snapshot.node());
+        boolean isInSyncSet = snapshot.isStandby() && snapshot.isInSyncSet(snapshot.node());
+        boolean isSynchronous = isInSyncSet && snapshot.isSynchronous(snapshot.node());
         add("patroni_primary", "1 if this node accepts writes from clients.", snapshot.isPrimary());
         add("patroni_standby_leader", "Always 0.", false);
         add("patroni_replica", "1 if this node is a standby.", role == NodeRole.STANDBY);
@@ -44,7 +44,7 @@ final class PatroniMetrics {
         add(
                 "patroni_quorum_standby",
                 "1 if this standby takes part in quorum commit.",
-                isCounted && !isSynchronous);
+                isInSyncSet && !isSynchronous);
     }
 
     private void wal() {
@@ -91,7 +91,7 @@ final class PatroniMetrics {
         add(
                 "patroni_pending_restart",
                 "1 if PostgreSQL parameter changes are pending a restart.",
-                snapshot.status().filter(said -> said.remarks().restartWaits()).isPresent());
+                snapshot.status().filter(reported -> reported.remarks().isRestartPending()).isPresent());
     }
 
     private void cluster() {
@@ -115,7 +115,7 @@ final class PatroniMetrics {
         gauges.add(labels, name, help, value);
     }
 
-    private void add(String name, String help, boolean isSo) {
-        gauges.add(labels, name, help, isSo);
+    private void add(String name, String help, boolean value) {
+        gauges.add(labels, name, help, value);
     }
 }

@@ -14,11 +14,11 @@ enum PatroniState {
     /** The node is not reporting its status. */
     UNKNOWN("unknown", -1);
 
-    final String word;
+    final String label;
     final int number;
 
-    PatroniState(String word, int number) {
-        this.word = word;
+    PatroniState(String label, int number) {
+        this.label = label;
         this.number = number;
     }
 

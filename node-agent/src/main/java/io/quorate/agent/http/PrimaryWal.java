@@ -29,13 +29,13 @@ final class PrimaryWal {
     static PrimaryWal of(NodeSnapshot snapshot) {
         WalHistory history = snapshot.state().walHistory();
         // A partitioned node would compare itself with a stale position from the Raft log, and report zero lag forever.
-        Stream<Optional<WalPosition>> known = snapshot.hearsOfLeader()
-                ? Stream.of(said(snapshot), recorded(snapshot), last(snapshot))
-                : Stream.of(said(snapshot));
+        Stream<Optional<WalPosition>> known = snapshot.knowsLeader()
+                ? Stream.of(reported(snapshot), recorded(snapshot), last(snapshot))
+                : Stream.of(reported(snapshot));
         return new PrimaryWal(history, known.flatMap(Optional::stream).max(history::compare));
     }
 
-    private static Optional<WalPosition> said(NodeSnapshot snapshot) {
+    private static Optional<WalPosition> reported(NodeSnapshot snapshot) {
         return snapshot.state()
                 .primary()
                 .map(Promotion::holder)
@@ -58,17 +58,17 @@ final class PrimaryWal {
 
     /** Returns how many bytes of WAL the node has not flushed to disk, or empty if that is unknown. */
     Optional<Long> notReceived(NodeStatus status) {
-        return lacking(position(status, NodeStatus::lsn));
+        return lagOf(position(status, NodeStatus::lsn));
     }
 
     /** Returns how many bytes of WAL the standby has not replayed, or empty if that is unknown. */
     Optional<Long> notReplayed(NodeStatus status) {
-        return lacking(position(status, NodeStatus::replayLsn));
+        return lagOf(position(status, NodeStatus::replayLsn));
     }
 
-    private Optional<Long> lacking(Optional<WalPosition> position) {
+    private Optional<Long> lagOf(Optional<WalPosition> position) {
         return end.isPresent() && position.isPresent()
-                ? history.lackedBytes(position.get(), end.get())
+                ? history.missingBytes(position.get(), end.get())
                 : Optional.empty();
     }
 

@@ -51,7 +51,7 @@ final class Query {
     }
 
     /** Returns the maximum lag in bytes, or empty if any lag is acceptable. */
-    Optional<Long> longestLag() {
+    Optional<Long> maxLag() {
         return Optional.ofNullable(values.get(Parameter.LAG)).map(Query::bytes);
     }
 

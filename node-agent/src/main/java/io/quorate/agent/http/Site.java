@@ -16,7 +16,7 @@ public interface Site {
      *
      * @return empty if the path does not belong to the site
      */
-    Optional<CompletableFuture<Sheet>> at(String path, Map<String, List<String>> parameters);
+    Optional<CompletableFuture<Response>> render(String path, Map<String, List<String>> parameters);
 
     /**
      * A response of the site.
@@ -24,5 +24,5 @@ public interface Site {
      * @param code the HTTP status code
      * @param headers the response headers, including the content type
      */
-    record Sheet(int code, Map<String, String> headers, String text) {}
+    record Response(int code, Map<String, String> headers, String text) {}
 }

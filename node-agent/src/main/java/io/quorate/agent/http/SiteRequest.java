@@ -24,34 +24,34 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Handles requests for the {@link Site}, and responds when rendering has finished. All other requests go to
- * {@link OneRequest}. A browser that sends {@code keep-alive} may reuse the connection after the response, because a
+ * {@link SingleRequestHandler}. A browser that sends {@code keep-alive} may reuse the connection after the response, because a
  * new connection would be most of the cost of a request.
  */
 final class SiteRequest extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(SiteRequest.class);
 
     private final Site site;
-    private final Runnable onKept;
-    private boolean isTaken;
-    private boolean isKept;
+    private final Runnable onKeepAlive;
+    private boolean isBusy;
+    private boolean isKeepAlive;
 
     /**
      * Creates the handler for one connection.
      *
-     * @param onKept restarts the timeout of a connection that is kept alive
+     * @param onKeepAlive restarts the timeout of a connection that is kept alive
      */
-    SiteRequest(Site site, Runnable onKept) {
+    SiteRequest(Site site, Runnable onKeepAlive) {
         this.site = site;
-        this.onKept = onKept;
+        this.onKeepAlive = onKeepAlive;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (message instanceof HttpRequest request) {
-            if (isTaken) {
+            if (isBusy) {
                 // Ignore pipelined requests, so that many requests at once do not cause as many responses.
-                isKept = false;
-            } else if (!take(context, request)) {
+                isKeepAlive = false;
+            } else if (!tryHandle(context, request)) {
                 context.pipeline().remove(this);
                 context.fireChannelRead(message);
                 return;
@@ -61,18 +61,18 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // A failure to deliver the response affects only the client.
-    private boolean take(ChannelHandlerContext context, HttpRequest request) {
-        Optional<CompletableFuture<Site.Sheet>> sheet = sheet(request);
-        if (sheet.isEmpty()) {
+    private boolean tryHandle(ChannelHandlerContext context, HttpRequest request) {
+        Optional<CompletableFuture<Site.Response>> page = page(request);
+        if (page.isEmpty()) {
             return false;
         }
-        isTaken = true;
-        isKept = request.headers().containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE, true);
+        isBusy = true;
+        isKeepAlive = request.headers().containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE, true);
         // Respond in a separate task, so that all input that arrived with the request has been read by then.
-        sheet.get()
-                .exceptionally(SiteRequest::defect)
+        page.get()
+                .exceptionally(SiteRequest::internalError)
                 .thenAcceptAsync(
-                        written -> context.writeAndFlush(response(written, isKept))
+                        written -> context.writeAndFlush(response(written, isKeepAlive))
                                 .addListener(sent -> answered((SocketChannel) context.channel())),
                         context.executor());
         return true;
@@ -80,9 +80,9 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
 
     @SuppressWarnings("FutureReturnValueIgnored")
     private void answered(SocketChannel channel) {
-        if (isKept && channel.isActive()) {
-            isTaken = false;
-            onKept.run();
+        if (isKeepAlive && channel.isActive()) {
+            isBusy = false;
+            onKeepAlive.run();
         } else {
             channel.shutdownOutput();
         }
@@ -92,7 +92,7 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
      * Starts rendering if the request is for the site. A malformed request is left to the handler that reports the
      * error. The codec omits the body in a response to HEAD.
      */
-    private Optional<CompletableFuture<Site.Sheet>> sheet(HttpRequest request) {
+    private Optional<CompletableFuture<Site.Response>> page(HttpRequest request) {
         boolean isReading =
                 request.method().equals(HttpMethod.GET) || request.method().equals(HttpMethod.HEAD);
         if (request.decoderResult().isFailure() || !isReading || !request.uri().startsWith(Site.PATH)) {
@@ -107,24 +107,24 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
         } catch (IllegalArgumentException malformed) {
             return Optional.empty();
         }
-        return site.at(path, parameters);
+        return site.render(path, parameters);
     }
 
-    private static Site.Sheet defect(Throwable bug) {
+    private static Site.Response internalError(Throwable bug) {
         LOG.atError().setCause(bug).addKeyValue("path", Site.PATH).log("could not process an HTTP request");
-        Answer answer = Answer.sentence(Answer.DEFECT, "internal error in Quorate: see the agent log for details");
-        return new Site.Sheet(answer.code(), Map.of("content-type", answer.type()), answer.text());
+        HttpAnswer answer = HttpAnswer.plainText(HttpAnswer.INTERNAL_ERROR, "internal error in Quorate: see the agent log for details");
+        return new Site.Response(answer.code(), Map.of("content-type", answer.type()), answer.text());
     }
 
-    private static FullHttpResponse response(Site.Sheet sheet, boolean isKept) {
+    private static FullHttpResponse response(Site.Response page, boolean isKeepAlive) {
         FullHttpResponse response = new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1,
-                HttpResponseStatus.valueOf(sheet.code()),
-                Unpooled.wrappedBuffer(sheet.text().getBytes(StandardCharsets.UTF_8)));
-        sheet.headers().forEach(response.headers()::set);
+                HttpResponseStatus.valueOf(page.code()),
+                Unpooled.wrappedBuffer(page.text().getBytes(StandardCharsets.UTF_8)));
+        page.headers().forEach(response.headers()::set);
         response.headers()
                 .set("x-content-type-options", "nosniff")
-                .set(HttpHeaderNames.CONNECTION, isKept ? HttpHeaderValues.KEEP_ALIVE : HttpHeaderValues.CLOSE)
+                .set(HttpHeaderNames.CONNECTION, isKeepAlive ? HttpHeaderValues.KEEP_ALIVE : HttpHeaderValues.CLOSE)
                 .set(HttpHeaderNames.CACHE_CONTROL, HttpHeaderValues.NO_STORE)
                 .set(HttpHeaderNames.CONTENT_LENGTH, response.content().readableBytes());
         return response;

@@ -20,7 +20,7 @@ final class StatusDocument {
      * The Patroni version that has all fields of these documents. Patroni's tools use it to interpret the values, and
      * require three components.
      */
-    static final String PATRONIS_VERSION = "4.0.0";
+    static final String PATRONI_VERSION = "4.0.0";
 
     private static final double MILLIS = 1000.0;
 
@@ -28,13 +28,13 @@ final class StatusDocument {
 
     static String of(NodeSnapshot snapshot) {
         ObjectNode json = JsonNodeFactory.instance.objectNode();
-        json.put("state", PatroniState.of(snapshot.status()).word);
+        json.put("state", PatroniState.of(snapshot.status()).label);
         json.put("role", role(snapshot));
         snapshot.status().ifPresent(status -> server(json, status));
-        if (snapshot.isStandby() && snapshot.isCounted(snapshot.node())) {
+        if (snapshot.isStandby() && snapshot.isInSyncSet(snapshot.node())) {
             json.put(snapshot.isSynchronous(snapshot.node()) ? "sync_standby" : "quorum_standby", true);
         }
-        if (snapshot.status().filter(said -> said.remarks().restartWaits()).isPresent()) {
+        if (snapshot.status().filter(reported -> reported.remarks().isRestartPending()).isPresent()) {
             json.put("pending_restart", true);
         }
         if (snapshot.isPaused()) {
@@ -48,7 +48,7 @@ final class StatusDocument {
                 .systemIdentifier()
                 .ifPresent(number -> json.put("database_system_identifier", Long.toUnsignedString(number)));
         json.putObject("patroni")
-                .put("version", PATRONIS_VERSION)
+                .put("version", PATRONI_VERSION)
                 .put("scope", snapshot.identity().cluster())
                 .put("name", snapshot.node().name());
         quorate(json.putObject("quorate"), snapshot);

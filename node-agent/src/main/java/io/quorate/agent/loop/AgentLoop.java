@@ -7,7 +7,7 @@ import io.quorate.agent.decision.NodeFactsReader;
 import io.quorate.agent.decision.NodeRules;
 import io.quorate.agent.decision.sync.SyncWork;
 import io.quorate.agent.fencing.OwnEpoch;
-import io.quorate.agent.loop.eager.DoubtWatch;
+import io.quorate.agent.loop.eager.SuspicionMonitor;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.LeaseView;
 import io.quorate.agent.observation.NodeView;
@@ -16,7 +16,7 @@ import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.RejoinSteps;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.common.OperationCode;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.LogHealth;
@@ -39,14 +39,14 @@ import org.slf4j.LoggerFactory;
 public final class AgentLoop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AgentLoop.class);
     private static final Duration TICK = Duration.ofMillis(100);
-    private static final int ACTIONS_PER_TURN = 8;
+    private static final int ACTIONS_PER_ITERATION = 8;
     private static final int QUEUE_LIMIT = 10_000;
-    private static final Duration LONGEST_END = Duration.ofSeconds(5);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
     private final NodeParts parts;
     private final LinkedBlockingQueue<Runnable> changes = new LinkedBlockingQueue<>(QUEUE_LIMIT);
     private final LoopMemory memory;
-    private final ServerRequests orders;
+    private final ServerRequests requests;
     private final SynchronousStandbys sync;
     private final Renewals renewals;
     private final OwnEpoch ownEpoch;
@@ -56,49 +56,49 @@ public final class AgentLoop implements AutoCloseable {
     private final Operations operations;
     private final NodeActions actions;
     private final Coordinator coordinator;
-    private final DoubtWatch doubts;
+    private final SuspicionMonitor suspicionMonitor;
     private final CatchUp catchUp;
-    private final OwnStatus own;
+    private final StatusPublisher ownStatus;
     private final DecisionReporter reporter;
     private final Thread thread;
     private Optional<ServerObservation> server = Optional.empty();
     private GuardView guard = GuardView.DEAD;
-    private long seenAt;
+    private long observedGeneration;
 
     /** The number of operations that have finished. An observation that predates the last of them is obsolete. */
-    private volatile long endedOperations;
+    private volatile long finishedOperations;
 
     private volatile boolean isClosed;
     private volatile boolean isFenced;
 
     public AgentLoop(NodeParts given) {
-        this.parts = given.with(new GuardLooks(given.guard(), given.nanoTime()));
+        this.parts = given.with(new CachingLeaseGuard(given.guard(), given.nanoTime()));
         memory = new LoopMemory(parts.nanoTime(), parts.crashPolicy());
-        own = new OwnStatus(parts, memory);
-        orders = new ServerRequests(memory, parts.nanoTime());
+        ownStatus = new StatusPublisher(parts, memory);
+        requests = new ServerRequests(memory, parts.nanoTime());
         sync = new SynchronousStandbys(parts.self(), parts.nanoTime());
         renewals = new Renewals(
                 parts.proposals(), parts.clock(), parts.guard(), parts.margin(), this::post, parts.nanoTime());
         ownEpoch = new OwnEpoch(parts.self(), parts.clock());
         watch = new ServerWatch(
-                parts.server(), parts.processes(), this::ended, (seen, ended) -> post(() -> sawServer(seen, ended)));
+                parts.server(), parts.processes(), this::generation, (observation, generation) -> post(() -> onObservation(observation, generation)));
         pollingRate = new PollingRate(parts.self(), parts.nanoTime());
-        emergencyStop = new EmergencyStop(parts.server(), () -> watch.look(), parts.threads());
+        emergencyStop = new EmergencyStop(parts.server(), () -> watch.requestPoll(), parts.threads());
         operations = new Operations(parts.server(), this::post, parts.threads());
         actions = new NodeActions(
                 parts,
                 memory,
-                orders,
+                requests,
                 sync,
                 renewals,
                 emergencyStop,
                 operations,
-                this::finishedOperation,
-                own::withOthers,
+                this::onOperationFinished,
+                ownStatus::withOthers,
                 this::post);
         coordinator = new Coordinator(
-                parts.self(), parts.founding(), parts.log(), parts.journal(), this::post, parts.nanoTime());
-        doubts = parts.doubtWatch(this::post);
+                parts.self(), parts.bootstrapCommand(), parts.log(), parts.journal(), this::post, parts.nanoTime());
+        suspicionMonitor = parts.newSuspicionMonitor(this::post);
         catchUp = new CatchUp(parts.log(), parts.proposals(), this::post, parts.nanoTime());
         reporter = new DecisionReporter(parts.self(), parts.journal());
         thread = new Thread(this::run, "agent-loop");
@@ -115,7 +115,7 @@ public final class AgentLoop implements AutoCloseable {
 
     /**
      * Performs the setup of {@link #start} without starting threads, for use with {@link #step} and
-     * {@link ServerWatch#take}.
+     * {@link ServerWatch#poll}.
      */
     void begin() {
         parts.guard().armedUntil().ifPresent(parts.clock()::adopt);
@@ -124,7 +124,7 @@ public final class AgentLoop implements AutoCloseable {
 
     /** Runs all posted tasks and then one iteration on the calling thread. Returns false if the loop has terminated. */
     boolean step() {
-        return turn(Duration.ZERO);
+        return iterate(Duration.ZERO);
     }
 
     ServerWatch watch() {
@@ -143,9 +143,9 @@ public final class AgentLoop implements AutoCloseable {
      * @return a future that completes on the loop thread when the server has reloaded its configuration or is running
      *     again; it never completes exceptionally
      */
-    public CompletableFuture<ActionResult<List<PendingRestart>>> order(ServerRequest order) {
+    public CompletableFuture<ActionResult<List<PendingRestart>>> submit(ServerRequest order) {
         CompletableFuture<ActionResult<List<PendingRestart>>> answer = new CompletableFuture<>();
-        post(() -> orders.ask(order, answer));
+        post(() -> requests.submit(order, answer));
         return answer;
     }
 
@@ -154,12 +154,12 @@ public final class AgentLoop implements AutoCloseable {
      * It is interrupted if the lease is lost or the node is stopped.
      *
      * @param whileDown runs on the operation thread, and receives a callback for progress messages
-     * @return a future like that of {@link #order}
+     * @return a future like that of {@link #submit}
      */
     public CompletableFuture<ActionResult<List<PendingRestart>>> restart(Consumer<Consumer<String>> whileDown) {
         CompletableFuture<ActionResult<List<PendingRestart>>> answer = new CompletableFuture<>();
         Consumer<String> phase = text -> post(() -> memory.describeOperation(OperationCode.REPLACE_DATA.named(text)));
-        post(() -> orders.askRestart(() -> operations.breakable(() -> whileDown.accept(phase)), answer));
+        post(() -> requests.submitRestart(() -> operations.runAbortable(() -> whileDown.accept(phase)), answer));
         return answer;
     }
 
@@ -168,15 +168,15 @@ public final class AgentLoop implements AutoCloseable {
      * May be called once, from any thread.
      *
      * @param limit the time limit for the clean shutdown
-     * @param news receives progress messages for the operator
+     * @param progress receives progress messages for the operator
      * @return a future that completes when no server process is left; it stays incomplete while the server cannot be
      *     killed, and never completes exceptionally
      */
-    public CompletableFuture<Void> stopServer(StopLimit limit, Consumer<String> news) {
+    public CompletableFuture<Void> stopServer(StopLimit limit, Consumer<String> progress) {
         CompletableFuture<Void> answer = new CompletableFuture<>();
         Stopwatch since = new Stopwatch(parts.nanoTime());
         since.restart();
-        post(() -> actions.stop().ask(new StopOperation.Request(since, limit, news, answer)));
+        post(() -> actions.stop().requestStop(new StopOperation.Request(since, limit, progress, answer)));
         return answer;
     }
 
@@ -187,12 +187,12 @@ public final class AgentLoop implements AutoCloseable {
      * @return a future that completes when the guard has the later deadline, or immediately if no server is running as
      *     primary under a lease
      */
-    public CompletableFuture<Void> leave() {
+    public CompletableFuture<Void> extendLeaseForRestart() {
         CompletableFuture<Void> answer = new CompletableFuture<>();
         post(() -> {
             boolean isServing = memory.view().leavesServerRunning()
-                    && server.filter(seen -> seen.process().isPrimary()).isPresent();
-            renewals.leave(parts.log().applied().state(), isServing, answer);
+                    && server.filter(observation -> observation.process().isPrimary()).isPresent();
+            renewals.extendForRestart(parts.log().applied().state(), isServing, answer);
         });
         return answer;
     }
@@ -207,7 +207,7 @@ public final class AgentLoop implements AutoCloseable {
      * thread.
      */
     public void fence(String reason) {
-        endServer();
+        killServer();
         parts.exit().accept(reason);
     }
 
@@ -217,11 +217,11 @@ public final class AgentLoop implements AutoCloseable {
      *
      * @return false if a process is still running, or if that cannot be determined
      */
-    public boolean endServer() {
+    public boolean killServer() {
         isFenced = true;
         parts.clock().end();
-        operations.breakOff();
-        return emergencyStop.now();
+        operations.abort();
+        return emergencyStop.killNow();
     }
 
     private void post(Runnable change) {
@@ -233,24 +233,24 @@ public final class AgentLoop implements AutoCloseable {
     }
 
     private void run() {
-        boolean goesOn = true;
-        while (goesOn) {
-            goesOn = turn(TICK);
+        boolean isRunning = true;
+        while (isRunning) {
+            isRunning = iterate(TICK);
         }
     }
 
     /**
      * Runs one iteration, and returns false if the loop must terminate.
      *
-     * @param longest the maximum time to wait for an event
+     * @param maxWait the maximum time to wait for an event
      */
-    private boolean turn(Duration longest) {
+    private boolean iterate(Duration maxWait) {
         if (isClosed) {
             return false;
         }
         try {
-            drain(longest);
-            turn();
+            drain(maxWait);
+            iterate();
             return true;
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
@@ -259,47 +259,47 @@ public final class AgentLoop implements AutoCloseable {
                 LOG.atInfo().setCause(bug).log("the control loop was closed during an iteration");
             } else {
                 LOG.atError().setCause(bug).log("the control loop failed with an exception: fencing PostgreSQL");
-                emergencyStop.now();
+                emergencyStop.killNow();
                 parts.exit().accept("internal error: " + bug);
             }
         }
         return false;
     }
 
-    private void drain(Duration longest) throws InterruptedException {
-        Runnable change = changes.poll(longest.toMillis(), TimeUnit.MILLISECONDS);
+    private void drain(Duration maxWait) throws InterruptedException {
+        Runnable change = changes.poll(maxWait.toMillis(), TimeUnit.MILLISECONDS);
         while (change != null) {
             change.run();
             change = changes.poll();
         }
     }
 
-    private void turn() {
+    private void iterate() {
         AppliedState applied = parts.log().applied();
-        catchUp.turn(applied);
-        guard = parts.guard().complete();
+        catchUp.update(applied);
+        guard = parts.guard().restartMissing();
         ClusterState state = applied.state();
-        parts.server().belongTo(state);
-        memory.heard(doubts.turn(state, server));
-        renewals.answerDoubt(state.doubtedAt());
+        parts.server().updateClusterState(state);
+        memory.recordDetectorResult(suspicionMonitor.update(state, server));
+        renewals.respondToSuspicion(state.suspectedAtRenewal());
         if (state.isInMaintenance(parts.self())) {
-            memory.leftToOperator();
+            memory.resetForMaintenance();
         }
         if (server.isPresent()) {
             if (catchUp.isDone() && ownEpoch.hasChanged(state)) {
-                renewals.forget();
-                operations.breakOffPart();
+                renewals.reset();
+                operations.abortIfAbortable();
             }
-            operations.breakOffForReinit(memory.view());
+            operations.abortForReinit(memory.view());
             decideForNode(applied, server.get());
-            orders.look(server.get(), state.lastEpoch());
-            own.publish(view(state, server.get()));
+            requests.update(server.get(), state.lastEpoch());
+            ownStatus.publish(view(state, server.get()));
         }
-        watch.hurry(pollingRate.isDue(state, server, memory.view()) || doubts.isSuspicious());
-        coordinator.turn(applied, own.withOthers(), memory.hearing());
+        watch.setFastPolling(pollingRate.needsFastPolling(state, server, memory.view()) || suspicionMonitor.isSuspicious());
+        coordinator.update(applied, ownStatus.withOthers(), memory.detectorResult());
     }
 
-    private void decideForNode(AppliedState applied, ServerObservation seen) {
+    private void decideForNode(AppliedState applied, ServerObservation observation) {
         // A witness has no server, so the node rules do not apply to it.
         if (parts.isWitness() && parts.log().health() instanceof LogHealth.Dead dead) {
             parts.exit().accept(dead.reason());
@@ -307,17 +307,17 @@ public final class AgentLoop implements AutoCloseable {
         if (parts.isWitness() || isFenced || actions.stop().isDone()) {
             return;
         }
-        memory.sawRecovery(parts.server().isRecoveryAdvancing());
-        for (int i = 0; i < ACTIONS_PER_TURN; i++) {
-            NodeView view = view(applied.state(), seen);
+        memory.recordRecoveryProgress(parts.server().isRecoveryAdvancing());
+        for (int i = 0; i < ACTIONS_PER_ITERATION; i++) {
+            NodeView view = view(applied.state(), observation);
             SyncWork standbys = sync.work(view);
             NodeFacts facts = NodeFactsReader.read(view, standbys);
             NodeDecision decision = NodeRules.decide(facts);
             // The observation predates the last kill or operation. Acting on it could kill a newly started server.
-            if (decision.action() == NodeAction.END_AT_ONCE && seenAt != ended()) {
+            if (decision.action() == NodeAction.END_AT_ONCE && observedGeneration != generation()) {
                 return;
             }
-            reporter.tell(view.state().lastEpoch(), facts, decision);
+            reporter.report(view.state().lastEpoch(), facts, decision);
             memory.decided(view, facts, decision.action());
             if (isClosed || isFenced || decision.action() == NodeAction.WAIT) {
                 return;
@@ -330,14 +330,14 @@ public final class AgentLoop implements AutoCloseable {
         }
     }
 
-    private NodeView view(ClusterState state, ServerObservation seen) {
+    private NodeView view(ClusterState state, ServerObservation observation) {
         boolean isLogDead = parts.log().health() instanceof LogHealth.Dead;
         return new NodeView(
                 parts.self(),
                 state,
                 isLogDead,
                 catchUp.isDone(),
-                seen,
+                observation,
                 new LeaseView(
                         parts.clock().deadline().isPresent(), parts.clock().isSafe()),
                 guard,
@@ -350,53 +350,53 @@ public final class AgentLoop implements AutoCloseable {
      * Returns the number of finished operations and server stops. An observation that began at a lower count is
      * obsolete.
      */
-    private long ended() {
-        return endedOperations + emergencyStop.count();
+    private long generation() {
+        return finishedOperations + emergencyStop.count();
     }
 
     /**
      * Processes a new observation of the server.
      *
-     * @param ended the value of {@link #ended} when the observation began
+     * @param generation the value of {@link #generation} when the observation began
      */
-    private void sawServer(ServerObservation seen, long ended) {
-        if (ended != ended()) {
-            watch.look();
+    private void onObservation(ServerObservation observation, long generation) {
+        if (generation != generation()) {
+            watch.requestPoll();
             return;
         }
         if (memory.view().operation().isPresent() && server.isPresent()) {
             // An observation during an operation does not predict its result, but a crash or a hang must still be
             // noticed.
-            boolean counts = memory.view().onlyTends()
-                    || seen.process().isPrimary()
+            boolean counts = memory.view().isNonDisruptive()
+                    || observation.process().isPrimary()
                     || server.get().process().isPrimary();
-            server = counts ? Optional.of(seen) : server;
-            seenAt = ended;
-            memory.trackSilence(seen);
+            server = counts ? Optional.of(observation) : server;
+            observedGeneration = generation;
+            memory.trackSilence(observation);
             return;
         }
-        accept(seen);
+        accept(observation);
     }
 
-    private void accept(ServerObservation seen) {
-        server = Optional.of(seen);
-        seenAt = ended();
+    private void accept(ServerObservation observation) {
+        server = Optional.of(observation);
+        observedGeneration = generation();
         ClusterState state = parts.log().applied().state();
-        memory.sawServer(seen, own.isPrimaryUp(state));
-        memory.sawInterruptedRewind(parts.server()
+        memory.recordObservation(observation, ownStatus.isPrimaryUp(state));
+        memory.recordInterruptedRewind(parts.server()
                 .rejoinSteps()
                 .filter(RejoinSteps::canResumeRewind)
                 .isPresent());
-        sync.saw(seen, state);
-        boolean serves = seen.process().isPrimary() && parts.clock().isSafe();
+        sync.update(observation, state);
+        boolean serves = observation.process().isPrimary() && parts.clock().isSafe();
         if (serves) {
             ownEpoch.known().ifPresent(memory::served);
         }
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // Only the loop thread writes this field.
-    private void finishedOperation(ServerObservation after) {
-        endedOperations++;
+    private void onOperationFinished(ServerObservation after) {
+        finishedOperations++;
         accept(after);
     }
 
@@ -408,9 +408,9 @@ public final class AgentLoop implements AutoCloseable {
     public void close() {
         isClosed = true;
         thread.interrupt();
-        awaitEnd();
+        awaitExit();
         watch.close();
-        doubts.close();
+        suspicionMonitor.close();
         operations.close();
         emergencyStop.close();
     }
@@ -419,13 +419,13 @@ public final class AgentLoop implements AutoCloseable {
      * Waits for the loop thread to exit. The Raft log is closed next, and an iteration that was still running would
      * consider it dead and kill the server.
      */
-    private void awaitEnd() {
+    private void awaitExit() {
         if (Thread.currentThread() == thread) {
             return;
         }
         try {
-            thread.join(LONGEST_END.toMillis());
-        } catch (InterruptedException hurried) {
+            thread.join(STOP_TIMEOUT.toMillis());
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
     }

@@ -16,14 +16,14 @@ import java.util.function.LongSupplier;
  */
 final class CatchUp {
     private static final Duration DEADLINE = Duration.ofSeconds(2);
-    private static final Duration BETWEEN_TRIES = Duration.ofMillis(200);
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
     private final ClusterLog log;
     private final Proposals proposals;
     private final LoopExecutor wake;
     private final Stopwatch sinceTry;
-    private OptionalLong provenIndex = OptionalLong.empty();
-    private boolean isAsking;
+    private OptionalLong targetIndex = OptionalLong.empty();
+    private boolean isProposing;
     private boolean isDone;
 
     CatchUp(ClusterLog log, Proposals proposals, LoopExecutor wake, LongSupplier nanoTime) {
@@ -37,27 +37,27 @@ final class CatchUp {
         return isDone;
     }
 
-    void turn(AppliedState applied) {
+    void update(AppliedState applied) {
         if (isDone) {
             return;
         }
-        if (provenIndex.isPresent()) {
-            isDone = applied.index() >= provenIndex.getAsLong();
+        if (targetIndex.isPresent()) {
+            isDone = applied.index() >= targetIndex.getAsLong();
             return;
         }
-        boolean isTooSoon = sinceTry.isRunning() && sinceTry.elapsed().compareTo(BETWEEN_TRIES) < 0;
-        if (isAsking || isTooSoon || log.leadership().leader().isEmpty()) {
+        boolean isTooSoon = sinceTry.isRunning() && sinceTry.elapsed().compareTo(RETRY_INTERVAL) < 0;
+        if (isProposing || isTooSoon || log.leadership().leader().isEmpty()) {
             return;
         }
-        isAsking = true;
+        isProposing = true;
         sinceTry.restart();
-        wake.answer(proposals.propose(new Observe(), DEADLINE), this::answered);
+        wake.onCompletion(proposals.propose(new Observe(), DEADLINE), this::onOutcome);
     }
 
-    private void answered(ProposalOutcome outcome) {
-        isAsking = false;
+    private void onOutcome(ProposalOutcome outcome) {
+        isProposing = false;
         if (outcome instanceof ProposalOutcome.Applied applied) {
-            provenIndex = OptionalLong.of(applied.index());
+            targetIndex = OptionalLong.of(applied.index());
         }
     }
 }

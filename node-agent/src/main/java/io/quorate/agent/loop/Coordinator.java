@@ -8,7 +8,7 @@ import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.CoordinatorView;
-import io.quorate.agent.observation.Hearing;
+import io.quorate.agent.observation.DetectorResult;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.consensus.command.ClusterCommand;
@@ -45,14 +45,14 @@ public final class Coordinator {
     private static final String WATCHING = "C15";
 
     private final NodeId self;
-    private final ClusterCommand founding;
-    private final boolean isEagerAsked;
+    private final ClusterCommand bootstrapCommand;
+    private final boolean isEagerFailoverConfigured;
     private final ClusterLog log;
     private final Journal journal;
     private final LoopExecutor wake;
     private final Stopwatch leading;
     private final Stopwatch leaseSilence;
-    private final Stopwatch vacant;
+    private final Stopwatch withoutHolder;
     private final Stopwatch switchover;
     private final Stopwatch sinceTransfer;
     private final Stopwatch sinceFailedProposal;
@@ -62,67 +62,67 @@ public final class Coordinator {
     private long seenSwitchover;
     private Optional<String> seenActivity = Optional.empty();
     private boolean isProposing;
-    private String lastSaid = "";
+    private String lastLogged = "";
 
     Coordinator(
             NodeId self,
-            ClusterCommand founding,
+            ClusterCommand bootstrapCommand,
             ClusterLog log,
             Journal journal,
             LoopExecutor wake,
             LongSupplier nanoTime) {
         this.self = self;
-        this.isEagerAsked =
-                founding instanceof FoundCluster first && first.settings().eagerFailover();
+        this.isEagerFailoverConfigured =
+                bootstrapCommand instanceof FoundCluster first && first.settings().eagerFailover();
         // The first Raft log format does not have this setting, so rule C12 records it later.
-        this.founding = founding instanceof FoundCluster first
+        this.bootstrapCommand = bootstrapCommand instanceof FoundCluster first
                 ? new FoundCluster(
                         first.cluster(), first.members(), first.settings().withEagerFailover(false))
-                : founding;
+                : bootstrapCommand;
         this.log = log;
         this.journal = journal;
         this.wake = wake;
         leading = new Stopwatch(nanoTime);
         leaseSilence = new Stopwatch(nanoTime);
-        vacant = new Stopwatch(nanoTime);
+        withoutHolder = new Stopwatch(nanoTime);
         switchover = new Stopwatch(nanoTime);
         sinceTransfer = new Stopwatch(nanoTime);
         sinceFailedProposal = new Stopwatch(nanoTime);
     }
 
-    void turn(AppliedState applied, Map<NodeId, SeenStatus> statuses, Hearing hearing) {
+    void update(AppliedState applied, Map<NodeId, SeenStatus> statuses, DetectorResult hearing) {
         Leadership leadership = log.leadership();
         if (!leadership.isSelfReady()) {
             leading.stop();
             return;
         }
         if (!leading.isRunning() || leadership.term() != seenTerm) {
-            beginToLead(leadership.term());
+            onBecameLeader(leadership.term());
         }
-        notice(applied.state());
+        updateTimers(applied.state());
         noticeProgress(new ClusterView(applied.state(), statuses, SeenStatus.FRESH));
-        boolean isResting =
+        boolean isBackingOff =
                 sinceFailedProposal.isRunning() && sinceFailedProposal.elapsed().compareTo(BETWEEN_PROPOSALS) < 0;
-        if (isProposing || isResting) {
+        if (isProposing || isBackingOff) {
             return;
         }
-        if (!applied.state().isFounded()) {
-            propose("C00", founding, note(applied.state(), "C00", founding, List.of()));
+        if (!applied.state().isBootstrapped()) {
+            propose("C00", bootstrapCommand, note(applied.state(), "C00", bootstrapCommand, List.of()));
             return;
         }
         CoordinatorView view = view(applied.state(), statuses, hearing);
         ClusterDecision decision = ClusterRules.decide(view);
-        say(view, decision);
-        decision.action().accept(new Effect(view, decision.ruleId())).run();
+        logDecision(view, decision);
+        decision.action().accept(new ActionExecutor(view, decision.ruleId())).run();
     }
 
-    private void beginToLead(long term) {
+    private void onBecameLeader(long term) {
         seenTerm = term;
         seenEpoch = -1;
         seenRenewals = -1;
         leading.restart();
         leaseSilence.restart();
-        vacant.stop();
+        withoutHolder.stop();
         switchover.stop();
         sinceTransfer.restart();
         LOG.atInfo().addKeyValue("node", self).addKeyValue("term", term).log("this node is now the coordinator");
@@ -132,15 +132,15 @@ public final class Coordinator {
      * Updates the timers from the cluster state. A lease or renewal is timed from when this node saw it, which is never
      * before it was sent.
      */
-    private void notice(ClusterState state) {
+    private void updateTimers(ClusterState state) {
         long epoch = state.lease().map(lease -> lease.epoch().number()).orElse(-1L);
         long renewals = state.lease().map(lease -> lease.renewals()).orElse(-1L);
-        if (epoch != seenEpoch || renewals != seenRenewals || state.pause().holdsDecisions()) {
+        if (epoch != seenEpoch || renewals != seenRenewals || state.pause().blocksLeaseChanges()) {
             seenEpoch = epoch;
             seenRenewals = renewals;
             leaseSilence.restart();
         }
-        vacant.track(state.isFounded() && state.lease().isEmpty());
+        withoutHolder.track(state.isBootstrapped() && state.lease().isEmpty());
         long pending = state.switchover().map(asked -> asked.id()).orElse(0L);
         if (pending != seenSwitchover) {
             seenSwitchover = pending;
@@ -158,26 +158,26 @@ public final class Coordinator {
         }
     }
 
-    private CoordinatorView view(ClusterState state, Map<NodeId, SeenStatus> statuses, Hearing hearing) {
+    private CoordinatorView view(ClusterState state, Map<NodeId, SeenStatus> statuses, DetectorResult hearing) {
         return new CoordinatorView(
                 self,
                 new ClusterView(state, statuses, SeenStatus.FRESH),
                 leading.elapsed(),
                 leaseSilence.elapsed(),
-                vacant.elapsed(),
+                withoutHolder.elapsed(),
                 switchover.elapsed(),
                 sinceTransfer.elapsed(),
                 hearing,
-                isEagerAsked);
+                isEagerFailoverConfigured);
     }
 
     /** Logs the decision if it differs from the previous one. */
-    private void say(CoordinatorView view, ClusterDecision decision) {
-        String text = decision.action().accept(new Wording());
-        if (text.equals(lastSaid)) {
+    private void logDecision(CoordinatorView view, ClusterDecision decision) {
+        String text = decision.action().accept(new ActionDescriber());
+        if (text.equals(lastLogged)) {
             return;
         }
-        lastSaid = text;
+        lastLogged = text;
         Level level = "C99".equals(decision.ruleId()) ? Level.DEBUG : Level.INFO;
         LOG.atLevel(level)
                 .addKeyValue("node", self)
@@ -201,7 +201,7 @@ public final class Coordinator {
         return new Note(
                 state.lastEpoch(),
                 ruleId,
-                ClusterFactsText.words(state, command),
+                ClusterFactsText.describe(state, command),
                 facts,
                 ClusterFactsText.requestedBy(state, command));
     }
@@ -213,15 +213,15 @@ public final class Coordinator {
      */
     private void propose(String ruleId, ClusterCommand command, Note note) {
         isProposing = true;
-        wake.answer(log.propose(command, PROPOSAL_DEADLINE), outcome -> {
+        wake.onCompletion(log.propose(command, PROPOSAL_DEADLINE), outcome -> {
             if (outcome.isApplied()) {
                 journal.note(note);
             }
-            proposed(ruleId, command, outcome);
+            onProposalOutcome(ruleId, command, outcome);
         });
     }
 
-    private void proposed(String ruleId, ClusterCommand command, ProposalOutcome outcome) {
+    private void onProposalOutcome(String ruleId, ClusterCommand command, ProposalOutcome outcome) {
         isProposing = false;
         if (outcome.isApplied()) {
             sinceFailedProposal.stop();
@@ -238,7 +238,7 @@ public final class Coordinator {
 
     private void transfer(NodeId to) {
         sinceTransfer.restart();
-        wake.answer(
+        wake.onCompletion(
                 log.transferLeadership(to, PROPOSAL_DEADLINE),
                 isDone -> LOG.atInfo()
                         .addKeyValue("node", self)
@@ -248,7 +248,7 @@ public final class Coordinator {
     }
 
     /** Describes an action for the agent log. */
-    private static final class Wording implements ClusterAction.Handler<String> {
+    private static final class ActionDescriber implements ClusterAction.Handler<String> {
         @Override
         public String await(ClusterAction.Wait action) {
             return action.reason();
@@ -266,11 +266,11 @@ public final class Coordinator {
     }
 
     /** Maps each action to the task that carries it out. */
-    private final class Effect implements ClusterAction.Handler<Runnable> {
+    private final class ActionExecutor implements ClusterAction.Handler<Runnable> {
         private final CoordinatorView view;
         private final String ruleId;
 
-        Effect(CoordinatorView view, String ruleId) {
+        ActionExecutor(CoordinatorView view, String ruleId) {
             this.view = view;
             this.ruleId = ruleId;
         }

@@ -29,13 +29,13 @@ final class DecisionReporter {
         this.journal = journal;
     }
 
-    void tell(Epoch epoch, NodeFacts facts, NodeDecision decision) {
+    void report(Epoch epoch, NodeFacts facts, NodeDecision decision) {
         boolean isRoutine = switch (decision.action()) {
             case WAIT, RENEW, KEEP_SLOTS, ASK_UPSTREAM -> true;
             default -> false;
         };
-        String said = isRoutine ? lastRule : decision.ruleId();
-        if (!isRoutine && !said.equals(lastRule)) {
+        String ruleId = isRoutine ? lastRule : decision.ruleId();
+        if (!isRoutine && !ruleId.equals(lastRule)) {
             LOG.atInfo()
                     .addKeyValue("node", self)
                     .addKeyValue("epoch", epoch)
@@ -44,20 +44,20 @@ final class DecisionReporter {
                     .log(decision.sentence());
             note(Note.ofRule(epoch, decision.ruleId(), decision.sentence(), NodeFactsText.facts(facts)), decision);
         }
-        lastRule = decision.action() == NodeAction.WAIT ? "" : said;
+        lastRule = decision.action() == NodeAction.WAIT ? "" : ruleId;
     }
 
     /** Records the event only once if the same action is retried repeatedly. */
     private void note(Note note, NodeDecision decision) {
         boolean isNew = lastNote.filter(note::equals).isEmpty();
-        if (isNew && isForPeople(decision.action())) {
+        if (isNew && belongsInEventLog(decision.action())) {
             lastNote = Optional.of(note);
             journal.note(note);
         }
     }
 
     /** Returns true if the action changes the role of this node, or whether clients can write on it. */
-    private static boolean isForPeople(NodeAction action) {
+    private static boolean belongsInEventLog(NodeAction action) {
         return switch (action) {
             case FENCE_AND_EXIT,
                     END_AT_ONCE,

@@ -14,11 +14,11 @@ import org.slf4j.LoggerFactory;
  */
 final class EmergencyStop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EmergencyStop.class);
-    private static final Duration LIMIT = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private final PostgresServer server;
     private final Runnable afterwards;
-    private final AtomicBoolean isUnderWay = new AtomicBoolean();
+    private final AtomicBoolean isInProgress = new AtomicBoolean();
     private final AtomicLong count = new AtomicLong();
     private final ExecutorService thread;
 
@@ -29,22 +29,22 @@ final class EmergencyStop implements AutoCloseable {
     }
 
     /** Starts killing the server in the background, unless that is already in progress. */
-    void begin() {
-        if (!isUnderWay.compareAndSet(false, true)) {
+    void killAsync() {
+        if (!isInProgress.compareAndSet(false, true)) {
             return;
         }
         thread.execute(() -> {
             try {
-                now();
+                killNow();
             } finally {
-                isUnderWay.set(false);
+                isInProgress.set(false);
                 afterwards.run();
             }
         });
     }
 
     /** Records that an operation has shut the server down cleanly. */
-    void stoppedInOrder() {
+    void stoppedCleanly() {
         count.incrementAndGet();
         afterwards.run();
     }
@@ -58,10 +58,10 @@ final class EmergencyStop implements AutoCloseable {
     }
 
     /** Kills the server on the calling thread, and returns true if no process is left. */
-    boolean now() {
+    boolean killNow() {
         boolean isGone = false;
         try {
-            isGone = server.endAtOnce(LIMIT);
+            isGone = server.kill(TIMEOUT);
         } catch (RuntimeException notKnown) {
             // The caller must continue, above all to exit the agent. The guard and the deadline thread fence
             // independently.
@@ -70,7 +70,7 @@ final class EmergencyStop implements AutoCloseable {
         count.incrementAndGet();
         if (!isGone) {
             LOG.atError()
-                    .addKeyValue("limit_ms", LIMIT.toMillis())
+                    .addKeyValue("limit_ms", TIMEOUT.toMillis())
                     .log("could not kill PostgreSQL in time: shut down this machine if the server keeps running");
         }
         return isGone;

@@ -17,10 +17,10 @@ final class FinalRelease {
     private static final int ATTEMPTS = 3;
 
     private final NodeParts parts;
-    private final SeenProposals proposals;
+    private final BlockingProposals proposals;
     private final Epoch epoch;
 
-    FinalRelease(NodeParts parts, SeenProposals proposals, Epoch epoch) {
+    FinalRelease(NodeParts parts, BlockingProposals proposals, Epoch epoch) {
         this.parts = parts;
         this.proposals = proposals;
         this.epoch = epoch;
@@ -39,14 +39,14 @@ final class FinalRelease {
         for (int i = 0; i < ATTEMPTS; i++) {
             Optional<ProposalOutcome> sent = sendOnce(end, to, why);
             outcome = sent.orElse(outcome);
-            if (sent.filter(FinalRelease::isOvertaken).isEmpty()) {
+            if (sent.filter(FinalRelease::isRenewedMeanwhile).isEmpty()) {
                 break;
             }
         }
         return outcome;
     }
 
-    private static boolean isOvertaken(ProposalOutcome outcome) {
+    private static boolean isRenewedMeanwhile(ProposalOutcome outcome) {
         return outcome instanceof ProposalOutcome.Rejected refused
                 && refused.rejection().code() == Rejection.Code.RENEWED_MEANWHILE;
     }

@@ -39,19 +39,19 @@ import org.slf4j.LoggerFactory;
  */
 final class HandOverOperation {
     private static final Logger LOG = LoggerFactory.getLogger(HandOverOperation.class);
-    private static final Duration CONFIRMATION = Duration.ofSeconds(5);
-    private static final Duration QUESTION = Duration.ofSeconds(5);
-    private static final Duration END = Duration.ofSeconds(10);
-    private static final String OVERTAKEN = "the switchover was cancelled in the meantime";
-    private static final Duration LOOK = Duration.ofMillis(5);
+    private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+    private static final String CANCELLED_MEANWHILE = "the switchover was cancelled in the meantime";
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
     private final NodeParts parts;
-    private final SeenProposals proposals;
+    private final BlockingProposals proposals;
     private final NodeView view;
-    private final Switchover asked;
+    private final Switchover switchover;
     private final Consumer<Operation> phase;
     private final Runnable stopped;
-    private final boolean mayPutOff;
+    private final boolean mayPostpone;
     private final Limits limits;
     private final ReplayLag lag;
 
@@ -64,26 +64,26 @@ final class HandOverOperation {
      * Creates one attempt of the switchover.
      *
      * @param stopped runs when the server has stopped, because the loop may have observed it running just before
-     * @param mayPutOff whether there is still time to wait for a temporary obstacle to clear
+     * @param mayPostpone whether there is still time to wait for a temporary obstacle to clear
      */
     HandOverOperation(
             NodeParts parts,
-            SeenProposals proposals,
+            BlockingProposals proposals,
             NodeView view,
-            Switchover asked,
+            Switchover switchover,
             Consumer<Operation> phase,
             Runnable stopped,
-            boolean mayPutOff,
+            boolean mayPostpone,
             Limits limits,
             ReplayLag lag) {
         this.lag = lag;
         this.limits = limits;
         this.stopped = stopped;
-        this.mayPutOff = mayPutOff;
+        this.mayPostpone = mayPostpone;
         this.parts = parts;
         this.proposals = proposals;
         this.view = view;
-        this.asked = asked;
+        this.switchover = switchover;
         this.phase = phase;
     }
 
@@ -95,116 +95,116 @@ final class HandOverOperation {
      */
     record Limits(StopLimit checkpoint, StopLimit stop) {
         /** Applies to a switchover that an operator has requested. */
-        static final Limits USUAL = new Limits(
+        static final Limits DEFAULT = new Limits(
                 StopLimit.withoutProgress(Duration.ofSeconds(30)), StopLimit.withoutProgress(Duration.ofSeconds(15)));
     }
 
     /** The outcome of an attempt. */
-    sealed interface End {
+    sealed interface Outcome {
         /** The lease was released, and the target takes over. */
-        record Released() implements End {}
+        record Released() implements Outcome {}
 
         /**
          * The switchover is postponed and will be tried again. Clients can still write.
          *
          * @param bytesToReplay how far the target's replay is behind
          */
-        record PutOff(String reason, long bytesToReplay) implements End {}
+        record Postponed(String reason, long bytesToReplay) implements Outcome {}
 
         /**
          * The switchover was cancelled. This node stays the primary, or restarts as the primary if its server was
          * stopped.
          */
-        record CalledOff(String reason, boolean serverIsDown) implements End {}
+        record Cancelled(String reason, boolean serverIsDown) implements Outcome {}
 
         /** It is unknown whether the release was applied. The next renewal resolves this. */
-        record NotKnown() implements End {}
+        record Unknown() implements Outcome {}
     }
 
-    ActionResult<End> run() {
-        Optional<ActionResult<End>> before = prevented();
+    ActionResult<Outcome> run() {
+        Optional<ActionResult<Outcome>> before = checkPreconditions();
         if (before.isPresent()) {
             return before.get();
         }
-        Optional<ActionResult<End>> since = checkpoint().or(this::prevented).or(this::preventedOncePoolsPause);
+        Optional<ActionResult<Outcome>> since = checkpoint().or(this::checkPreconditions).or(this::pausePoolsAndCheck);
         return since.isPresent() ? since.get() : stopAndRelease();
     }
 
     /** Runs the checkpoint, and returns the outcome of the attempt if the checkpoint did not complete. */
-    private Optional<ActionResult<End>> checkpoint() {
+    private Optional<ActionResult<Outcome>> checkpoint() {
         phase.accept(SwitchoverActivity.CHECKPOINT);
         BooleanSupplier isInTime = watchingLease(limits.checkpoint());
         ActionResult<Void> checkpoint = parts.server()
                 .checkpoint(limits.checkpoint().time(), () -> {
                     sampleLag();
-                    return isInTime.getAsBoolean() && isStillAsked();
+                    return isInTime.getAsBoolean() && isStillPending();
                 });
         if (!(checkpoint instanceof ActionResult.Failed<Void> failed)) {
             return Optional.empty();
         }
         noticeKill();
-        if (!isStillAsked()) {
-            return Optional.of(calledOff(OVERTAKEN, false));
+        if (!isStillPending()) {
+            return Optional.of(cancel(CANCELLED_MEANWHILE, false));
         }
         if (failed.extent() == ActionResult.Extent.COMMITS_BLOCKED && !hasLeaseExpired()) {
-            return Optional.of(putOff(PostgresServer.COMMITS_BLOCKED));
+            return Optional.of(postpone(PostgresServer.COMMITS_BLOCKED));
         }
         String reason = isInTime.getAsBoolean() ? failed.reason() : "it did not finish within half of --timeout";
-        return Optional.of(calledOff("the checkpoint" + LegacyText.FAILED + reason, false));
+        return Optional.of(cancel("the checkpoint" + LegacyText.FAILED + reason, false));
     }
 
     private void describe(String step) {
         phase.accept(OperationCode.SWITCHOVER.named(step));
     }
 
-    private ActionResult<End> putOff(String reason) {
-        return mayPutOff ? ActionResult.done(new End.PutOff(reason, bytesToReplay())) : calledOff(reason, false);
+    private ActionResult<Outcome> postpone(String reason) {
+        return mayPostpone ? ActionResult.done(new Outcome.Postponed(reason, bytesToReplay())) : cancel(reason, false);
     }
 
     /**
      * Checks the preconditions again, because the cluster may have changed since the request or during the checkpoint.
      * Returns the outcome of the attempt if they do not hold.
      */
-    private Optional<ActionResult<End>> prevented() {
-        Optional<String> obstacle = isStillAsked() ? obstacle() : Optional.of(OVERTAKEN);
+    private Optional<ActionResult<Outcome>> checkPreconditions() {
+        Optional<String> obstacle = isStillPending() ? obstacle() : Optional.of(CANCELLED_MEANWHILE);
         if (obstacle.isPresent()) {
-            return obstacle.map(reason -> calledOff(reason, false));
+            return obstacle.map(reason -> cancel(reason, false));
         }
-        return holdUp().map(this::putOff);
+        return temporaryObstacle().map(this::postpone);
     }
 
     /**
      * Pauses the connection pools and checks the preconditions again. This comes last, so that pooled clients can write
      * during the checkpoint.
      */
-    private Optional<ActionResult<End>> preventedOncePoolsPause() {
-        if (!parts.statuses().pausePools(asked.id(), this::describe)) {
+    private Optional<ActionResult<Outcome>> pausePoolsAndCheck() {
+        if (!parts.statuses().pausePools(switchover.id(), this::describe)) {
             return Optional.empty();
         }
         // After an interrupt the shutdown would fail immediately, and a server whose shutdown fails is killed.
         if (Thread.currentThread().isInterrupted()) {
-            return Optional.of(calledOff("the primary's agent is shutting down", false));
+            return Optional.of(cancel("the primary's agent is shutting down", false));
         }
-        return (isStillAsked() ? obstacle() : Optional.of(OVERTAKEN)).map(reason -> calledOff(reason, false));
+        return (isStillPending() ? obstacle() : Optional.of(CANCELLED_MEANWHILE)).map(reason -> cancel(reason, false));
     }
 
     /** Returns a temporary condition that would prolong the outage for clients, if there is one. */
-    private Optional<String> holdUp() {
+    private Optional<String> temporaryObstacle() {
         if (target().stream()
                 .flatMap(status -> status.remarks().notes().stream())
                 .anyMatch(note -> note.code() == ProblemCode.POSTGRES_SLOW)) {
-            return Optional.of("PostgreSQL on " + asked.to() + " is slow, so its WAL position may be out of date");
+            return Optional.of("PostgreSQL on " + switchover.to() + " is slow, so its WAL position may be out of date");
         }
         if (!isReplayClose()) {
             return Optional.of(
-                    asked.to() + " has " + (bytesToReplay() >> 20)
+                    switchover.to() + " has " + (bytesToReplay() >> 20)
                             + " MB to replay, and clients could not write until it has replayed them; queries on the standby may delay replay");
         }
-        ActionResult<List<String>> staying = parts.server().unendingSessions(QUESTION);
-        if (staying instanceof ActionResult.Failed<List<String>> failed) {
+        ActionResult<List<String>> uninterruptible = parts.server().uninterruptibleSessions(QUERY_TIMEOUT);
+        if (uninterruptible instanceof ActionResult.Failed<List<String>> failed) {
             return Optional.of("could not determine whether all sessions can be terminated: " + failed.reason());
         }
-        List<String> sessions = ((ActionResult.Done<List<String>>) staying).value();
+        List<String> sessions = ((ActionResult.Done<List<String>>) uninterruptible).value();
         return sessions.isEmpty()
                 ? Optional.empty()
                 : Optional.of("PostgreSQL would not shut down, because it cannot interrupt " + String.join("; ", sessions) + " (run 'clusterctl restart " + parts.self() + " --in-place' to force a restart of the server)");
@@ -215,11 +215,11 @@ final class HandOverOperation {
      * cannot be postponed waits for the measurement instead.
      */
     private boolean isReplayClose() {
-        boolean mustWait = !mayPutOff && !lag.hasSamples();
+        boolean mustWait = !mayPostpone && !lag.hasSamples();
         sampleLag();
-        BooleanSupplier isClose = () -> bytesToReplay() <= StandbySelection.CLOSE_BYTES
+        BooleanSupplier isClose = () -> bytesToReplay() <= StandbySelection.CAUGHT_UP_LAG_BYTES
                 || target().filter(lag::isShort).isPresent();
-        return mustWait ? parts.threads().await(isClose, LOOK, ReplayLag.LONGEST) : isClose.getAsBoolean();
+        return mustWait ? parts.threads().await(isClose, POLL_INTERVAL, ReplayLag.MAX_LAG) : isClose.getAsBoolean();
     }
 
     private void sampleLag() {
@@ -231,10 +231,10 @@ final class HandOverOperation {
     }
 
     private Optional<NodeStatus> target() {
-        return Optional.ofNullable(parts.statuses().others().get(asked.to())).map(SeenStatus::status);
+        return Optional.ofNullable(parts.statuses().others().get(switchover.to())).map(SeenStatus::status);
     }
 
-    private ActionResult<End> stopAndRelease() {
+    private ActionResult<Outcome> stopAndRelease() {
         // The shutdown refuses new connections and terminates existing ones. After any later start, the server refuses
         // clients until the agent admits them.
         describe("switchover: stopping PostgreSQL");
@@ -242,42 +242,42 @@ final class HandOverOperation {
         if (stop instanceof ActionResult.Failed<WalPosition> failed) {
             noticeKill();
             // Clients are already disconnected. The sooner the server is killed, the sooner it can restart for them.
-            boolean unused = parts.server().endAtOnce(END);
+            boolean unused = parts.server().kill(STOP_TIMEOUT);
             stopped.run();
-            return calledOff(failed.reason(), true);
+            return cancel(failed.reason(), true);
         }
         stopped.run();
         WalPosition end = ((ActionResult.Done<WalPosition>) stop).value();
-        describe("switchover: waiting for " + asked.to() + " to receive WAL up to " + end.lsn());
-        if (!holds(end.lsn())) {
-            return takenBack(
-                    asked.to() + " did not confirm WAL position " + end.lsn() + " within " + CONFIRMATION.toSeconds() + " s");
+        describe("switchover: waiting for " + switchover.to() + " to receive WAL up to " + end.lsn());
+        if (!targetHasReceived(end.lsn())) {
+            return cancelAfterShutdown(
+                    switchover.to() + " did not confirm WAL position " + end.lsn() + " within " + CONFIRMATION_TIMEOUT.toSeconds() + " s");
         }
-        if (!isStillAsked()) {
-            return takenBack(OVERTAKEN);
+        if (!isStillPending()) {
+            return cancelAfterShutdown(CANCELLED_MEANWHILE);
         }
         describe("switchover: releasing the lease");
-        End released = release(end);
+        Outcome released = release(end);
         describe("switchover: stopping the remaining PostgreSQL processes");
-        ActionResult<WalPosition> unused = parts.server().stopFast(END);
+        ActionResult<WalPosition> unused = parts.server().stopFast(STOP_TIMEOUT);
         return ActionResult.done(released);
     }
 
-    private ActionResult<End> takenBack(String reason) {
-        ActionResult<WalPosition> unused = parts.server().stopFast(END);
-        return calledOff(reason, true);
+    private ActionResult<Outcome> cancelAfterShutdown(String reason) {
+        ActionResult<WalPosition> unused = parts.server().stopFast(STOP_TIMEOUT);
+        return cancel(reason, true);
     }
 
     /**
      * Returns true if the switchover is still pending. Otherwise the requester may already have been notified that it
      * failed.
      */
-    private boolean isStillAsked() {
+    private boolean isStillPending() {
         return parts.log()
                 .applied()
                 .state()
                 .switchover()
-                .filter(pending -> pending.id() == asked.id())
+                .filter(pending -> pending.id() == switchover.id())
                 .isPresent();
     }
 
@@ -287,17 +287,17 @@ final class HandOverOperation {
      */
     private Optional<String> obstacle() {
         if (!isTargetStreaming()) {
-            return Optional.of(asked.to() + " is not streaming from this node");
+            return Optional.of(switchover.to() + " is not streaming from this node");
         }
         ClusterState state = parts.log().applied().state();
         ClusterView now = new ClusterView(state, parts.statuses().others(), SeenStatus.FRESH);
-        return Optional.ofNullable(state.members().get(asked.to()))
+        return Optional.ofNullable(state.members().get(switchover.to()))
                 .flatMap(target -> Eligibility.obstacles(now, target).stream().findFirst())
-                .map(Obstacle::sentence);
+                .map(Obstacle::message);
     }
 
     private boolean isTargetStreaming() {
-        SeenStatus target = parts.statuses().others().get(asked.to());
+        SeenStatus target = parts.statuses().others().get(switchover.to());
         return target != null
                 && target.isFresh()
                 && target.status().role() == NodeRole.STANDBY
@@ -308,10 +308,10 @@ final class HandOverOperation {
      * Returns true if the target has received the shutdown checkpoint record. That record starts at {@code end}, so the
      * target's WAL must extend beyond it. Waits for as long as the target keeps receiving WAL.
      */
-    private boolean holds(Lsn end) {
+    private boolean targetHasReceived(Lsn end) {
         Optional<Lsn> before = received();
         while (!parts.threads()
-                .await(() -> received().filter(lsn -> lsn.isAfter(end)).isPresent(), LOOK, CONFIRMATION)) {
+                .await(() -> received().filter(lsn -> lsn.isAfter(end)).isPresent(), POLL_INTERVAL, CONFIRMATION_TIMEOUT)) {
             Optional<Lsn> now = received();
             if (now.isEmpty() || before.isEmpty() || !now.get().isAfter(before.get())) {
                 return false;
@@ -325,12 +325,12 @@ final class HandOverOperation {
         return target().flatMap(NodeStatus::lsn);
     }
 
-    private End release(WalPosition end) {
+    private Outcome release(WalPosition end) {
         FinalRelease release = new FinalRelease(parts, proposals, view.state().lastEpoch());
-        String why = "switchover to " + asked.to() + " by " + asked.requestedBy();
-        return release.send(Optional.of(end), Optional.of(asked.to()), why).isApplied()
-                ? new End.Released()
-                : new End.NotKnown();
+        String why = "switchover to " + switchover.to() + " by " + switchover.requestedBy();
+        return release.send(Optional.of(end), Optional.of(switchover.to()), why).isApplied()
+                ? new Outcome.Released()
+                : new Outcome.Unknown();
     }
 
     private BooleanSupplier watchingLease(StopLimit limit) {
@@ -355,20 +355,20 @@ final class HandOverOperation {
      */
     private boolean hasLeaseExpired() {
         return (wasKilledAtLeaseEnd || !parts.clock().isSafe())
-                && !parts.log().applied().state().pause().holdsDecisions();
+                && !parts.log().applied().state().pause().blocksLeaseChanges();
     }
 
-    private ActionResult<End> calledOff(String cause, boolean serverIsDown) {
+    private ActionResult<Outcome> cancel(String cause, boolean serverIsDown) {
         String reason = hasLeaseExpired()
                 ? "the lease of " + parts.self() + LegacyText.LEASE_EXPIRED_IN_SWITCHOVER
                         + ", so its PostgreSQL was killed and a failover follows (" + cause + ")"
                 : cause;
         LOG.atWarn()
                 .addKeyValue("node", parts.self())
-                .addKeyValue("to", asked.to())
+                .addKeyValue("to", switchover.to())
                 .addKeyValue("reason", reason)
                 .log("the switchover was cancelled");
-        proposals.propose(new EndSwitchover(asked.id(), false, reason));
-        return ActionResult.done(new End.CalledOff(reason, serverIsDown));
+        proposals.propose(new EndSwitchover(switchover.id(), false, reason));
+        return ActionResult.done(new Outcome.Cancelled(reason, serverIsDown));
     }
 }

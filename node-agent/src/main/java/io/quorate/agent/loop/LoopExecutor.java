@@ -12,7 +12,7 @@ interface LoopExecutor {
      * Passes the result of the future to {@code onLoop} on the loop thread. The future must never complete
      * exceptionally.
      */
-    default <T> void answer(CompletableFuture<T> future, Consumer<T> onLoop) {
+    default <T> void onCompletion(CompletableFuture<T> future, Consumer<T> onLoop) {
         var unused = future.thenAccept(value -> post(() -> onLoop.accept(value)));
     }
 }

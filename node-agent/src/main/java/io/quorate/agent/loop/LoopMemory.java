@@ -5,11 +5,11 @@ import io.quorate.agent.decision.NodeAction;
 import io.quorate.agent.decision.NodeFacts;
 import io.quorate.agent.observation.CrashHistory;
 import io.quorate.agent.observation.CrashPolicy;
-import io.quorate.agent.observation.CutPosition;
-import io.quorate.agent.observation.Hearing;
+import io.quorate.agent.observation.ElectionPromise;
+import io.quorate.agent.observation.DetectorResult;
 import io.quorate.agent.observation.NodeMemory;
 import io.quorate.agent.observation.NodeView;
-import io.quorate.agent.observation.Orphans;
+import io.quorate.agent.observation.OrphanTracker;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
@@ -17,7 +17,7 @@ import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.Complaint;
+import io.quorate.agent.postgres.ServerError;
 import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
 import io.quorate.common.Remark;
@@ -31,25 +31,25 @@ import java.util.function.LongSupplier;
 /** The state that the control loop keeps between iterations. Confined to the loop thread. */
 final class LoopMemory {
     private static final Duration FIRST_BACKOFF = Duration.ofMillis(500);
-    private static final Duration LONGEST_BACKOFF = Duration.ofSeconds(10);
-    private static final Duration BETWEEN_SLOT_LOOKS = Duration.ofSeconds(5);
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(10);
+    private static final Duration SLOT_CHECK_INTERVAL = Duration.ofSeconds(5);
 
     /**
      * The interval between checks of the replication slots on an overloaded primary. The check would often time out
      * there, and meanwhile delay a change of the synchronous standbys.
      */
-    private static final Duration BETWEEN_SLOT_LOOKS_UNDER_LOAD = Duration.ofMinutes(5);
+    private static final Duration SLOT_CHECK_INTERVAL_UNDER_LOAD = Duration.ofMinutes(5);
 
     private static final Duration OVERLOAD = Duration.ofSeconds(10);
 
-    private static final Duration FAILURE_IS_FORGOTTEN = Duration.ofSeconds(15);
-    private static final int MOST_STARTS = 3;
-    private static final int MOST_FAILED_REWINDS = 3;
+    private static final Duration FAILED_EPOCH_RETENTION = Duration.ofSeconds(15);
+    private static final int MAX_FAILED_STARTS = 3;
+    private static final int MAX_FAILED_REWINDS = 3;
     /**
      * How often a rewind is retried after losing its source. A clone from such a source would fail too. The limit
      * covers the case that pg_rewind itself makes the source crash.
      */
-    private static final int MOST_LOST_REWIND_SOURCES = 30;
+    private static final int MAX_LOST_REWIND_SOURCES = 30;
     /**
      * How long starts must keep failing before the data counts as unusable. A late mount or a briefly full disk is no
      * reason to discard data.
@@ -65,12 +65,12 @@ final class LoopMemory {
      * How long a failed clone is reported. The operator may check only after the previous data directory is in use
      * again.
      */
-    private static final Duration FAILED_CLONE_IS_TOLD = Duration.ofMinutes(10);
+    private static final Duration CLONE_FAILURE_REPORT_TIME = Duration.ofMinutes(10);
     /** How long a failed operation is reported. Any operation that is still needed is retried long before this. */
-    private static final Duration FAILURE_IS_TOLD = FAILED_CLONE_IS_TOLD;
+    private static final Duration FAILURE_REPORT_TIME = CLONE_FAILURE_REPORT_TIME;
 
     private final Stopwatch silence;
-    private final Orphans orphans;
+    private final OrphanTracker orphans;
     private final Stopwatch starting;
     private final Stopwatch notStreaming;
     private final Stopwatch sinceSlots;
@@ -80,17 +80,17 @@ final class LoopMemory {
     private final Stopwatch unusable;
     private final Stopwatch sinceClone;
     private final Stopwatch sinceFailedClone;
-    private final PutOffHandOver handOver;
+    private final PostponedHandOver handOver;
     private final Stopwatch uptime;
     private CrashHistory crashes;
     private Duration backoff = Duration.ZERO;
     private Optional<Operation> operation = Optional.empty();
-    private boolean onlyTends;
+    private boolean isNonDisruptive;
     private boolean wasSlowStandby;
     private Optional<Epoch> servedEpoch = Optional.empty();
     private Optional<Epoch> failedEpoch = Optional.empty();
-    private Optional<CutPosition> cut = Optional.empty();
-    private Optional<UpstreamAnswer> answer = Optional.empty();
+    private Optional<ElectionPromise> cut = Optional.empty();
+    private Optional<UpstreamAnswer> upstreamAnswer = Optional.empty();
     private Optional<WalPosition> position = Optional.empty();
     private Optional<Remark> failure = Optional.empty();
     private Optional<Remark> cloneFailure = Optional.empty();
@@ -101,17 +101,17 @@ final class LoopMemory {
     private int lostRewindSources;
     private boolean restartInPlace;
     private long failedSwitchover;
-    private ServerRequest order = ServerRequest.NONE;
+    private ServerRequest request = ServerRequest.NONE;
     private int failedStarts;
     private boolean isStopping;
-    private Hearing hearing = Hearing.NONE;
+    private DetectorResult detectorResult = DetectorResult.NONE;
 
     LoopMemory(LongSupplier nanoTime, CrashPolicy crashPolicy) {
         uptime = new Stopwatch(nanoTime);
         uptime.restart();
         crashes = CrashHistory.empty(crashPolicy);
         silence = new Stopwatch(nanoTime);
-        orphans = new Orphans(nanoTime);
+        orphans = new OrphanTracker(nanoTime);
         starting = new Stopwatch(nanoTime);
         notStreaming = new Stopwatch(nanoTime);
         sinceSlots = new Stopwatch(nanoTime);
@@ -121,13 +121,13 @@ final class LoopMemory {
         unusable = new Stopwatch(nanoTime);
         sinceClone = new Stopwatch(nanoTime);
         sinceFailedClone = new Stopwatch(nanoTime);
-        handOver = new PutOffHandOver(nanoTime);
+        handOver = new PostponedHandOver(nanoTime);
     }
 
     NodeMemory view() {
         return new NodeMemory(
                 operation,
-                onlyTends,
+                isNonDisruptive,
                 sinceFailedOperation.isRunning()
                         && sinceFailedOperation.elapsed().compareTo(backoff) < 0,
                 servedEpoch,
@@ -145,10 +145,10 @@ final class LoopMemory {
                 notStreaming.elapsed(),
                 isDataUnusable(),
                 areSlotsDue(),
-                answer,
-                order,
+                upstreamAnswer,
+                request,
                 isStopping,
-                hearing);
+                detectorResult);
     }
 
     /** Updates the crash history with a decision of the node's rules. */
@@ -156,39 +156,39 @@ final class LoopMemory {
         crashes = CrashRules.record(view, facts, action);
     }
 
-    void heard(Hearing now) {
-        hearing = now;
+    void recordDetectorResult(DetectorResult now) {
+        detectorResult = now;
     }
 
-    Hearing hearing() {
-        return hearing;
+    DetectorResult detectorResult() {
+        return detectorResult;
     }
 
-    void sawServer(ServerObservation seen, boolean isPrimaryUp) {
-        trackSilence(seen);
-        if (seen.process() == ServerProcess.SLOW_PRIMARY) {
+    void recordObservation(ServerObservation observation, boolean isPrimaryUp) {
+        trackSilence(observation);
+        if (observation.process() == ServerProcess.SLOW_PRIMARY) {
             sinceSlow.restart();
         }
-        boolean isSilent = seen.process() == ServerProcess.UNRESPONSIVE;
+        boolean isSilent = observation.process() == ServerProcess.UNRESPONSIVE;
         // A server that becomes unresponsive during startup still counts as starting.
-        boolean isStarting = seen.process() == ServerProcess.STARTING || (isSilent && starting.isRunning());
+        boolean isStarting = observation.process() == ServerProcess.STARTING || (isSilent && starting.isRunning());
         starting.track(isStarting && operation.isEmpty());
-        boolean isStandby = seen.process() == ServerProcess.IN_RECOVERY;
-        if (isStandby || seen.process() == ServerProcess.PRIMARY) {
+        boolean isStandby = observation.process() == ServerProcess.IN_RECOVERY;
+        if (isStandby || observation.process() == ServerProcess.PRIMARY) {
             failedStarts = 0;
             unusable.stop();
         }
-        boolean isSound = seen.receiver().isStreaming() || seen.process() == ServerProcess.PRIMARY;
-        if (isSound && sinceFailedOperation.elapsed().compareTo(FAILURE_IS_TOLD) > 0) {
+        boolean isHealthy = observation.receiver().isStreaming() || observation.process() == ServerProcess.PRIMARY;
+        if (isHealthy && sinceFailedOperation.elapsed().compareTo(FAILURE_REPORT_TIME) > 0) {
             failure = Optional.empty();
         }
-        trackStream(seen, (isStandby || seen.process() == ServerProcess.SLOW_STANDBY) && isPrimaryUp);
+        trackStream(observation, (isStandby || observation.process() == ServerProcess.SLOW_STANDBY) && isPrimaryUp);
     }
 
     /**
      * Records the progress of recovery. A start counts as hung only by the time since its recovery last made progress.
      */
-    void sawRecovery(boolean isAdvancing) {
+    void recordRecoveryProgress(boolean isAdvancing) {
         if (isAdvancing) {
             crashes = crashes.at(uptime.elapsed()).recovering();
         }
@@ -197,21 +197,21 @@ final class LoopMemory {
         }
     }
 
-    private void trackStream(ServerObservation seen, boolean isExpected) {
-        boolean isStreaming = seen.receiver().isStreaming();
-        boolean getsOn = !seen.position().equals(position) || !seen.replayLsn().equals(replayed);
-        position = seen.position();
-        replayed = seen.replayLsn();
-        if (getsOn) {
+    private void trackStream(ServerObservation observation, boolean isExpected) {
+        boolean isStreaming = observation.receiver().isStreaming();
+        boolean isAdvancing = !observation.position().equals(position) || !observation.replayLsn().equals(replayed);
+        position = observation.position();
+        replayed = observation.replayLsn();
+        if (isAdvancing) {
             notStreaming.stop();
         }
         // PostgreSQL requests more WAL only after it has replayed its local WAL. Until then it is unknown whether
         // streaming would work.
-        boolean isDelayed = seen.replayDelay().isPresent() && !seen.isLocalReplayFinished();
+        boolean isDelayed = observation.replayDelay().isPresent() && !observation.isLocalReplayFinished();
         notStreaming.track(isExpected && !isStreaming && !isDelayed);
         if (isStreaming) {
-            forgetRewinds();
-            answer = Optional.empty();
+            resetRewinds();
+            upstreamAnswer = Optional.empty();
         }
     }
 
@@ -219,17 +219,17 @@ final class LoopMemory {
      * Tracks how long the server has been unresponsive. No response is expected while an operation starts, stops or
      * replaces the server.
      */
-    void trackSilence(ServerObservation seen) {
-        boolean isSilent = seen.process() == ServerProcess.UNRESPONSIVE || seen.writesHang();
-        boolean isExpected = operation.isEmpty() || onlyTends;
-        boolean isSlowStandby = seen.process() == ServerProcess.SLOW_STANDBY;
+    void trackSilence(ServerObservation observation) {
+        boolean isSilent = observation.process() == ServerProcess.UNRESPONSIVE || observation.writesHang();
+        boolean isExpected = operation.isEmpty() || isNonDisruptive;
+        boolean isSlowStandby = observation.process() == ServerProcess.SLOW_STANDBY;
         // The time for which a standby was merely slow does not count toward a hang.
         if (wasSlowStandby && !isSlowStandby) {
             silence.stop();
         }
         silence.track((isSilent || isSlowStandby) && isExpected);
         wasSlowStandby = isSlowStandby;
-        orphans.saw(seen, isExpected);
+        orphans.update(observation, isExpected);
     }
 
     /** Records that this agent has observed its server as the primary under a safe lease. */
@@ -241,19 +241,19 @@ final class LoopMemory {
     /**
      * Records that an operation has started.
      *
-     * @param onlyTends whether the operation leaves the server running unchanged, so that a WAL position reported for
+     * @param isNonDisruptive whether the operation leaves the server running unchanged, so that a WAL position reported for
      *     an election stays valid and unresponsiveness is still tracked
      */
-    void operationStarted(Operation name, boolean onlyTends) {
+    void operationStarted(Operation name, boolean isNonDisruptive) {
         operation = Optional.of(name);
-        this.onlyTends = onlyTends;
+        this.isNonDisruptive = isNonDisruptive;
         if (name.code() == OperationCode.CLONE) {
             sinceFailedClone.stop();
         }
-        if (!onlyTends) {
+        if (!isNonDisruptive) {
             cut = Optional.empty();
-            answer = Optional.empty();
-            orphans.forget();
+            upstreamAnswer = Optional.empty();
+            orphans.reset();
         }
     }
 
@@ -278,7 +278,7 @@ final class LoopMemory {
         notStreaming.stop();
         sinceFailedOperation.restart();
         Duration doubled = backoff.isZero() ? FIRST_BACKOFF : backoff.multipliedBy(2);
-        backoff = doubled.compareTo(LONGEST_BACKOFF) > 0 ? LONGEST_BACKOFF : doubled;
+        backoff = doubled.compareTo(MAX_BACKOFF) > 0 ? MAX_BACKOFF : doubled;
         failure = Optional.of(reason);
     }
 
@@ -287,19 +287,19 @@ final class LoopMemory {
         sinceFailedEpoch.restart();
     }
 
-    void cutAt(CutPosition position) {
+    void recordReceiverStop(ElectionPromise position) {
         cut = Optional.of(position);
     }
 
     /** Records the result of a fenced start. */
     void started(ActionResult<WalPosition> result) {
-        boolean isForData = result instanceof ActionResult.Failed<WalPosition> failed && failed.isForData();
+        boolean isForData = result instanceof ActionResult.Failed<WalPosition> failed && failed.isCausedByData();
         failedStarts = isForData ? failedStarts + 1 : 0;
         unusable.track(isForData);
     }
 
     private boolean isDataUnusable() {
-        return failedStarts >= MOST_STARTS
+        return failedStarts >= MAX_FAILED_STARTS
                 && unusable.elapsed().compareTo(UNUSABLE) > 0
                 && (!sinceClone.isRunning() || sinceClone.elapsed().compareTo(BETWEEN_CLONES) > 0);
     }
@@ -309,13 +309,13 @@ final class LoopMemory {
      * old data may be tried again.
      */
     void cloned(ActionResult<Void> result) {
-        if (result instanceof ActionResult.Done<Void> && failedStarts >= MOST_STARTS) {
+        if (result instanceof ActionResult.Done<Void> && failedStarts >= MAX_FAILED_STARTS) {
             sinceClone.restart();
         }
         failedStarts = 0;
         unusable.stop();
         if (result instanceof ActionResult.Failed<Void> failed) {
-            cloneFailure = Optional.of(StandbyActions.CLONING.failure(Complaint.brief(failed.reason())));
+            cloneFailure = Optional.of(StandbyActions.CLONING.failure(ServerError.brief(failed.reason())));
             sinceFailedClone.restart();
         } else {
             sinceFailedClone.stop();
@@ -326,10 +326,10 @@ final class LoopMemory {
      * Discards everything that is known about the server and its data, because an operator may change both during
      * maintenance.
      */
-    void leftToOperator() {
+    void resetForMaintenance() {
         cut = Optional.empty();
-        answer = Optional.empty();
-        forgetRewinds();
+        upstreamAnswer = Optional.empty();
+        resetRewinds();
         failedStarts = 0;
         unusable.stop();
     }
@@ -338,43 +338,43 @@ final class LoopMemory {
     void rewound(ActionResult<Void> result) {
         if (!(result instanceof ActionResult.Failed<Void> failed)) {
             rewindTried = true;
-        } else if (order != ServerRequest.REINIT) {
+        } else if (request != ServerRequest.REINIT) {
             rewindTried |= switch (failed.extent()) {
                 case BEFORE_BEGIN -> false;
-                case SOURCE_LOST -> ++lostRewindSources >= MOST_LOST_REWIND_SOURCES;
-                case NOT_KNOWN, COMMITS_BLOCKED -> ++failedRewinds >= MOST_FAILED_REWINDS;
+                case SOURCE_LOST -> ++lostRewindSources >= MAX_LOST_REWIND_SOURCES;
+                case NOT_KNOWN, COMMITS_BLOCKED -> ++failedRewinds >= MAX_FAILED_REWINDS;
                 case FOR_DATA -> true;
             };
         }
     }
 
-    void sawInterruptedRewind(boolean canBeResumed) {
+    void recordInterruptedRewind(boolean canBeResumed) {
         hasInterruptedRewind = canBeResumed;
     }
 
-    private void forgetRewinds() {
+    private void resetRewinds() {
         rewindTried = false;
         failedRewinds = 0;
         lostRewindSources = 0;
     }
 
     /** Clears the failure of the last operation, because the operator has requested a different one. */
-    void forgetFailure() {
+    void clearFailure() {
         failure = Optional.empty();
     }
 
     /** Records the primary's assessment of this standby's WAL. */
-    void told(UpstreamAnswer said) {
-        answer = Optional.of(said);
+    void recordUpstreamAnswer(UpstreamAnswer reply) {
+        upstreamAnswer = Optional.of(reply);
     }
 
     private boolean areSlotsDue() {
         boolean isOverloaded = sinceSlow.isRunning() && sinceSlow.elapsed().compareTo(OVERLOAD) < 0;
-        Duration interval = isOverloaded ? BETWEEN_SLOT_LOOKS_UNDER_LOAD : BETWEEN_SLOT_LOOKS;
+        Duration interval = isOverloaded ? SLOT_CHECK_INTERVAL_UNDER_LOAD : SLOT_CHECK_INTERVAL;
         return !sinceSlots.isRunning() || sinceSlots.elapsed().compareTo(interval) > 0;
     }
 
-    void lookedAtSlots() {
+    void slotsChecked() {
         sinceSlots.restart();
     }
 
@@ -383,29 +383,29 @@ final class LoopMemory {
      * attempt reports progress, the status continues to show the previous reason for waiting.
      */
     boolean beginHandOver(long switchoverId) {
-        boolean mayPutOff = handOver.begin(switchoverId);
+        boolean mayPostpone = handOver.begin(switchoverId);
         handOver.lastReason().ifPresent(why -> describeOperation(SwitchoverActivity.postponed(why)));
-        return mayPutOff;
+        return mayPostpone;
     }
 
-    void handedOver(long switchoverId, HandOverOperation.End end) {
-        if (end instanceof HandOverOperation.End.CalledOff calledOff) {
+    void handedOver(long switchoverId, HandOverOperation.Outcome end) {
+        if (end instanceof HandOverOperation.Outcome.Cancelled cancelled) {
             failedSwitchover = switchoverId;
-            restartInPlace = calledOff.serverIsDown();
-        } else if (end instanceof HandOverOperation.End.PutOff putOff) {
-            handOver.putOff(putOff.reason(), putOff.bytesToReplay());
+            restartInPlace = cancelled.serverIsDown();
+        } else if (end instanceof HandOverOperation.Outcome.Postponed postponed) {
+            handOver.postpone(postponed.reason(), postponed.bytesToReplay());
         }
     }
 
     /**
      * Records that the lease holder's server is being restarted in place, so that the stop does not cause a failover.
      */
-    void comesBack() {
+    void markRestartInPlace() {
         restartInPlace = true;
     }
 
-    void asked(ServerRequest next) {
-        order = next;
+    void setRequest(ServerRequest next) {
+        request = next;
     }
 
     /**
@@ -420,12 +420,12 @@ final class LoopMemory {
     /**
      * Returns the server's remarks, plus the failure of a recent clone even if other operations have succeeded since.
      */
-    Remarks remarks(Remarks ofServer) {
-        boolean isTold =
-                sinceFailedClone.isRunning() && sinceFailedClone.elapsed().compareTo(FAILED_CLONE_IS_TOLD) < 0;
-        return isTold && !cloneFailure.equals(failure)
-                ? cloneFailure.map(ofServer::and).orElse(ofServer)
-                : ofServer;
+    Remarks remarks(Remarks serverRemarks) {
+        boolean isReported =
+                sinceFailedClone.isRunning() && sinceFailedClone.elapsed().compareTo(CLONE_FAILURE_REPORT_TIME) < 0;
+        return isReported && !cloneFailure.equals(failure)
+                ? cloneFailure.map(serverRemarks::and).orElse(serverRemarks)
+                : serverRemarks;
     }
 
     /** Returns the failure of the last operation, or an empty string after a success. */
@@ -439,7 +439,7 @@ final class LoopMemory {
      */
     Optional<Epoch> recentlyFailedEpoch() {
         boolean isRecent =
-                sinceFailedEpoch.isRunning() && sinceFailedEpoch.elapsed().compareTo(FAILURE_IS_FORGOTTEN) < 0;
+                sinceFailedEpoch.isRunning() && sinceFailedEpoch.elapsed().compareTo(FAILED_EPOCH_RETENTION) < 0;
         return isRecent ? failedEpoch : Optional.empty();
     }
 }

@@ -33,10 +33,10 @@ public interface LoopThreads {
     /**
      * Blocks until the condition holds, the limit expires, or the thread is interrupted.
      *
-     * @param look the polling interval
+     * @param pollInterval the polling interval
      * @return true if the condition became true in time
      */
-    boolean await(BooleanSupplier condition, Duration look, Duration limit);
+    boolean await(BooleanSupplier condition, Duration pollInterval, Duration limit);
 
     /** Uses daemon threads and the monotonic clock of the process. This class is thread-safe. */
     final class Real implements LoopThreads {
@@ -52,13 +52,13 @@ public interface LoopThreads {
         }
 
         @Override
-        public boolean await(BooleanSupplier condition, Duration look, Duration limit) {
+        public boolean await(BooleanSupplier condition, Duration pollInterval, Duration limit) {
             long until = System.nanoTime() + limit.toNanos();
             while (!condition.getAsBoolean()) {
                 if (System.nanoTime() - until >= 0 || Thread.currentThread().isInterrupted()) {
                     return false;
                 }
-                LockSupport.parkNanos(look.toNanos());
+                LockSupport.parkNanos(pollInterval.toNanos());
             }
             return true;
         }

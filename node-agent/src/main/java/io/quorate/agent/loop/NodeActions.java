@@ -4,15 +4,15 @@ import io.quorate.agent.decision.NodeDecision;
 import io.quorate.agent.decision.sync.SyncStep;
 import io.quorate.agent.decision.sync.SyncWork;
 import io.quorate.agent.events.Note;
-import io.quorate.agent.observation.CutPosition;
+import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.ReplayLag;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.Complaint;
-import io.quorate.agent.postgres.DoubtSteps;
+import io.quorate.agent.postgres.ServerError;
+import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.common.EventCode;
 import io.quorate.common.LegacyText;
@@ -57,13 +57,13 @@ final class NodeActions {
 
     private final NodeParts parts;
     private final LoopMemory memory;
-    private final ServerRequests orders;
+    private final ServerRequests requests;
     private final Renewals renewals;
     private final EmergencyStop emergencyStop;
     private final Operations operations;
     private final Consumer<ServerObservation> finished;
     private final LoopExecutor wake;
-    private final SeenProposals proposals;
+    private final BlockingProposals proposals;
     private final SynchronousStandbys sync;
     private final StandbyActions standby;
     private final StopActions stop;
@@ -73,7 +73,7 @@ final class NodeActions {
     NodeActions(
             NodeParts parts,
             LoopMemory memory,
-            ServerRequests orders,
+            ServerRequests requests,
             SynchronousStandbys sync,
             Renewals renewals,
             EmergencyStop emergencyStop,
@@ -83,7 +83,7 @@ final class NodeActions {
             LoopExecutor wake) {
         this.parts = parts;
         this.memory = memory;
-        this.orders = orders;
+        this.requests = requests;
         this.sync = sync;
         this.renewals = renewals;
         this.emergencyStop = emergencyStop;
@@ -91,10 +91,10 @@ final class NodeActions {
         this.finished = finished;
         this.wake = wake;
         this.replayLag = new ReplayLag(parts.nanoTime());
-        this.standby = new StandbyActions(parts, memory, orders, wake, this::run);
-        this.proposals = new SeenProposals(parts.proposals(), parts.log(), parts.threads());
+        this.standby = new StandbyActions(parts, memory, requests, wake, this::run);
+        this.proposals = new BlockingProposals(parts.proposals(), parts.log(), parts.threads());
         this.stop = new StopActions(
-                parts, memory, proposals, statuses, emergencyStop::stoppedInOrder, operations, wake, this::run);
+                parts, memory, proposals, statuses, emergencyStop::stoppedCleanly, operations, wake, this::run);
     }
 
     StopActions stop() {
@@ -107,11 +107,11 @@ final class NodeActions {
         return switch (decision.action()) {
             case WAIT -> false;
             case FENCE_AND_EXIT -> fenceAndExit(decision);
-            case END_AT_ONCE -> begun(emergencyStop::begin);
+            case END_AT_ONCE -> runAndEndIteration(emergencyStop::killAsync);
             case ENSURE_GUARD -> parts.guard().ensureRunning(isReadOnly(view));
             case GUARD_NO_LEASE -> parts.guard().markNoLease();
-            case DISMISS_GUARD -> begun(parts.guard()::dismiss);
-            case GUARD_PAUSED -> rest();
+            case DISMISS_GUARD -> runAndEndIteration(parts.guard()::dismiss);
+            case GUARD_PAUSED -> suspendForPause();
             case RENEW -> renew(view);
             case RENEW_TO_RESUME -> renewToResume(view);
             case RELEASE -> release(view, decision.sentence());
@@ -120,12 +120,12 @@ final class NodeActions {
             case START_FENCED -> start(view);
             case RESTORE_FENCE ->
                 run(OperationCode.RESTORE_FENCE.named("restoring the fence"), true, () -> server.restoreFence(SHORT));
-            case CUT_RECEIVER -> cut(view);
+            case CUT_RECEIVER -> stopReceiver(view);
             case PROMOTE -> promote(view);
-            case KEEP_SYNC -> keepSync(view, standbys.step());
+            case KEEP_SYNC -> reconcileSync(view, standbys.step());
             case HAND_OVER -> handOver(view);
             case STOP -> stop.perform(view);
-            case GIVE_BACK -> stop.giveBack(view);
+            case GIVE_BACK -> stop.detach(view);
             case RELOAD -> reload();
             case RESTART -> restart(view);
             case ADMIT_CLIENTS ->
@@ -134,28 +134,28 @@ final class NodeActions {
                         true,
                         () -> server.admitClients(SHORT));
             case REFUSE_CLIENTS -> refuseClients();
-            case KEEP_SLOTS -> keepSlots(view);
+            case KEEP_SLOTS -> reconcileSlots(view);
             case FOLLOW -> standby.follow(view);
-            case ASK_UPSTREAM -> standby.ask(view);
+            case ASK_UPSTREAM -> standby.queryPrimary(view);
             case REWIND -> standby.rewind(view);
-            case CLONE -> standby.cloneAnew(view);
+            case CLONE -> standby.cloneFromPrimary(view);
         };
     }
 
     private static boolean isReadOnly(NodeView view) {
         boolean isFenced = view.server().process() == ServerProcess.IN_RECOVERY
-                && view.server().fenceStands();
+                && view.server().isFenceRaised();
         return view.memory().operation().isEmpty() && (isFenced || view.server().process() == ServerProcess.DOWN);
     }
 
     private boolean fenceAndExit(NodeDecision decision) {
-        emergencyStop.now();
+        emergencyStop.killNow();
         parts.exit().accept(decision.sentence() + " (" + parts.log().health() + ")");
         return false;
     }
 
     /** Runs the action and returns false, because only the next iteration can see its result. */
-    private static boolean begun(Runnable action) {
+    private static boolean runAndEndIteration(Runnable action) {
         action.run();
         return false;
     }
@@ -164,7 +164,7 @@ final class NodeActions {
      * Suspends the lease deadline for a pause, in the guard first. Without a deadline the deadline thread is idle too.
      * Resuming sets the next deadline.
      */
-    private boolean rest() {
+    private boolean suspendForPause() {
         if (!parts.guard().markPaused()) {
             return false;
         }
@@ -198,7 +198,7 @@ final class NodeActions {
         AppliedState applied = parts.log().applied();
         Epoch epoch = view.state().lastEpoch();
         Optional<Lease> held = applied.state().lease().filter(lease -> lease.isHeldBy(parts.self(), epoch));
-        if (renewals.isReleasing(view.state().settings()) || held.isEmpty() || !renewals.areCountedIn(applied)) {
+        if (renewals.isReleasing(view.state().settings()) || held.isEmpty() || !renewals.areAllAppliedIn(applied)) {
             return false;
         }
         Lease lease = held.get();
@@ -207,7 +207,7 @@ final class NodeActions {
         String reason = memory.failure().map(Remark::text).orElse(why);
         ReleaseLease command = new ReleaseLease(
                 parts.self(), lease.epoch(), lease.renewals(), Optional.empty(), Optional.empty(), reason);
-        wake.answer(parts.proposals().propose(command, RELEASE), outcome -> {
+        wake.onCompletion(parts.proposals().propose(command, RELEASE), outcome -> {
             LOG.atInfo()
                     .addKeyValue("node", parts.self())
                     .addKeyValue("epoch", lease.epoch())
@@ -232,31 +232,31 @@ final class NodeActions {
         return run(STARTING, false, starting, memory::started);
     }
 
-    private boolean cut(NodeView view) {
+    private boolean stopReceiver(NodeView view) {
         Epoch after = view.state().lastEpoch();
-        boolean isVacant = view.state().lease().isEmpty();
+        boolean hasNoHolder = view.state().lease().isEmpty();
         Operation name = OperationCode.STOP_WAL_RECEIVER.named("cutting the receiver");
         memory.operationStarted(name, false);
         // While no node holds the lease, promise the next epoch, so that no WAL from an earlier epoch is received any
         // more.
-        Epoch promised = isVacant ? after.next() : after;
-        Optional<Long> doubt = view.othersDoubt();
-        operations.run(() -> standby.cut(promised, doubt), (result, seen) -> {
-            if (result instanceof ActionResult.Done<WalPosition> done && (isVacant || doubt.isPresent())) {
-                conclude(name, promised(after, doubt, done, seen), seen);
+        Epoch promised = hasNoHolder ? after.next() : after;
+        Optional<Long> suspicion = view.suspicionOfOtherHolder();
+        operations.run(() -> standby.stopReceiver(promised, suspicion), (result, observation) -> {
+            if (result instanceof ActionResult.Done<WalPosition> done && (hasNoHolder || suspicion.isPresent())) {
+                finishOperation(name, recordPromise(after, suspicion, done, observation), observation);
             } else {
-                conclude(name, result, seen);
+                finishOperation(name, result, observation);
             }
         });
         return true;
     }
 
-    private ActionResult<WalPosition> promised(
-            Epoch after, Optional<Long> doubt, ActionResult.Done<WalPosition> done, ServerObservation seen) {
-        if (seen.incarnation().isEmpty()) {
+    private ActionResult<WalPosition> recordPromise(
+            Epoch after, Optional<Long> suspicion, ActionResult.Done<WalPosition> done, ServerObservation observation) {
+        if (observation.incarnation().isEmpty()) {
             return ActionResult.failed("the incarnation of the data directory is unknown, so this node cannot give a promise for the election");
         }
-        memory.cutAt(new CutPosition(after, done.value(), seen.incarnation().get(), doubt));
+        memory.recordReceiverStop(new ElectionPromise(after, done.value(), observation.incarnation().get(), suspicion));
         return done;
     }
 
@@ -265,32 +265,32 @@ final class NodeActions {
         PromoteOperation promotion = new PromoteOperation(parts, proposals, view, set);
         return asHolder(view, PROMOTING, promotion::run, done -> {
             sync.promoted(set, view.others());
-            memory.lookedAtSlots();
+            memory.slotsChecked();
             notePromotion(LegacyText.promotedEvent(view.state().lastEpoch().number()));
         });
     }
 
-    private boolean keepSync(NodeView view, SyncStep step) {
+    private boolean reconcileSync(NodeView view, SyncStep step) {
         Operation name = OperationCode.CHANGE_SYNCHRONOUS_STANDBYS.named("changing the standbys that count");
         memory.operationStarted(name, true);
         SyncOperation operation = new SyncOperation(parts, proposals, view, step, sync.unsettled());
-        operations.run(operation::run, (result, seen) -> {
+        operations.run(operation::run, (result, observation) -> {
             noteSync(result, view);
-            conclude(name, result, seen);
+            finishOperation(name, result, observation);
         });
         return true;
     }
 
-    private void noteSync(ActionResult<SyncOperation.End> result, NodeView before) {
-        if (!(result instanceof ActionResult.Done<SyncOperation.End> done)) {
-            sync.doubt();
+    private void noteSync(ActionResult<SyncOperation.Outcome> result, NodeView before) {
+        if (!(result instanceof ActionResult.Done<SyncOperation.Outcome> done)) {
+            sync.invalidate();
             return;
         }
-        if (done.value() instanceof SyncOperation.End.Applied applied) {
+        if (done.value() instanceof SyncOperation.Outcome.Applied applied) {
             sync.applied(applied.set(), applied.from(), before.others());
-        } else if (done.value() instanceof SyncOperation.End.NotKnown notKnown) {
-            sync.notKnown(notKnown.command());
-        } else if (done.value() instanceof SyncOperation.End.Settled) {
+        } else if (done.value() instanceof SyncOperation.Outcome.Unknown notKnown) {
+            sync.markUnsettled(notKnown.command());
+        } else if (done.value() instanceof SyncOperation.Outcome.Settled) {
             sync.settled();
         } else {
             sync.refused();
@@ -298,26 +298,26 @@ final class NodeActions {
     }
 
     private boolean handOver(NodeView view) {
-        Switchover asked = view.state().switchover().orElseThrow();
+        Switchover switchover = view.state().switchover().orElseThrow();
         Operation name = OperationCode.SWITCHOVER.named("switchover");
         memory.operationStarted(name, false);
-        boolean mayPutOff = memory.beginHandOver(asked.id());
+        boolean mayPostpone = memory.beginHandOver(switchover.id());
         Consumer<Operation> phase = current -> wake.post(() -> memory.describeOperation(current));
         HandOverOperation handOver = new HandOverOperation(
                 parts,
                 proposals,
                 view,
-                asked,
+                switchover,
                 phase,
-                emergencyStop::stoppedInOrder,
-                mayPutOff,
-                HandOverOperation.Limits.USUAL,
+                emergencyStop::stoppedCleanly,
+                mayPostpone,
+                HandOverOperation.Limits.DEFAULT,
                 replayLag);
-        operations.run(handOver::run, (result, seen) -> {
-            if (result instanceof ActionResult.Done<HandOverOperation.End> done) {
-                memory.handedOver(asked.id(), done.value());
+        operations.run(handOver::run, (result, observation) -> {
+            if (result instanceof ActionResult.Done<HandOverOperation.Outcome> done) {
+                memory.handedOver(switchover.id(), done.value());
             }
-            conclude(name, result, seen);
+            finishOperation(name, result, observation);
         });
         return true;
     }
@@ -327,21 +327,21 @@ final class NodeActions {
      * standbys must confirm them before clients are admitted again.
      */
     private boolean refuseClients() {
-        DoubtSteps steps = parts.server().doubtSteps().orElseThrow();
+        SuspicionSteps steps = parts.server().suspicionSteps().orElseThrow();
         return run(
                 OperationCode.REJECT_CONNECTIONS.named("keeping clients out"),
                 true,
                 () -> steps.refuseClients(SHORT),
-                result -> sync.doubt());
+                result -> sync.invalidate());
     }
 
     private boolean reload() {
-        orders.begun();
+        requests.markStarted();
         return run(
                 OperationCode.RELOAD.named("reloading"),
                 true,
                 () -> parts.server().reload(SHORT),
-                orders::end);
+                requests::complete);
     }
 
     /**
@@ -350,14 +350,14 @@ final class NodeActions {
      */
     private boolean restart(NodeView view) {
         if (view.server().process().isPrimary()) {
-            memory.comesBack();
+            memory.markRestartInPlace();
         }
-        orders.begun();
-        return run(OperationCode.RESTART.named("restarting"), false, orders.stopping(parts.server()), orders::stopped);
+        requests.markStarted();
+        return run(OperationCode.RESTART.named("restarting"), false, requests.stopping(parts.server()), requests::stopped);
     }
 
-    private boolean keepSlots(NodeView view) {
-        memory.lookedAtSlots();
+    private boolean reconcileSlots(NodeView view) {
+        memory.slotsChecked();
         Set<NodeId> standbys = view.state().members().values().stream()
                 .filter(Member::isData)
                 .map(Member::id)
@@ -366,7 +366,7 @@ final class NodeActions {
         return run(
                 OperationCode.MAINTAIN_SLOTS.named("keeping slots"),
                 true,
-                () -> parts.server().keepSlots(standbys, SHORT));
+                () -> parts.server().reconcileSlots(standbys, SHORT));
     }
 
     /**
@@ -389,19 +389,19 @@ final class NodeActions {
         });
     }
 
-    private <T> boolean run(Operation name, boolean onlyTends, Supplier<ActionResult<T>> operation) {
-        return run(name, onlyTends, operation, result -> {});
+    private <T> boolean run(Operation name, boolean isNonDisruptive, Supplier<ActionResult<T>> operation) {
+        return run(name, isNonDisruptive, operation, result -> {});
     }
 
     private <T> boolean run(
             Operation name,
-            boolean onlyTends,
+            boolean isNonDisruptive,
             Supplier<ActionResult<T>> operation,
-            Consumer<ActionResult<T>> learning) {
-        memory.operationStarted(name, onlyTends);
-        operations.run(operation, (result, seen) -> {
-            learning.accept(result);
-            conclude(name, result, seen);
+            Consumer<ActionResult<T>> onResult) {
+        memory.operationStarted(name, isNonDisruptive);
+        operations.run(operation, (result, observation) -> {
+            onResult.accept(result);
+            finishOperation(name, result, observation);
         });
         return true;
     }
@@ -418,14 +418,14 @@ final class NodeActions {
         }
     }
 
-    private <T> void conclude(Operation name, ActionResult<T> result, ServerObservation seen) {
+    private <T> void finishOperation(Operation name, ActionResult<T> result, ServerObservation observation) {
         if (result instanceof ActionResult.Failed<T> failed) {
             LOG.atWarn()
                     .addKeyValue("node", parts.self())
                     .addKeyValue("operation", name.text())
                     .addKeyValue("reason", failed.reason())
                     .log("an operation failed");
-            Remark why = name.failure(Complaint.brief(failed.reason()));
+            Remark why = name.failure(ServerError.brief(failed.reason()));
             memory.operationFailed(why);
             noteFailure(why.text());
         } else {
@@ -435,6 +435,6 @@ final class NodeActions {
                     .log("an operation completed");
             memory.operationSucceeded();
         }
-        finished.accept(seen);
+        finished.accept(observation);
     }
 }

@@ -4,7 +4,7 @@ import io.quorate.agent.events.Journal;
 import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LeaseMargin;
-import io.quorate.agent.loop.eager.DoubtWatch;
+import io.quorate.agent.loop.eager.SuspicionMonitor;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.PostgresServer;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  * @param margin computes the lease margin, and whether the node may become the primary with it
  * @param adoptionObstacle supplies the current reason why this node's existing data must not be used to bootstrap a
  *     cluster
- * @param founding the command to propose if this node becomes the Raft leader before the cluster has been created
+ * @param bootstrapCommand the command to propose if this node becomes the Raft leader before the cluster has been created
  * @param nanoTime the monotonic clock of this process
  * @param exit called with the reason when the agent must exit, after the server has been killed
  */
@@ -33,7 +33,7 @@ public record NodeParts(
         boolean isWitness,
         String agentIncarnation,
         String agentVersion,
-        ClusterCommand founding,
+        ClusterCommand bootstrapCommand,
         ClusterLog log,
         Proposals proposals,
         PostgresServer server,
@@ -50,19 +50,19 @@ public record NodeParts(
         Consumer<String> exit) {
 
     /** Returns a copy with a different guard. */
-    NodeParts with(LeaseGuard hand) {
+    NodeParts with(LeaseGuard otherGuard) {
         return new NodeParts(
                 self,
                 isWitness,
                 agentIncarnation,
                 agentVersion,
-                founding,
+                bootstrapCommand,
                 log,
                 proposals,
                 server,
                 processes,
                 clock,
-                hand,
+                otherGuard,
                 margin,
                 crashPolicy,
                 adoptionObstacle,
@@ -78,8 +78,8 @@ public record NodeParts(
      *
      * @param loop submits tasks to the loop thread
      */
-    DoubtWatch doubtWatch(Executor loop) {
-        return new DoubtWatch(
-                self, server.doubtSteps(), statuses::others, threads.single("primary-probe"), loop, nanoTime);
+    SuspicionMonitor newSuspicionMonitor(Executor loop) {
+        return new SuspicionMonitor(
+                self, server.suspicionSteps(), statuses::others, threads.single("primary-probe"), loop, nanoTime);
     }
 }

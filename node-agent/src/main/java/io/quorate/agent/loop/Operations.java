@@ -23,16 +23,16 @@ import org.slf4j.LoggerFactory;
 final class Operations implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
 
-    private static final long LONGEST_END_SECONDS = 1;
+    private static final long STOP_TIMEOUT_SECONDS = 1;
     private static final Set<OperationCode> REJOINING =
             Set.of(OperationCode.REWIND, OperationCode.CLONE, OperationCode.START);
 
     private final PostgresServer server;
     private final LoopExecutor wake;
     private final ExecutorService thread;
-    private @Nullable Thread underWay;
-    private boolean isBreakable;
-    private boolean isBrokenOffForReinit;
+    private @Nullable Thread runningThread;
+    private boolean isAbortable;
+    private boolean isAbortedForReinit;
 
     Operations(PostgresServer server, LoopExecutor wake, LoopThreads threads) {
         this.server = server;
@@ -43,34 +43,34 @@ final class Operations implements AutoCloseable {
     /** Runs the operation, and then passes its result and a fresh observation to the loop. */
     <T> void run(Supplier<ActionResult<T>> operation, BiConsumer<ActionResult<T>, ServerObservation> onLoop) {
         thread.execute(() -> {
-            began(Thread.currentThread());
+            markStarted(Thread.currentThread());
             ActionResult<T> result = guarded(operation);
-            ended();
+            markFinished();
             ServerObservation after = server.observe();
             wake.post(() -> onLoop.accept(result, after));
         });
     }
 
-    private synchronized void began(Thread operating) {
-        underWay = operating;
-        isBrokenOffForReinit = false;
+    private synchronized void markStarted(Thread operating) {
+        runningThread = operating;
+        isAbortedForReinit = false;
     }
 
     /**
      * Marks the operation as finished. Clears a pending interrupt so that it does not affect the following observation,
      * unless the agent is shutting down.
      */
-    private synchronized void ended() {
-        underWay = null;
+    private synchronized void markFinished() {
+        runningThread = null;
         if (!thread.isShutdown()) {
             Thread.interrupted();
         }
     }
 
     /** Interrupts the running operation, which then fails, as it would at an agent shutdown. */
-    synchronized void breakOff() {
-        if (underWay != null) {
-            underWay.interrupt();
+    synchronized void abort() {
+        if (runningThread != null) {
+            runningThread.interrupt();
         }
     }
 
@@ -79,38 +79,38 @@ final class Operations implements AutoCloseable {
      * loop calls this in every iteration, because the operation may not have reached its thread yet. It is interrupted
      * only once, which leaves it time to clean up.
      */
-    synchronized void breakOffForReinit(NodeMemory memory) {
+    synchronized void abortForReinit(NodeMemory memory) {
         boolean isRejoining = memory.operation()
                 .map(Operation::code)
                 .filter(REJOINING::contains)
                 .isPresent();
-        if (memory.order() == ServerRequest.REINIT && isRejoining && underWay != null && !isBrokenOffForReinit) {
-            isBrokenOffForReinit = true;
-            underWay.interrupt();
+        if (memory.request() == ServerRequest.REINIT && isRejoining && runningThread != null && !isAbortedForReinit) {
+            isAbortedForReinit = true;
+            runningThread.interrupt();
         }
     }
 
     /**
      * Runs a part of the current operation that may take long and is pointless once the lease is lost.
-     * {@link #breakOffPart} can interrupt it.
+     * {@link #abortIfAbortable} can interrupt it.
      */
-    void breakable(Runnable part) {
-        isBreakable(true);
+    void runAbortable(Runnable part) {
+        isAbortable(true);
         try {
             part.run();
         } finally {
-            isBreakable(false);
+            isAbortable(false);
         }
     }
 
-    private synchronized void isBreakable(boolean is) {
-        isBreakable = is;
+    private synchronized void isAbortable(boolean is) {
+        isAbortable = is;
     }
 
-    /** Calls {@link #breakOff} if the operation is in a part that was started with {@link #breakable}. */
-    synchronized void breakOffPart() {
-        if (isBreakable) {
-            breakOff();
+    /** Calls {@link #abort} if the operation is in a part that was started with {@link #runAbortable}. */
+    synchronized void abortIfAbortable() {
+        if (isAbortable) {
+            abort();
         }
     }
 
@@ -135,10 +135,10 @@ final class Operations implements AutoCloseable {
     public void close() {
         thread.shutdownNow();
         try {
-            if (!thread.awaitTermination(LONGEST_END_SECONDS, TimeUnit.SECONDS)) {
+            if (!thread.awaitTermination(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 LOG.atWarn().log("an operation is still running while the agent shuts down");
             }
-        } catch (InterruptedException hurried) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
     }

@@ -18,19 +18,19 @@ final class PollingRate {
      * How long to poll frequently while clients wait to be admitted. Available standbys confirm within a second or two,
      * but absent ones may take days.
      */
-    static final Duration LONGEST_FOR_ADMISSION = Duration.ofSeconds(5);
+    static final Duration MAX_FOR_ADMISSION = Duration.ofSeconds(5);
 
     /**
      * How long to poll frequently before this node's promise. A node that has not promised by then may be unable to,
      * and the lease may stay unassigned for days.
      */
-    static final Duration LONGEST_FOR_PROMISE = Duration.ofSeconds(5);
+    static final Duration MAX_FOR_PROMISE = Duration.ofSeconds(5);
 
     /**
      * How long to poll frequently for processes without a postmaster to exit. While the cluster is paused, they are not
      * killed.
      */
-    static final Duration LONGEST_FOR_END = Duration.ofSeconds(1);
+    static final Duration MAX_FOR_EXIT = Duration.ofSeconds(1);
 
     private final NodeId self;
     private final Stopwatch awaitsAdmission;
@@ -47,17 +47,17 @@ final class PollingRate {
      *
      * @param server the latest observation of the server; empty before the first one
      */
-    boolean isDue(ClusterState state, Optional<ServerObservation> server, NodeMemory memory) {
+    boolean needsFastPolling(ClusterState state, Optional<ServerObservation> server, NodeMemory memory) {
         awaitsAdmission.track(
-                server.filter(seen -> awaitsAdmission(state, seen)).isPresent());
+                server.filter(observation -> awaitsAdmission(state, observation)).isPresent());
         boolean isAdmissionNear =
-                awaitsAdmission.isRunning() && awaitsAdmission.elapsed().compareTo(LONGEST_FOR_ADMISSION) < 0;
-        boolean isEndNear = memory.orphaned()
-                .filter(time -> time.compareTo(LONGEST_FOR_END) < 0)
+                awaitsAdmission.isRunning() && awaitsAdmission.elapsed().compareTo(MAX_FOR_ADMISSION) < 0;
+        boolean isExitNear = memory.orphaned()
+                .filter(time -> time.compareTo(MAX_FOR_EXIT) < 0)
                 .isPresent();
-        awaitsPromise.track(state.lease().isEmpty() && memory.cut().isEmpty());
+        awaitsPromise.track(state.lease().isEmpty() && memory.promise().isEmpty());
         boolean isPromiseAwaited =
-                awaitsPromise.isRunning() && awaitsPromise.elapsed().compareTo(LONGEST_FOR_PROMISE) < 0;
+                awaitsPromise.isRunning() && awaitsPromise.elapsed().compareTo(MAX_FOR_PROMISE) < 0;
         boolean isTarget =
                 state.switchover().filter(asked -> asked.to().equals(self)).isPresent();
         // A stopped server need not be polled, because the start operation reports when it is done. Every operation
@@ -66,16 +66,16 @@ final class PollingRate {
                 server.filter(seen -> seen.process() != ServerProcess.DOWN).isPresent();
         return isUp
                 && memory.operation().isEmpty()
-                && (isEndNear
+                && (isExitNear
                         || isPromiseAwaited
                         || isAdmissionNear
                         || (isTarget && state.lease().isPresent()));
     }
 
     /** Returns true if this node has just been promoted and clients are waiting for its standbys to confirm. */
-    private boolean awaitsAdmission(ClusterState state, ServerObservation seen) {
+    private boolean awaitsAdmission(ClusterState state, ServerObservation observation) {
         boolean isOwn =
                 state.primary().filter(primary -> primary.holder().equals(self)).isPresent();
-        return isOwn && seen.process() != ServerProcess.DOWN && !seen.admitsClients();
+        return isOwn && observation.process() != ServerProcess.DOWN && !observation.admitsClients();
     }
 }

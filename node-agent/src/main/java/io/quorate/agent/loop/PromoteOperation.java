@@ -43,10 +43,10 @@ final class PromoteOperation {
      * The maximum number of timeline numbers to skip. Each skipped number costs a file, and a node with foreign data
      * may report any number.
      */
-    private static final int MOST_SKIPPED = 16;
+    private static final int MAX_SKIPPED_TIMELINES = 16;
 
     private final NodeParts parts;
-    private final SeenProposals proposals;
+    private final BlockingProposals proposals;
     private final NodeView view;
     private final SyncSet set;
     private final Epoch epoch;
@@ -56,7 +56,7 @@ final class PromoteOperation {
      *
      * @param set the synchronous standbys that apply from the first commit
      */
-    PromoteOperation(NodeParts parts, SeenProposals proposals, NodeView view, SyncSet set) {
+    PromoteOperation(NodeParts parts, BlockingProposals proposals, NodeView view, SyncSet set) {
         this.parts = parts;
         this.proposals = proposals;
         this.view = view;
@@ -65,7 +65,7 @@ final class PromoteOperation {
     }
 
     ActionResult<Promoted> run() {
-        if (!isOfKnownLife()) {
+        if (!isIncarnationKnown()) {
             return ActionResult.failed("could not verify that the data directory is the one with which this node was elected");
         }
         // Record the system identifier before reserving a timeline. Once one is reserved, only the last lease holder
@@ -119,7 +119,7 @@ final class PromoteOperation {
      * Returns false if the lease names a data directory incarnation but the current one is unknown. The directory may
      * then be a different one, and any WAL that it lacks would be lost.
      */
-    private boolean isOfKnownLife() {
+    private boolean isIncarnationKnown() {
         Optional<Incarnation> chosen = view.state().lease().flatMap(Lease::incarnation);
         return chosen.isEmpty() || view.server().incarnation().isPresent();
     }
@@ -167,7 +167,7 @@ final class PromoteOperation {
         long seen = parts.statuses().others().values().stream()
                 .flatMap(other -> other.status().timeline().stream())
                 .mapToLong(Timeline::number)
-                .filter(number -> number <= highest + MOST_SKIPPED)
+                .filter(number -> number <= highest + MAX_SKIPPED_TIMELINES)
                 .max()
                 .orElse(0);
         return new Timeline(Math.max(highest, seen) + 1);
@@ -183,7 +183,7 @@ final class PromoteOperation {
         if (!record(promoted)) {
             return ActionResult.failed("could not record the promotion to timeline " + promoted.timeline());
         }
-        ActionResult<Void> slots = parts.server().keepSlots(standbys(), ADMISSION);
+        ActionResult<Void> slots = parts.server().reconcileSlots(standbys(), ADMISSION);
         return slots instanceof ActionResult.Failed<Void> failed
                 ? ActionResult.failed(failed.reason())
                 : ActionResult.done(promoted);

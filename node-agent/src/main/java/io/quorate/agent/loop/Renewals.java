@@ -36,12 +36,12 @@ import org.slf4j.LoggerFactory;
 final class Renewals {
     private static final Logger LOG = LoggerFactory.getLogger(Renewals.class);
     private static final Duration AFTER_FAILURE = Duration.ofMillis(200);
-    private static final Duration USUAL_ANSWER = Duration.ofMillis(200);
+    private static final Duration USUAL_RESPONSE_TIME = Duration.ofMillis(200);
     /**
      * The lease duration during an agent restart. The server keeps running meanwhile. If its host fails in this period,
      * the failover takes longer.
      */
-    private static final Duration AWAY = Duration.ofSeconds(30);
+    private static final Duration RESTART_LEASE_DURATION = Duration.ofSeconds(30);
 
     private final Proposals proposals;
     private final LeaseClock clock;
@@ -55,17 +55,17 @@ final class Renewals {
     private long lastAnswered;
     private boolean lastFailed;
     private long lastCountedAt;
-    private Optional<Long> seenDoubt = Optional.empty();
+    private Optional<Long> lastSuspicion = Optional.empty();
     /** The number of the resume whose first renewal has been sent. Resumes are numbered from 1. */
     private long boundResume;
     /**
      * Present once the agent is about to be restarted. The future completes when the lease has been extended for the
      * restart.
      */
-    private Optional<CompletableFuture<Void>> leaving = Optional.empty();
+    private Optional<CompletableFuture<Void>> restartExtension = Optional.empty();
 
     /** The number of the first renewal that was sent for the restart, or 0 before that. */
-    private long leavingSince;
+    private long firstRestartRenewal;
 
     /** The last renewal that may have shortened the lease. */
     private Optional<Shortening> shortening = Optional.empty();
@@ -96,7 +96,7 @@ final class Renewals {
     }
 
     RenewalView view(ClusterSettings settings) {
-        if (isReleasing(settings) || leaving.filter(CompletableFuture::isDone).isPresent()) {
+        if (isReleasing(settings) || restartExtension.filter(CompletableFuture::isDone).isPresent()) {
             return RenewalView.IN_FLIGHT;
         }
         if (!sinceSent.isRunning()) {
@@ -136,10 +136,10 @@ final class Renewals {
      * The leader's response can arrive before this node has applied the renewal, and a release with an outdated renewal
      * count is rejected. So is a release that follows a renewal in flight.
      */
-    boolean areCountedIn(AppliedState applied) {
+    boolean areAllAppliedIn(AppliedState applied) {
         boolean isAnswerNear = lastAnswered != lastSent
                 && sinceSent.isRunning()
-                && sinceSent.elapsed().compareTo(USUAL_ANSWER) < 0;
+                && sinceSent.elapsed().compareTo(USUAL_RESPONSE_TIME) < 0;
         return applied.index() >= lastCountedAt && !isAnswerNear;
     }
 
@@ -151,13 +151,13 @@ final class Renewals {
      * @param kept completes when that renewal is applied and both the guard and the clock have its deadline, or
      *     immediately if there is no lease to keep
      */
-    void leave(ClusterState state, boolean isServing, CompletableFuture<Void> kept) {
+    void extendForRestart(ClusterState state, boolean isServing, CompletableFuture<Void> kept) {
         if (!isServing || !clock.isSafe() || !mayChooseDuration(state)) {
             kept.complete(null);
             return;
         }
-        leaving = Optional.of(kept);
-        leavingSince = lastSent + 1;
+        restartExtension = Optional.of(kept);
+        firstRestartRenewal = lastSent + 1;
         sinceSent.stop();
     }
 
@@ -165,15 +165,15 @@ final class Renewals {
      * Makes the next renewal due immediately if the lease is newly suspected. A renewal clears the suspicion, and the
      * standbys are waiting for that.
      */
-    void answerDoubt(Optional<Long> doubtedAt) {
-        if (doubtedAt.isPresent() && !doubtedAt.equals(seenDoubt)) {
+    void respondToSuspicion(Optional<Long> suspectedAt) {
+        if (suspectedAt.isPresent() && !suspectedAt.equals(lastSuspicion)) {
             sinceSent.stop();
         }
-        seenDoubt = doubtedAt;
+        lastSuspicion = suspectedAt;
     }
 
     /** Resets the state for a new lease, whose first renewal is due immediately. */
-    void forget() {
+    void reset() {
         sinceSent.stop();
         sinceReleased.stop();
         lastFailed = false;
@@ -189,7 +189,7 @@ final class Renewals {
         ClusterSettings settings = state.settings();
         if (mayChooseDuration(state)) {
             Duration usual = settings.leaseDuration();
-            Duration base = leaving.isPresent() && AWAY.compareTo(usual) > 0 ? AWAY : usual;
+            Duration base = restartExtension.isPresent() && RESTART_LEASE_DURATION.compareTo(usual) > 0 ? RESTART_LEASE_DURATION : usual;
             sendFor(base.plus(margin.extension(settings)), lease, settings, position);
         } else {
             send(lease, settings, position);
@@ -198,7 +198,7 @@ final class Renewals {
 
     private static boolean mayChooseDuration(ClusterState state) {
         return state.formatVersion() >= ClusterCommand.RENEWAL_FORMAT
-                && !state.pause().holdsDecisions();
+                && !state.pause().blocksLeaseChanges();
     }
 
     void send(Lease lease, ClusterSettings settings, Optional<WalPosition> position) {
@@ -213,7 +213,7 @@ final class Renewals {
 
     /**
      * Sends a renewal with an explicit duration, which may shorten the lease. For example, a restarted agent finds the
-     * long deadline from {@link #leave}, and the coordinator must return to the usual duration. The deadline in the
+     * long deadline from {@link #extendForRestart}, and the coordinator must return to the usual duration. The deadline in the
      * guard and the clock is shortened first, because the lease may expire by the shorter duration as soon as this
      * renewal is sent. Doing so once is enough: renewals that follow while the response is pending are sent later and
      * last no less.
@@ -229,7 +229,7 @@ final class Renewals {
         } else {
             Duration kept = margin.forRenewal(duration, settings);
             sentAt = clock.beginBoundRenewal(duration, kept);
-            if (!isBoundBy(sentAt.deadline(duration, kept))) {
+            if (!limitGuardDeadline(sentAt.deadline(duration, kept))) {
                 LOG.atWarn().addKeyValue("epoch", lease.epoch()).log("could not shorten the guard's deadline; postponing the lease renewal");
                 notSent();
                 return;
@@ -248,7 +248,7 @@ final class Renewals {
      * Ensures that the guard has no deadline after {@code latest}, and returns false if that is not certain. A dead
      * guard may come back with any deadline that it was ever given.
      */
-    private boolean isBoundBy(Duration latest) {
+    private boolean limitGuardDeadline(Duration latest) {
         Optional<Duration> armed = guard.armedUntil();
         if (armed.isEmpty()) {
             GuardView view = guard.view();
@@ -306,12 +306,12 @@ final class Renewals {
         long sentNanos = nanoTime.getAsLong();
         Duration marginWhenSent = margin.forRenewal(duration, settings);
         sinceSent.restart();
-        wake.answer(proposals.propose(command, settings.leaseDuration()), outcome -> {
+        wake.onCompletion(proposals.propose(command, settings.leaseDuration()), outcome -> {
             if (outcome instanceof ProposalOutcome.Applied applied) {
                 lastCountedAt = Math.max(lastCountedAt, applied.index());
-                margin.renewed(Duration.ofNanos(nanoTime.getAsLong() - sentNanos));
+                margin.recordRoundTrip(Duration.ofNanos(nanoTime.getAsLong() - sentNanos));
             }
-            answered(number, outcome, epoch);
+            onOutcome(number, outcome, epoch);
             if (outcome.isApplied()) {
                 Duration kept = Collections.max(List.of(marginWhenSent, margin.forRenewal(duration, settings)));
                 extend(number, sentAt, duration, kept, epoch);
@@ -319,10 +319,10 @@ final class Renewals {
         });
     }
 
-    private void answered(long number, ProposalOutcome outcome, Epoch epoch) {
+    private void onOutcome(long number, ProposalOutcome outcome, Epoch epoch) {
         lastAnswered = Math.max(lastAnswered, number);
         lastFailed = !outcome.isApplied();
-        if (outcome instanceof ProposalOutcome.Rejected refused && !isOvertaken(refused.rejection())) {
+        if (outcome instanceof ProposalOutcome.Rejected refused && !isSuperseded(refused.rejection())) {
             LOG.atWarn()
                     .addKeyValue("epoch", epoch)
                     .addKeyValue("rejection", refused.rejection())
@@ -340,7 +340,7 @@ final class Renewals {
      * Returns true if the renewal was rejected only because another renewal or a pause came first. The lease is still
      * held, and the renewal must be decided again.
      */
-    private static boolean isOvertaken(Rejection refusal) {
+    private static boolean isSuperseded(Rejection refusal) {
         return refusal.code() == Rejection.Code.RENEWED_MEANWHILE || refusal.code() == Rejection.Code.PAUSED;
     }
 
@@ -349,7 +349,7 @@ final class Renewals {
      * deadline. Responses can arrive out of order, so an earlier deadline never replaces a later one.
      */
     private void extend(long number, SentAt sentAt, Duration duration, Duration kept, Epoch epoch) {
-        if (!clock.isOf(sentAt)) {
+        if (!clock.belongsToCurrentLease(sentAt)) {
             return;
         }
         Duration until = sentAt.deadline(duration, kept);
@@ -358,8 +358,8 @@ final class Renewals {
         }
         if (guard.arm(until)) {
             clock.applied(sentAt, duration, kept);
-            if (number >= leavingSince && duration.compareTo(AWAY) >= 0) {
-                leaving.ifPresent(answer -> answer.complete(null));
+            if (number >= firstRestartRenewal && duration.compareTo(RESTART_LEASE_DURATION) >= 0) {
+                restartExtension.ifPresent(answer -> answer.complete(null));
             }
         } else {
             LOG.atWarn().addKeyValue("epoch", epoch).log("could not arm the guard, so the lease renewal does not extend the deadline");
@@ -375,18 +375,18 @@ final class Renewals {
         return switch (view.server().process()) {
             case PRIMARY -> view.server().position();
             case REFUSING_PRIMARY, SLOW_PRIMARY ->
-                view.server().position().filter(checkpoint -> isNews(view, checkpoint));
+                view.server().position().filter(checkpoint -> isLaterThanRecorded(view, checkpoint));
             case DOWN, STARTING, IN_RECOVERY, SLOW_STANDBY, REFUSING, UNRESPONSIVE, DISPLACED, FOREIGN ->
                 Optional.empty();
         };
     }
 
-    private static boolean isNews(NodeView view, WalPosition checkpoint) {
+    private static boolean isLaterThanRecorded(NodeView view, WalPosition checkpoint) {
         return view.state()
                 .lease()
                 .flatMap(Lease::position)
-                .filter(told -> told.timeline().equals(checkpoint.timeline())
-                        && !checkpoint.lsn().isAfter(told.lsn()))
+                .filter(recorded -> recorded.timeline().equals(checkpoint.timeline())
+                        && !checkpoint.lsn().isAfter(recorded.lsn()))
                 .isEmpty();
     }
 }

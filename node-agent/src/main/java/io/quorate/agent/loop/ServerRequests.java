@@ -5,7 +5,7 @@ import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
@@ -25,18 +25,18 @@ import java.util.function.Supplier;
  * request starts, and this class completes the caller's future. Confined to the loop thread.
  */
 final class ServerRequests {
-    private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
     /**
      * How long a reinit request may wait to start. The primary removes a synchronous standby in several steps, each of
      * which may have to be retried.
      */
-    private static final Duration LONGEST_LEAVING = Duration.ofMinutes(1);
+    private static final Duration REINIT_START_TIMEOUT = Duration.ofMinutes(1);
 
     /**
      * How long a restarted server may take to serve clients. This normally takes seconds, unless a repair is needed
      * that takes longer than any caller waits.
      */
-    private static final Duration LONGEST_RETURN = Duration.ofMinutes(1);
+    private static final Duration RETURN_TIMEOUT = Duration.ofMinutes(1);
 
     /**
      * How long the checkpoint may go without progress. The limit for the stop also counts only time without progress.
@@ -44,14 +44,14 @@ final class ServerRequests {
     private static final Duration CHECKPOINT = Duration.ofMinutes(1);
 
     private static final Duration STOP = Duration.ofMinutes(1);
-    private static final Duration END = Duration.ofSeconds(5);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Set<OperationCode> HAVE_OWN_LIMIT = Set.of(OperationCode.START, OperationCode.PROMOTE);
 
     private final LoopMemory memory;
     private final Stopwatch waiting;
     private final Stopwatch returning;
-    private Optional<CompletableFuture<ActionResult<List<PendingRestart>>>> answer = Optional.empty();
+    private Optional<CompletableFuture<ActionResult<List<PendingRestart>>>> pendingResult = Optional.empty();
     private Optional<Lsn> replayed = Optional.empty();
     private boolean isComingBack;
     private boolean isToBeCloned;
@@ -64,26 +64,26 @@ final class ServerRequests {
         this.returning = new Stopwatch(nanoTime);
     }
 
-    void ask(ServerRequest order, CompletableFuture<ActionResult<List<PendingRestart>>> asked) {
-        if (answer.isPresent()) {
-            asked.complete(ActionResult.failed("a previous request for this server is still in progress"));
+    void submit(ServerRequest request, CompletableFuture<ActionResult<List<PendingRestart>>> future) {
+        if (pendingResult.isPresent()) {
+            future.complete(ActionResult.failed("a previous request for this server is still in progress"));
             return;
         }
-        answer = Optional.of(asked);
-        memory.asked(order);
+        pendingResult = Optional.of(future);
+        memory.setRequest(request);
         waiting.restart();
     }
 
     /** Requests a restart with a task that runs on the operation thread between the stop and the start. */
-    void askRestart(Runnable meanwhile, CompletableFuture<ActionResult<List<PendingRestart>>> asked) {
-        boolean isFree = answer.isEmpty();
-        ask(ServerRequest.RESTART, asked);
+    void submitRestart(Runnable meanwhile, CompletableFuture<ActionResult<List<PendingRestart>>> future) {
+        boolean isFree = pendingResult.isEmpty();
+        submit(ServerRequest.RESTART, future);
         whileDown = isFree ? meanwhile : whileDown;
     }
 
     /** Records that the rule table has started the request. */
-    void begun() {
-        memory.asked(ServerRequest.NONE);
+    void markStarted() {
+        memory.setRequest(ServerRequest.NONE);
         waiting.stop();
     }
 
@@ -108,7 +108,7 @@ final class ServerRequests {
         if (server.checkpoint(CHECKPOINT) instanceof ActionResult.Failed<Void> failed) {
             return failed;
         }
-        return server.stopFast(STOP) instanceof ActionResult.Failed<WalPosition> failed && !server.endAtOnce(END)
+        return server.stopFast(STOP) instanceof ActionResult.Failed<WalPosition> failed && !server.kill(KILL_TIMEOUT)
                 ? ActionResult.failed(failed.reason())
                 : ActionResult.done();
     }
@@ -119,15 +119,15 @@ final class ServerRequests {
      * no longer needed.
      */
     Supplier<ActionResult<Void>> cloning(
-            PostgresServer server, Upstream upstream, ServerObservation seen, LoopExecutor wake, Duration limit) {
-        if (memory.view().order() != ServerRequest.REINIT) {
+            PostgresServer server, Upstream upstream, ServerObservation observation, LoopExecutor wake, Duration limit) {
+        if (memory.view().request() != ServerRequest.REINIT) {
             return () -> server.cloneFrom(upstream, limit);
         }
-        begun();
+        markStarted();
         isToBeCloned = true;
-        boolean answers = seen.process() == ServerProcess.IN_RECOVERY || seen.process() == ServerProcess.DOWN;
+        boolean isResponsive = observation.process() == ServerProcess.IN_RECOVERY || observation.process() == ServerProcess.DOWN;
         Runnable begins = () -> {
-            boolean unused = answers || server.endAtOnce(END);
+            boolean unused = isResponsive || server.kill(KILL_TIMEOUT);
             wake.post(() -> cloned(ActionResult.done()));
         };
         return () -> server.cloneFrom(upstream, limit, begins);
@@ -137,7 +137,7 @@ final class ServerRequests {
     void cloned(ActionResult<Void> result) {
         if (isToBeCloned) {
             isToBeCloned = false;
-            end(
+            complete(
                     result instanceof ActionResult.Failed<Void> failed
                             ? ActionResult.failed(failed.reason())
                             : ActionResult.done(List.of()));
@@ -149,7 +149,7 @@ final class ServerRequests {
      */
     void stopped(ActionResult<Void> result) {
         if (result instanceof ActionResult.Failed<Void> failed) {
-            end(ActionResult.failed("could not stop PostgreSQL: " + failed.reason()));
+            complete(ActionResult.failed("could not stop PostgreSQL: " + failed.reason()));
         } else {
             isComingBack = true;
         }
@@ -159,28 +159,28 @@ final class ServerRequests {
      * Completes the pending request if it has succeeded, failed or timed out. A request was checked for safety under
      * one primary, so it is not started after the primary has changed.
      *
-     * @param seen an observation taken after the last finished operation
+     * @param observation an observation taken after the last finished operation
      * @param last the latest epoch
      */
-    void look(ServerObservation seen, Epoch last) {
+    void update(ServerObservation observation, Epoch last) {
         boolean isStale =
-                !last.equals(epoch) && waiting.isRunning() && memory.view().order() != ServerRequest.RELOAD;
+                !last.equals(epoch) && waiting.isRunning() && memory.view().request() != ServerRequest.RELOAD;
         epoch = last;
         if (isStale) {
-            end(ActionResult.failed("the primary changed before the request could start"));
+            complete(ActionResult.failed("the primary changed before the request could start"));
             return;
         }
-        trackReturn(seen);
-        Duration limit = memory.view().order() == ServerRequest.REINIT ? LONGEST_LEAVING : LONGEST_WAIT;
+        trackReturn(observation);
+        Duration limit = memory.view().request() == ServerRequest.REINIT ? REINIT_START_TIMEOUT : START_TIMEOUT;
         if (waiting.elapsed().compareTo(limit) > 0) {
-            end(ActionResult.failed("the request could not start within " + limit.toSeconds() + " s" + underWay()));
-        } else if (isComingBack && isBack(seen)) {
-            end(ActionResult.done(List.of()));
+            complete(ActionResult.failed("the request could not start within " + limit.toSeconds() + " s" + currentOperationSuffix()));
+        } else if (isComingBack && isBack(observation)) {
+            complete(ActionResult.done(List.of()));
         } else if (isComingBack && memory.failure().isPresent()) {
-            end(ActionResult.failed("it was stopped, and has not come back: "
+            complete(ActionResult.failed("it was stopped, and has not come back: "
                     + memory.failure().orElseThrow().text()));
-        } else if (returning.elapsed().compareTo(LONGEST_RETURN) > 0) {
-            end(ActionResult.failed(missing(seen) + " after " + LONGEST_RETURN.toSeconds() + " s" + underWay()));
+        } else if (returning.elapsed().compareTo(RETURN_TIMEOUT) > 0) {
+            complete(ActionResult.failed(describeNotReady(observation) + " after " + RETURN_TIMEOUT.toSeconds() + " s" + currentOperationSuffix()));
         }
     }
 
@@ -188,23 +188,23 @@ final class ServerRequests {
      * Tracks how long the restarted server has failed to come back. Starts and promotions are excluded because they
      * have their own limits, and so is WAL replay, because a standby streams only after it.
      */
-    private void trackReturn(ServerObservation seen) {
+    private void trackReturn(ServerObservation observation) {
         Optional<OperationCode> operation = memory.view().operation().map(Operation::code);
-        boolean isStarting = (seen.process() == ServerProcess.DOWN && operation.isPresent())
+        boolean isStarting = (observation.process() == ServerProcess.DOWN && operation.isPresent())
                 || operation.filter(HAVE_OWN_LIMIT::contains).isPresent();
-        boolean isReplaying = !seen.receiver().isStreaming()
-                && seen.replayLsn().isPresent()
-                && !seen.replayLsn().equals(replayed);
-        replayed = seen.replayLsn().or(() -> replayed);
+        boolean isReplaying = !observation.receiver().isStreaming()
+                && observation.replayLsn().isPresent()
+                && !observation.replayLsn().equals(replayed);
+        replayed = observation.replayLsn().or(() -> replayed);
         returning.track(isComingBack && !isStarting && !isReplaying);
     }
 
-    private String underWay() {
+    private String currentOperationSuffix() {
         return memory.view().operation().map(other -> ": " + other.text()).orElse("");
     }
 
-    private static String missing(ServerObservation seen) {
-        return switch (seen.process()) {
+    private static String describeNotReady(ServerObservation observation) {
+        return switch (observation.process()) {
             case PRIMARY -> "PostgreSQL was restarted, but still does not accept connections";
             case IN_RECOVERY -> "PostgreSQL was restarted, but is still not streaming";
             case SLOW_PRIMARY, SLOW_STANDBY -> "PostgreSQL was restarted, but still responds slowly";
@@ -213,18 +213,18 @@ final class ServerRequests {
         };
     }
 
-    private static boolean isBack(ServerObservation seen) {
+    private static boolean isBack(ServerObservation observation) {
         boolean serves =
-                seen.process() == ServerProcess.PRIMARY || seen.receiver().isStreaming();
-        return serves && seen.admitsClients();
+                observation.process() == ServerProcess.PRIMARY || observation.receiver().isStreaming();
+        return serves && observation.admitsClients();
     }
 
-    void end(ActionResult<List<PendingRestart>> result) {
-        begun();
+    void complete(ActionResult<List<PendingRestart>> result) {
+        markStarted();
         whileDown = () -> {};
         isComingBack = false;
         returning.stop();
-        answer.ifPresent(asked -> asked.complete(result));
-        answer = Optional.empty();
+        pendingResult.ifPresent(future -> future.complete(result));
+        pendingResult = Optional.empty();
     }
 }

@@ -21,32 +21,32 @@ import org.slf4j.LoggerFactory;
  */
 final class ServerWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerWatch.class);
-    private static final Duration DEATH_LOOK = Duration.ofMillis(40);
-    private static final Duration CALM = Duration.ofMillis(500);
-    private static final Duration HURRIED = Duration.ofMillis(10);
+    private static final Duration EXIT_CHECK_INTERVAL = Duration.ofMillis(40);
+    private static final Duration NORMAL_INTERVAL = Duration.ofMillis(500);
+    private static final Duration FAST_INTERVAL = Duration.ofMillis(10);
 
     private final PostgresServer server;
     private final ServerProcesses processes;
-    private final LongSupplier moment;
+    private final LongSupplier generation;
     private final BiConsumer<ServerObservation, Long> listener;
-    private final Semaphore asked = new Semaphore(0);
+    private final Semaphore pollRequests = new Semaphore(0);
     private final Thread thread;
-    private volatile boolean isHurried;
+    private volatile boolean isFastPolling;
     private volatile boolean isClosed;
 
     /**
      * Creates the monitor without starting it.
      *
-     * @param moment read before each poll; its value is passed to the listener with the observation
+     * @param generation read before each poll; its value is passed to the listener with the observation
      */
     ServerWatch(
             PostgresServer server,
             ServerProcesses processes,
-            LongSupplier moment,
+            LongSupplier generation,
             BiConsumer<ServerObservation, Long> listener) {
         this.server = server;
         this.processes = processes;
-        this.moment = moment;
+        this.generation = generation;
         this.listener = listener;
         this.thread = DaemonThreads.create("server-watch", this::run);
     }
@@ -56,31 +56,31 @@ final class ServerWatch implements AutoCloseable {
     }
 
     /** Requests an immediate poll. */
-    void look() {
-        asked.release();
+    void requestPoll() {
+        pollRequests.release();
     }
 
     /** Enables or disables frequent polling, which is used while a change is expected. */
-    void hurry(boolean hurried) {
-        boolean isNew = hurried && !isHurried;
-        isHurried = hurried;
+    void setFastPolling(boolean isFast) {
+        boolean isNew = isFast && !isFastPolling;
+        isFastPolling = isFast;
         if (isNew) {
-            look();
+            requestPoll();
         }
     }
 
     /** Polls the server now, without notifying the listener yet. */
-    Taken take() {
-        long before = moment.getAsLong();
-        return new Taken(server.poll(), before);
+    PendingObservation poll() {
+        long before = generation.getAsLong();
+        return new PendingObservation(server.poll(), before);
     }
 
     private void run() {
         while (!isClosed) {
-            Taken look = take();
+            PendingObservation look = poll();
             try {
-                look.tell();
-                pause(look.seen());
+                look.deliver();
+                pause(look.observation());
             } catch (InterruptedException closed) {
                 Thread.currentThread().interrupt();
                 return;
@@ -91,13 +91,13 @@ final class ServerWatch implements AutoCloseable {
     /**
      * Waits until the next poll is due. A standby's postmaster is checked less often, because its exit is not urgent.
      */
-    private void pause(ServerObservation seen) throws InterruptedException {
-        Optional<Long> postmaster = seen.postmaster();
-        Duration calm = seen.process() == ServerProcess.IN_RECOVERY ? CALM : DEATH_LOOK;
+    private void pause(ServerObservation observation) throws InterruptedException {
+        Optional<Long> postmaster = observation.postmaster();
+        Duration interval = observation.process() == ServerProcess.IN_RECOVERY ? NORMAL_INTERVAL : EXIT_CHECK_INTERVAL;
         long since = System.nanoTime();
-        while (!isClosed && !isOver(Duration.ofNanos(System.nanoTime() - since))) {
-            if (asked.tryAcquire((isHurried ? HURRIED : calm).toMillis(), TimeUnit.MILLISECONDS)) {
-                asked.drainPermits();
+        while (!isClosed && !isIntervalOver(Duration.ofNanos(System.nanoTime() - since))) {
+            if (pollRequests.tryAcquire((isFastPolling ? FAST_INTERVAL : interval).toMillis(), TimeUnit.MILLISECONDS)) {
+                pollRequests.drainPermits();
                 return;
             }
             if (postmaster.filter(this::isGone).isPresent()) {
@@ -113,12 +113,12 @@ final class ServerWatch implements AutoCloseable {
      * @param postmaster the pid of the postmaster in the last observation
      */
     boolean isDue(Duration sinceLast, Optional<Long> postmaster) {
-        boolean isAsked = asked.drainPermits() > 0;
-        return isAsked || isOver(sinceLast) || postmaster.filter(this::isGone).isPresent();
+        boolean isAsked = pollRequests.drainPermits() > 0;
+        return isAsked || isIntervalOver(sinceLast) || postmaster.filter(this::isGone).isPresent();
     }
 
-    private boolean isOver(Duration sinceLast) {
-        return sinceLast.compareTo(isHurried ? HURRIED : CALM) >= 0;
+    private boolean isIntervalOver(Duration sinceLast) {
+        return sinceLast.compareTo(isFastPolling ? FAST_INTERVAL : NORMAL_INTERVAL) >= 0;
     }
 
     /**
@@ -141,21 +141,21 @@ final class ServerWatch implements AutoCloseable {
     }
 
     /** An observation that has not been delivered to the listener yet. */
-    final class Taken {
-        private final ServerObservation seen;
+    final class PendingObservation {
+        private final ServerObservation observation;
         private final long before;
 
-        private Taken(ServerObservation seen, long before) {
-            this.seen = seen;
+        private PendingObservation(ServerObservation observation, long before) {
+            this.observation = observation;
             this.before = before;
         }
 
-        ServerObservation seen() {
-            return seen;
+        ServerObservation observation() {
+            return observation;
         }
 
-        void tell() {
-            listener.accept(seen, before);
+        void deliver() {
+            listener.accept(observation, before);
         }
     }
 }

@@ -33,7 +33,7 @@ final class StandbyActions {
      * The timeout of a query to the primary. The query must not delay an election promise for longer than it takes to
      * detect a failed primary.
      */
-    private static final Duration QUESTION = Duration.ofSeconds(3);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
 
     private static final Duration STOP = Duration.ofSeconds(30);
 
@@ -41,7 +41,7 @@ final class StandbyActions {
     private static final Operation REWINDING = OperationCode.REWIND.named(LegacyText.REWINDING);
 
     /** How often the primary must repeat that streaming should work before the standby is restarted. */
-    private static final int IN_VAIN = 1;
+    private static final int READY_REPEATS_BEFORE_RESTART = 1;
 
     /** How long a step of a rewind may go without progress. A broken connection or missing WAL is detected within seconds. */
     private static final Duration REWIND_STALL = Duration.ofMinutes(5);
@@ -52,7 +52,7 @@ final class StandbyActions {
     private final NodeId self;
     private final PostgresServer server;
     private final LoopMemory memory;
-    private final ServerRequests orders;
+    private final ServerRequests requests;
     private final LoopExecutor wake;
     private final Runner runner;
     private String lastReason = "";
@@ -60,11 +60,11 @@ final class StandbyActions {
     private int readyInARow;
     private Optional<Epoch> restartedIn = Optional.empty();
 
-    StandbyActions(NodeParts parts, LoopMemory memory, ServerRequests orders, LoopExecutor wake, Runner runner) {
+    StandbyActions(NodeParts parts, LoopMemory memory, ServerRequests requests, LoopExecutor wake, Runner runner) {
         this.self = parts.self();
         this.server = parts.server();
         this.memory = memory;
-        this.orders = orders;
+        this.requests = requests;
         this.wake = wake;
         this.runner = runner;
     }
@@ -74,9 +74,9 @@ final class StandbyActions {
     interface Runner {
         <T> boolean run(
                 Operation name,
-                boolean onlyTends,
+                boolean isNonDisruptive,
                 Supplier<ActionResult<T>> operation,
-                Consumer<ActionResult<T>> learning);
+                Consumer<ActionResult<T>> onResult);
     }
 
     /**
@@ -86,13 +86,13 @@ final class StandbyActions {
      */
     boolean follow(NodeView view) {
         Upstream upstream = Upstream.of(view.state(), view.others());
-        boolean isCut = view.server().receiver().isCut();
+        boolean isReceiverStopped = view.server().receiver().isStopped();
         Supplier<ActionResult<Void>> following = () -> {
             ActionResult<Void> result = server.follow(upstream, SHORT);
-            if (!isCut || !(result instanceof ActionResult.Failed<Void>)) {
+            if (!isReceiverStopped || !(result instanceof ActionResult.Failed<Void>)) {
                 return result;
             }
-            return server.cutReceiver(upstream.epoch(), SHORT) instanceof ActionResult.Done<WalPosition>
+            return server.stopReceiver(upstream.epoch(), SHORT) instanceof ActionResult.Done<WalPosition>
                     ? server.follow(upstream, SHORT)
                     : result;
         };
@@ -103,27 +103,27 @@ final class StandbyActions {
      * Stops the WAL receiver, on the operation thread. A promise for a suspicion is stricter than one for the epoch, so
      * the stop leaves it in place.
      *
-     * @param doubt the renewal count of that epoch's lease, if the lease is suspected
+     * @param suspicion the renewal count of that epoch's lease, if the lease is suspected
      */
-    ActionResult<WalPosition> cut(Epoch epoch, Optional<Long> doubt) {
-        if (doubt.isPresent()
-                && server.doubtSteps().orElseThrow().promise(epoch, doubt.get())
+    ActionResult<WalPosition> stopReceiver(Epoch epoch, Optional<Long> suspicion) {
+        if (suspicion.isPresent()
+                && server.suspicionSteps().orElseThrow().promise(epoch, suspicion.get())
                         instanceof ActionResult.Failed<Void> failed) {
             return ActionResult.failed(failed.reason());
         }
-        return server.cutReceiver(epoch, SHORT);
+        return server.stopReceiver(epoch, SHORT);
     }
 
-    boolean ask(NodeView view) {
+    boolean queryPrimary(NodeView view) {
         Upstream upstream = Upstream.of(view.state(), view.others());
-        if (view.memory().answer().isEmpty()) {
+        if (view.memory().upstreamAnswer().isEmpty()) {
             // The standby has streamed since, or its server was changed, so the previous response is obsolete.
             lastAnswer = Optional.empty();
             readyInARow = 0;
         }
         if (view.memory()
-                .answer()
-                .filter(said -> said.verdict() == Verdict.INCOMPLETE_RECORD)
+                .upstreamAnswer()
+                .filter(answer -> answer.verdict() == Verdict.INCOMPLETE_RECORD)
                 .isPresent()) {
             RejoinSteps steps = server.rejoinSteps().orElseThrow();
             return runner.run(
@@ -132,17 +132,17 @@ final class StandbyActions {
                     () -> steps.discardIncompleteRecord(upstream, STOP),
                     result -> {});
         }
-        if (readyInARow >= IN_VAIN && !restartedIn.equals(Optional.of(upstream.epoch()))) {
+        if (readyInARow >= READY_REPEATS_BEFORE_RESTART && !restartedIn.equals(Optional.of(upstream.epoch()))) {
             return restart(upstream);
         }
-        boolean isPointed = !view.server().receiver().isCut();
+        boolean isPointed = !view.server().receiver().isStopped();
         return runner.run(
                 OperationCode.CHECK_UPSTREAM.named("asking the primary"),
                 true,
-                () -> askedAgain(upstream, isPointed),
+                () -> queryAndRefresh(upstream, isPointed),
                 result -> {
                     if (result instanceof ActionResult.Done<UpstreamAnswer> done) {
-                        learn(upstream, done.value());
+                        recordAnswer(upstream, done.value());
                     }
                 });
     }
@@ -151,8 +151,8 @@ final class StandbyActions {
      * Queries the primary. If nothing prevents streaming, this also refreshes the WAL receiver's connection settings,
      * such as a password that changed while it was streaming.
      */
-    private ActionResult<UpstreamAnswer> askedAgain(Upstream upstream, boolean isPointed) {
-        ActionResult<UpstreamAnswer> result = server.askUpstream(upstream, QUESTION);
+    private ActionResult<UpstreamAnswer> queryAndRefresh(Upstream upstream, boolean isPointed) {
+        ActionResult<UpstreamAnswer> result = server.queryUpstream(upstream, QUERY_TIMEOUT);
         boolean fits = result instanceof ActionResult.Done<UpstreamAnswer> done
                 && (done.value().verdict() == Verdict.FITS || done.value().verdict() == Verdict.READY);
         return fits && isPointed && server.follow(upstream, SHORT) instanceof ActionResult.Failed<Void> failed
@@ -179,8 +179,8 @@ final class StandbyActions {
     }
 
     /** Records the primary's response, and logs its reason only if that has changed. */
-    private void learn(Upstream upstream, UpstreamAnswer answer) {
-        memory.told(answer);
+    private void recordAnswer(Upstream upstream, UpstreamAnswer answer) {
+        memory.recordUpstreamAnswer(answer);
         boolean isSame = lastAnswer.equals(Optional.of(answer));
         lastAnswer = Optional.of(answer);
         readyInARow = answer.verdict() == Verdict.READY && isSame ? readyInARow + 1 : 0;
@@ -204,15 +204,15 @@ final class StandbyActions {
         return runner.run(REWINDING, false, rewinding, memory::rewound);
     }
 
-    boolean cloneAnew(NodeView view) {
+    boolean cloneFromPrimary(NodeView view) {
         Upstream upstream = Upstream.of(view.state(), view.others());
-        if (view.memory().order() == ServerRequest.REINIT) {
-            memory.forgetFailure();
+        if (view.memory().request() == ServerRequest.REINIT) {
+            memory.clearFailure();
         }
-        Supplier<ActionResult<Void>> cloning = orders.cloning(server, upstream, view.server(), wake, CLONE_STALL);
+        Supplier<ActionResult<Void>> cloning = requests.cloning(server, upstream, view.server(), wake, CLONE_STALL);
         return runner.run(CLONING, false, cloning, result -> {
             memory.cloned(result);
-            orders.cloned(result);
+            requests.cloned(result);
         });
     }
 }

@@ -5,7 +5,7 @@ import io.quorate.agent.decision.Fact;
 import io.quorate.agent.decision.NodeFacts;
 import io.quorate.agent.decision.NodeFactsReader;
 import io.quorate.agent.decision.sync.SyncWork;
-import io.quorate.agent.observation.CutPosition;
+import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.LeaseReport;
 import io.quorate.agent.observation.LogFormats;
@@ -63,16 +63,16 @@ final class StatusWriter {
      * Returns the current status of this node.
      *
      * @param leaseRemaining how much longer this node may accept writes
-     * @param gaveBack the epoch whose lease the node recently released after a failure
+     * @param releasedEpoch the epoch whose lease the node recently released after a failure
      * @param failure why the last operation failed; empty if it succeeded
-     * @param ofServer the problems and notes that the PostgreSQL adapter reports
+     * @param serverRemarks the problems and notes that the PostgreSQL adapter reports
      */
     NodeStatus write(
             NodeView view,
             Optional<Duration> leaseRemaining,
-            Optional<Epoch> gaveBack,
+            Optional<Epoch> releasedEpoch,
             Optional<Remark> failure,
-            Remarks ofServer) {
+            Remarks serverRemarks) {
         ServerObservation server = view.server();
         NodeFacts facts = NodeFactsReader.read(view, SyncWork.NONE);
         return new NodeStatus(
@@ -88,12 +88,12 @@ final class StatusWriter {
                 server.systemIdentifier(),
                 server.dataDirectory(),
                 server.incarnation(),
-                view.memory().cut().filter(cut -> isPresent(cut, view)).filter(cut -> mayPromise(cut, view)),
-                view.memory().hearing().missed(),
-                facts.waitsToLeave() || facts.is(Fact.STOPPING),
-                isLeftAlone(view, facts),
-                notElectable(view, gaveBack),
-                gaveBack,
+                view.memory().promise().filter(cut -> isPresent(cut, view)).filter(cut -> mayPromise(cut, view)),
+                view.memory().detectorResult().unreachableEpoch(),
+                facts.waitsToLeaveQuorum() || facts.is(Fact.STOPPING),
+                isUnmanaged(view, facts),
+                notElectable(view, releasedEpoch),
+                releasedEpoch,
                 server.isReplayPaused(),
                 server.replayDelay(),
                 admitsClients(server),
@@ -108,41 +108,41 @@ final class StatusWriter {
                 Optional.empty(),
                 Optional.empty(),
                 LogFormats.FIRST,
-                remarks(view, gaveBack, failure, ofServer));
+                remarks(view, releasedEpoch, failure, serverRemarks));
     }
 
-    private Remarks remarks(NodeView view, Optional<Epoch> gaveBack, Optional<Remark> failure, Remarks ofServer) {
+    private Remarks remarks(NodeView view, Optional<Epoch> releasedEpoch, Optional<Remark> failure, Remarks serverRemarks) {
         return new Remarks(
-                cause(view, failure, ofServer),
-                problems(view, gaveBack, ofServer.problems()),
-                ofServer.notes(),
-                ofServer.restartWaits(),
-                ofServer.backups());
+                cause(view, failure, serverRemarks),
+                problems(view, releasedEpoch, serverRemarks.problems()),
+                serverRemarks.notes(),
+                serverRemarks.isRestartPending(),
+                serverRemarks.backups());
     }
 
     /** Returns true if the node is in maintenance and its agent has stopped managing the server. */
-    private static boolean isLeftAlone(NodeView view, NodeFacts facts) {
+    private static boolean isUnmanaged(NodeView view, NodeFacts facts) {
         return facts.is(Fact.IN_MAINTENANCE)
-                && facts.standing().isTold()
+                && facts.standing().isKnown()
                 && view.memory().operation().isEmpty();
     }
 
     private static Optional<Operation> operation(NodeView view) {
-        return view.memory().operation().or(() -> view.memory().putOffHandOver().map(SwitchoverActivity::postponed));
+        return view.memory().operation().or(() -> view.memory().postponedHandOver().map(SwitchoverActivity::postponed));
     }
 
     /**
      * Returns why the server is not working. The agent's own findings take precedence over the server's errors, unless
      * the primary has reported that nothing prevents this standby from streaming.
      */
-    private static Optional<Remark> cause(NodeView view, Optional<Remark> failure, Remarks ofServer) {
+    private static Optional<Remark> cause(NodeView view, Optional<Remark> failure, Remarks serverRemarks) {
         if (failure.isPresent()) {
             return failure;
         }
-        Optional<UpstreamAnswer> answer = view.memory().answer();
-        return answer.filter(told -> told.verdict() != UpstreamAnswer.Verdict.READY)
+        Optional<UpstreamAnswer> answer = view.memory().upstreamAnswer();
+        return answer.filter(reply -> reply.verdict() != UpstreamAnswer.Verdict.READY)
                 .map(UpstreamAnswer::remark)
-                .or(ofServer::cause)
+                .or(serverRemarks::cause)
                 .or(() -> answer.map(UpstreamAnswer::remark));
     }
 
@@ -159,11 +159,11 @@ final class StatusWriter {
         };
     }
 
-    private static boolean isPresent(CutPosition cut, NodeView view) {
-        return cut.isOf(view.state());
+    private static boolean isPresent(ElectionPromise cut, NodeView view) {
+        return cut.belongsTo(view.state());
     }
 
-    private static boolean mayPromise(CutPosition cut, NodeView view) {
+    private static boolean mayPromise(ElectionPromise cut, NodeView view) {
         return Eligibility.mayPromise(view.state(), view.self(), cut.position().timeline());
     }
 
@@ -204,7 +204,7 @@ final class StatusWriter {
 
     /** Returns true if an operation is starting, stopping or replacing the server. */
     private static boolean isExpectedToBeSilent(NodeView view) {
-        return view.memory().operation().isPresent() && !view.memory().onlyTends();
+        return view.memory().operation().isPresent() && !view.memory().isNonDisruptive();
     }
 
     private static NodeState standbyState(ServerObservation server) {
@@ -220,30 +220,30 @@ final class StatusWriter {
                 : Optional.of(leaseReport.apply(view.state().settings()));
     }
 
-    private Optional<Remark> notElectable(NodeView view, Optional<Epoch> gaveBack) {
+    private Optional<Remark> notElectable(NodeView view, Optional<Epoch> releasedEpoch) {
         if (view.memory().isStopping()) {
             return Optional.of(ProblemCode.NODE_STOPPING.remark("the node is being stopped"));
         }
-        if (gaveBack.isPresent()) {
+        if (releasedEpoch.isPresent()) {
             return Optional.of(ProblemCode.LEASE_RETURNED.remark(
-                    "the node has just released the lease of epoch " + gaveBack.get() + " after a failure"));
+                    "the node has just released the lease of epoch " + releasedEpoch.get() + " after a failure"));
         }
-        Optional<String> ofAdoption =
+        Optional<String> adoptionProblem =
                 view.state().systemIdentifier().isEmpty() ? adoptionObstacle.get() : Optional.empty();
-        Optional<Remark> obstacle = ofAdoption
+        Optional<Remark> obstacle = adoptionProblem
                 .map(ProblemCode.ADOPTION_BLOCKED::remark)
                 .or(() ->
                         leaseReport(view).flatMap(LeaseReport::notElectable).map(ProblemCode.GUARD_NOT_READY::remark));
         if (obstacle.isPresent()) {
             return obstacle;
         }
-        return Eligibility.ofItself(view.server(), view.state());
+        return Eligibility.localObstacle(view.server(), view.state());
     }
 
-    private List<Remark> problems(NodeView view, Optional<Epoch> gaveBack, List<Remark> serverProblems) {
+    private List<Remark> problems(NodeView view, Optional<Epoch> releasedEpoch, List<Remark> serverProblems) {
         List<Remark> problems = new ArrayList<>(serverProblems);
         if (view.server().process() != ServerProcess.FOREIGN) {
-            notElectable(view, gaveBack).ifPresent(problems::add);
+            notElectable(view, releasedEpoch).ifPresent(problems::add);
         }
         if (view.server().process() == ServerProcess.UNRESPONSIVE && !isExpectedToBeSilent(view)) {
             problems.add(ProblemCode.POSTGRES_UNRESPONSIVE.remark("PostgreSQL is not responding"));
@@ -252,7 +252,7 @@ final class StatusWriter {
             problems.add(ProblemCode.DISK_WRITES_HANG.remark("PostgreSQL cannot write to its disk"));
         }
         view.memory()
-                .cut()
+                .promise()
                 .filter(cut -> isPresent(cut, view) && !mayPromise(cut, view))
                 .ifPresent(cut -> problems.add(ProblemCode.TIMELINE_UNKNOWN.remark("the node's WAL is on timeline " + cut.position().timeline() + ", which no promotion in this cluster created: automatic elections ignore the node, and only 'clusterctl failover --to " + view.self() + "' can promote it")));
         if (!view.isCaughtUp()) {

@@ -21,17 +21,17 @@ final class StopActions {
      * The operations that a stop aborts. They may take long, lose nothing when aborted, and are started again by the
      * next agent.
      */
-    private static final Set<OperationCode> BROKEN_OFF = Set.of(OperationCode.CLONE, OperationCode.START);
+    private static final Set<OperationCode> ABORTED_OPERATIONS = Set.of(OperationCode.CLONE, OperationCode.START);
 
     private final NodeParts parts;
     private final LoopMemory memory;
-    private final SeenProposals proposals;
+    private final BlockingProposals proposals;
     private final Supplier<Map<NodeId, SeenStatus>> statuses;
-    private final Runnable stoppedInOrder;
+    private final Runnable onStopped;
     private final Operations operations;
     private final LoopExecutor wake;
     private final Runner runner;
-    private final GiveBack giveBack;
+    private final DetachOperation detach;
     private Optional<StopOperation.Request> request = Optional.empty();
     private boolean isDone;
 
@@ -39,14 +39,14 @@ final class StopActions {
      * Creates the actions.
      *
      * @param statuses supplies the statuses of all nodes, including this one
-     * @param stoppedInOrder runs when the server has stopped, because the loop may have observed it running just before
+     * @param onStopped runs when the server has stopped, because the loop may have observed it running just before
      */
     StopActions(
             NodeParts parts,
             LoopMemory memory,
-            SeenProposals proposals,
+            BlockingProposals proposals,
             Supplier<Map<NodeId, SeenStatus>> statuses,
-            Runnable stoppedInOrder,
+            Runnable onStopped,
             Operations operations,
             LoopExecutor wake,
             Runner runner) {
@@ -54,32 +54,32 @@ final class StopActions {
         this.memory = memory;
         this.proposals = proposals;
         this.statuses = statuses;
-        this.stoppedInOrder = stoppedInOrder;
+        this.onStopped = onStopped;
         this.operations = operations;
         this.wake = wake;
         this.runner = runner;
-        this.giveBack = new GiveBack(
+        this.detach = new DetachOperation(
                 parts.server(),
                 parts.processes(),
                 proposals::propose,
                 () -> parts.log().applied().state().release().isPresent(),
-                stoppedInOrder);
+                onStopped);
     }
 
     /** Requests the stop. This is called at most once per agent process. */
-    void ask(StopOperation.Request asked) {
-        request = Optional.of(asked);
+    void requestStop(StopOperation.Request stopRequest) {
+        request = Optional.of(stopRequest);
         memory.stopping();
         if (parts.isWitness()) {
-            end(asked);
+            complete(stopRequest);
             return;
         }
-        operations.breakOffPart();
-        Optional<Operation> underWay = memory.view().operation();
-        if (underWay.map(Operation::code).filter(BROKEN_OFF::contains).isPresent()) {
-            operations.breakOff();
+        operations.abortIfAbortable();
+        Optional<Operation> currentOperation = memory.view().operation();
+        if (currentOperation.map(Operation::code).filter(ABORTED_OPERATIONS::contains).isPresent()) {
+            operations.abort();
         }
-        underWay.ifPresent(name -> asked.tell("under way: " + name.text()));
+        currentOperation.ifPresent(name -> stopRequest.report("under way: " + name.text()));
     }
 
     /** Returns true if no server process is left and none may be started. */
@@ -88,25 +88,25 @@ final class StopActions {
     }
 
     boolean perform(NodeView view) {
-        StopOperation.Request asked = request.orElseThrow();
+        StopOperation.Request stopRequest = request.orElseThrow();
         ClusterView cluster = new ClusterView(view.state(), statuses.get(), SeenStatus.FRESH);
         Consumer<Operation> phase = current -> wake.post(() -> memory.describeOperation(current));
-        StopOperation stop = new StopOperation(parts, proposals, view, cluster, asked, phase, stoppedInOrder);
+        StopOperation stop = new StopOperation(parts, proposals, view, cluster, stopRequest, phase, onStopped);
         return runner.run(OperationCode.STOP.named("stopping the node"), false, stop::run, result -> {
             if (result instanceof ActionResult.Done<Void>) {
                 parts.clock().end();
                 boolean unused = parts.guard().markNoLease();
-                end(asked);
+                complete(stopRequest);
             }
         });
     }
 
     /** Detaches the data directory from the cluster. If the detachment is cancelled, the server restarts in place. */
-    boolean giveBack(NodeView view) {
+    boolean detach(NodeView view) {
         ClusterRelease release = view.state().release().orElseThrow();
-        memory.comesBack();
+        memory.markRestartInPlace();
         return runner.run(
-                OperationCode.DETACH.named("giving the data back"), false, () -> giveBack.run(release), result -> {
+                OperationCode.DETACH.named("giving the data back"), false, () -> detach.run(release), result -> {
                     if (result instanceof ActionResult.Done<Boolean> done && done.value()) {
                         parts.clock().end();
                         boolean unused = parts.guard().markNoLease();
@@ -114,8 +114,8 @@ final class StopActions {
                 });
     }
 
-    private void end(StopOperation.Request asked) {
+    private void complete(StopOperation.Request stopRequest) {
         isDone = true;
-        asked.answer().complete(null);
+        stopRequest.completion().complete(null);
     }
 }

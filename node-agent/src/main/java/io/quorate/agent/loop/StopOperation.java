@@ -3,7 +3,7 @@ package io.quorate.agent.loop;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.Preflight;
 import io.quorate.agent.decision.operator.SwitchoverPreflight;
-import io.quorate.agent.loop.HandOverOperation.End;
+import io.quorate.agent.loop.HandOverOperation.Outcome;
 import io.quorate.agent.loop.HandOverOperation.Limits;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
@@ -36,32 +36,32 @@ import java.util.stream.Stream;
  * releases the lease after its server has shut down cleanly, and never before. Runs on the operation thread.
  */
 final class StopOperation {
-    private static final Duration END = Duration.ofSeconds(5);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration SHORT = Duration.ofSeconds(10);
     /**
      * How long to wait for the election and the promotion. Only the requester waits for this, and no decision depends
      * on it.
      */
-    private static final Duration TAKEOVER = Duration.ofSeconds(10);
+    private static final Duration TAKEOVER_TIMEOUT = Duration.ofSeconds(10);
     /** How long to wait for the primary to remove this node from its synchronous standbys. */
-    private static final Duration LETTING_GO = Duration.ofSeconds(3);
+    private static final Duration SYNC_REMOVAL_TIMEOUT = Duration.ofSeconds(3);
 
     /**
      * The timeout of the switchover proposal. A response may never come, and the rest of the lease is needed for a
      * clean shutdown.
      */
-    private static final Duration LONGEST_PROPOSAL = Duration.ofMillis(1500);
+    private static final Duration PROPOSAL_TIMEOUT = Duration.ofMillis(1500);
 
     /** How long to wait for a standby to report its WAL position. Every node reports several times in this period. */
-    private static final Duration REPORT = Duration.ofSeconds(2);
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
     private static final String NO_MAJORITY_LEFT =
             "the remaining nodes are not a majority: the cluster cannot accept writes until one more node is back";
 
-    private static final Duration LOOK = Duration.ofMillis(5);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
     private final NodeParts parts;
-    private final SeenProposals proposals;
+    private final BlockingProposals proposals;
     private final NodeView view;
     private final ClusterView cluster;
     private final Request request;
@@ -76,7 +76,7 @@ final class StopOperation {
      */
     StopOperation(
             NodeParts parts,
-            SeenProposals proposals,
+            BlockingProposals proposals,
             NodeView view,
             ClusterView cluster,
             Request request,
@@ -96,7 +96,7 @@ final class StopOperation {
      * belong to the cluster is neither stopped nor fenced.
      */
     ActionResult<Void> run() {
-        if (state().isReleased()) {
+        if (state().isDetached()) {
             // The cluster is detached, so the owner of the data may have started a server on it. Any server that still
             // belongs to the cluster is killed after the agent exits.
             return ActionResult.done();
@@ -104,23 +104,23 @@ final class StopOperation {
         if (view.server().process() == ServerProcess.FOREIGN) {
             return ActionResult.done();
         }
-        if (view.server().process() == ServerProcess.DOWN && !view.server().fenceStands()) {
+        if (view.server().process() == ServerProcess.DOWN && !view.server().isFenceRaised()) {
             // This data directory has never been started for the cluster, and fencing it would take it over.
-            request.tell("PostgreSQL was not running");
+            request.report("PostgreSQL was not running");
             return ActionResult.done();
         }
         boolean wasRunning = !isDown();
         if (view.server().process().isPrimary() && isHolder()) {
             handOver();
         } else {
-            awaitLettingGo();
+            awaitRemovalFromSync();
         }
         if (shutDown() instanceof ActionResult.Failed<Void> failed) {
             return ActionResult.failed(failed.reason());
         }
-        request.tell(wasRunning ? "PostgreSQL has stopped" : "PostgreSQL was not running");
+        request.report(wasRunning ? "PostgreSQL has stopped" : "PostgreSQL was not running");
         if (state().pause().kind() == PauseState.Kind.PAUSED) {
-            request.tell("the cluster is paused: PostgreSQL will not start on this node again until you run 'clusterctl resume'");
+            request.report("the cluster is paused: PostgreSQL will not start on this node again until you run 'clusterctl resume'");
         }
         return parts.server().restoreFence(SHORT);
     }
@@ -140,17 +140,17 @@ final class StopOperation {
     }
 
     private void handOver() {
-        Optional<Switchover> asked = pending().or(this::begin);
-        if (asked.isEmpty()) {
+        Optional<Switchover> switchover = pending().or(this::begin);
+        if (switchover.isEmpty()) {
             return;
         }
-        NodeId to = asked.get().to();
+        NodeId to = switchover.get().to();
         long start = parts.nanoTime().getAsLong();
-        ActionResult<End> ended = new HandOverOperation(
+        ActionResult<Outcome> ended = new HandOverOperation(
                         parts,
                         proposals,
                         view,
-                        asked.get(),
+                        switchover.get(),
                         phase,
                         stopped,
                         false,
@@ -159,39 +159,39 @@ final class StopOperation {
                 .run();
         Optional<String> obstacle = obstacle(ended);
         if (obstacle.isPresent()) {
-            request.tell("could not switch over to " + to + ": " + obstacle.get());
-        } else if (parts.threads().await(() -> isPrimary(to), LOOK, TAKEOVER)) {
+            request.report("could not switch over to " + to + ": " + obstacle.get());
+        } else if (parts.threads().await(() -> isPrimary(to), POLL_INTERVAL, TAKEOVER_TIMEOUT)) {
             Duration took = Duration.ofNanos(parts.nanoTime().getAsLong() - start);
-            request.tell("switched over to " + to + " in " + Wording.seconds(took));
+            request.report("switched over to " + to + " in " + Wording.seconds(took));
         } else {
-            request.tell("switched over to " + to + ", but its promotion is not confirmed yet");
+            request.report("switched over to " + to + ", but its promotion is not confirmed yet");
         }
     }
 
-    private static Optional<String> obstacle(ActionResult<End> ended) {
-        if (ended instanceof ActionResult.Failed<End> failed) {
+    private static Optional<String> obstacle(ActionResult<Outcome> ended) {
+        if (ended instanceof ActionResult.Failed<Outcome> failed) {
             return Optional.of(failed.reason());
         }
-        return ((ActionResult.Done<End>) ended).value() instanceof End.CalledOff calledOff
-                ? Optional.of(calledOff.reason())
+        return ((ActionResult.Done<Outcome>) ended).value() instanceof Outcome.Cancelled cancelled
+                ? Optional.of(cancelled.reason())
                 : Optional.empty();
     }
 
     /** Returns the switchover from this node that an operator has already requested, if any. */
     private Optional<Switchover> pending() {
         return state().switchover()
-                .filter(asked -> asked.kind() == Switchover.Kind.SWITCHOVER)
+                .filter(switchover -> switchover.kind() == Switchover.Kind.SWITCHOVER)
                 .filter(asked -> asked.from().equals(Optional.of(parts.self())));
     }
 
     private Optional<Switchover> begin() {
         Preflight checked = SwitchoverPreflight.check(cluster, Optional.empty());
         if (checked instanceof Preflight.Refused refused) {
-            request.tell("no other node can take over: " + String.join("; ", refused.reasons()));
+            request.report("no other node can take over: " + String.join("; ", refused.reasons()));
             return Optional.empty();
         }
         if (!isMajorityWithoutThis()) {
-            request.tell("no other node can take over: " + NO_MAJORITY_LEFT);
+            request.report("no other node can take over: " + NO_MAJORITY_LEFT);
             return Optional.empty();
         }
         Switchover next = new Switchover(
@@ -200,11 +200,11 @@ final class StopOperation {
                 Optional.of(parts.self()),
                 ((Preflight.Ready) checked).to(),
                 "quorate-agent stop");
-        SeenProposals hurried = new SeenProposals(parts.proposals(), parts.log(), parts.threads(), LONGEST_PROPOSAL);
-        ProposalOutcome outcome = hurried.propose(
+        BlockingProposals quickProposals = new BlockingProposals(parts.proposals(), parts.log(), parts.threads(), PROPOSAL_TIMEOUT);
+        ProposalOutcome outcome = quickProposals.propose(
                 new BeginSwitchover(next.id(), next.kind(), next.from(), next.to(), next.requestedBy()));
         if (!outcome.isApplied()) {
-            request.tell("could not switch over to " + next.to() + ": the request was not applied to the Raft log: " + outcome);
+            request.report("could not switch over to " + next.to() + ": the request was not applied to the Raft log: " + outcome);
             return Optional.empty();
         }
         return Optional.of(next);
@@ -226,26 +226,26 @@ final class StopOperation {
      * Waits for the primary to remove this node from its synchronous standbys, so that the stop does not block any
      * commit.
      */
-    private void awaitLettingGo() {
-        boolean isCounted = state().sync()
+    private void awaitRemovalFromSync() {
+        boolean isSynchronous = state().sync()
                 .filter(sync -> sync.members().containsKey(parts.self()))
                 .isPresent();
         boolean isPrimaryUp = cluster.primary()
                 .filter(primary -> !primary.equals(parts.self()))
                 .isPresent();
         if (isPrimaryUp && !isMajorityWithoutThis()) {
-            request.tell(NO_MAJORITY_LEFT);
+            request.report(NO_MAJORITY_LEFT);
         }
-        if (isCounted && isPrimaryUp) {
-            boolean isLetGo = parts.threads()
+        if (isSynchronous && isPrimaryUp) {
+            boolean isRemoved = parts.threads()
                     .await(
                             () -> state().sync()
                                     .filter(sync -> sync.members().containsKey(parts.self()))
                                     .isEmpty(),
-                            LOOK,
-                            LETTING_GO);
-            if (!isLetGo) {
-                request.tell("this node is still a synchronous standby of the primary: commits may block until it is back");
+                            POLL_INTERVAL,
+                            SYNC_REMOVAL_TIMEOUT);
+            if (!isRemoved) {
+                request.report("this node is still a synchronous standby of the primary: commits may block until it is back");
             }
         }
     }
@@ -267,12 +267,12 @@ final class StopOperation {
         ActionResult<WalPosition> stop = parts.server().shutDown(remaining.time(), remaining.start(parts.nanoTime()));
         stopped.run();
         if (stop instanceof ActionResult.Failed<WalPosition> failed) {
-            return isDown ? ActionResult.done() : end(failed.reason());
+            return isDown ? ActionResult.done() : kill(failed.reason());
         }
         // Standbys keep receiving the remaining WAL until this returns. They stop receiving when the lease is released.
-        ActionResult<WalPosition> unused = parts.server().stopFast(END);
+        ActionResult<WalPosition> unused = parts.server().stopFast(KILL_TIMEOUT);
         if (!isDown()) {
-            return end("some processes are still running");
+            return kill("some processes are still running");
         }
         WalPosition end = ((ActionResult.Done<WalPosition>) stop).value();
         release(end);
@@ -282,13 +282,13 @@ final class StopOperation {
     /**
      * Kills the server, as the END_AT_ONCE action does. The lease is not released in this case, and expires instead.
      */
-    private ActionResult<Void> end(String reason) {
-        boolean isGone = parts.server().endAtOnce(END);
+    private ActionResult<Void> kill(String reason) {
+        boolean isGone = parts.server().kill(KILL_TIMEOUT);
         stopped.run();
         if (!isGone) {
             return ActionResult.failed("could not kill PostgreSQL: " + reason);
         }
-        request.tell("PostgreSQL did not shut down cleanly and was killed, so its next start will perform crash recovery: " + reason);
+        request.report("PostgreSQL did not shut down cleanly and was killed, so its next start will perform crash recovery: " + reason);
         return ActionResult.done();
     }
 
@@ -300,7 +300,7 @@ final class StopOperation {
     private boolean isHeldElsewhere(WalPosition end) {
         return view.server().process().isPrimary()
                 && couldTakeOver().findAny().isPresent()
-                && parts.threads().await(() -> isReported(end), LOOK, REPORT);
+                && parts.threads().await(() -> isReported(end), POLL_INTERVAL, REPORT_TIMEOUT);
     }
 
     private boolean isReported(WalPosition end) {
@@ -334,7 +334,7 @@ final class StopOperation {
         String otherwise = state().release().isPresent()
                 ? "the cluster is being detached, which continues when this agent is started again, unless you run 'clusterctl detach --cancel'"
                 : "could not confirm that the lease was released; it will expire on its own";
-        request.tell(outcome.isApplied() ? "the lease was released" : otherwise);
+        request.report(outcome.isApplied() ? "the lease was released" : otherwise);
     }
 
     /**
@@ -342,14 +342,14 @@ final class StopOperation {
      *
      * @param since measures the time since the request
      * @param limit the time limit for the clean shutdown
-     * @param news receives progress messages for the operator, on any thread
-     * @param answer completes when no server process is left
+     * @param progress receives progress messages for the operator, on any thread
+     * @param completion completes when no server process is left
      */
-    record Request(Stopwatch since, StopLimit limit, Consumer<String> news, CompletableFuture<Void> answer) {
-        private static final Duration LEAST = Duration.ofSeconds(1);
+    record Request(Stopwatch since, StopLimit limit, Consumer<String> progress, CompletableFuture<Void> completion) {
+        private static final Duration MINIMUM = Duration.ofSeconds(1);
 
-        void tell(String what) {
-            news.accept(what);
+        void report(String what) {
+            progress.accept(what);
         }
 
         /**
@@ -370,7 +370,7 @@ final class StopOperation {
          */
         private StopLimit leftOf(Duration time) {
             Duration left = limit.isFixed() ? time.minus(since.elapsed()) : time;
-            return new StopLimit(left.compareTo(LEAST) < 0 ? LEAST : left, limit.isFixed());
+            return new StopLimit(left.compareTo(MINIMUM) < 0 ? MINIMUM : left, limit.isFixed());
         }
     }
 }

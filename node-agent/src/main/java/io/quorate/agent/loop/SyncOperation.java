@@ -23,13 +23,13 @@ import org.slf4j.LoggerFactory;
  * outcome is proposed again until its outcome is known, and nothing else is done meanwhile. If it were applied late,
  * after a later step, it would violate the invariant of the steps. Its revision ensures that only one copy is applied.
  */
-public final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOperation.End>> {
+public final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOperation.Outcome>> {
     private static final Logger LOG = LoggerFactory.getLogger(SyncOperation.class);
     private static final Duration APPLY = Duration.ofMinutes(10);
     private static final int TRIES = 3;
 
     private final NodeParts parts;
-    private final SeenProposals proposals;
+    private final BlockingProposals proposals;
     private final NodeView view;
     private final SyncStep step;
     private final Epoch epoch;
@@ -42,7 +42,7 @@ public final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOp
      */
     SyncOperation(
             NodeParts parts,
-            SeenProposals proposals,
+            BlockingProposals proposals,
             NodeView view,
             SyncStep step,
             Optional<ClusterCommand> unsettled) {
@@ -55,52 +55,52 @@ public final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOp
     }
 
     /** The outcome of a step. */
-    sealed interface End {
+    sealed interface Outcome {
         /** The set is in effect. All commits that were acknowledged under an older set precede the given position. */
-        record Applied(SyncSet set, Lsn from) implements End {}
+        record Applied(SyncSet set, Lsn from) implements Outcome {}
 
         /** The Raft log has applied the command, or contains a later one. */
-        record Settled() implements End {}
+        record Settled() implements Outcome {}
 
         /** The Raft log has rejected the command, and would reject it again. */
-        record Refused() implements End {}
+        record Refused() implements Outcome {}
 
         /** The outcome is unknown, and the command may still be applied. */
-        record NotKnown(ClusterCommand command) implements End {}
+        record Unknown(ClusterCommand command) implements Outcome {}
     }
 
-    ActionResult<End> run() {
+    ActionResult<Outcome> run() {
         return unsettled.isPresent() ? propose(unsettled.get()) : step.accept(this);
     }
 
     @Override
-    public ActionResult<End> keep(SyncStep.Keep keep) {
-        return ActionResult.done(new End.Settled());
+    public ActionResult<Outcome> keep(SyncStep.Keep keep) {
+        return ActionResult.done(new Outcome.Settled());
     }
 
     @Override
-    public ActionResult<End> awaitConfirmation(SyncStep.AwaitConfirmation await) {
-        return ActionResult.done(new End.Settled());
+    public ActionResult<Outcome> awaitConfirmation(SyncStep.AwaitConfirmation await) {
+        return ActionResult.done(new Outcome.Settled());
     }
 
     @Override
-    public ActionResult<End> apply(SyncStep.Apply apply) {
+    public ActionResult<Outcome> apply(SyncStep.Apply apply) {
         ActionResult<Lsn> result = parts.server().applySync(epoch, apply.set(), APPLY);
         if (result instanceof ActionResult.Done<Lsn> done) {
-            return ActionResult.done(new End.Applied(apply.set(), done.value()));
+            return ActionResult.done(new Outcome.Applied(apply.set(), done.value()));
         }
         return ActionResult.failed(((ActionResult.Failed<Lsn>) result).reason());
     }
 
     @Override
-    public ActionResult<End> record(SyncStep.Record record) {
-        SyncSet inForce = view.server().replication().configured().orElse(SyncSet.BLOCKED);
+    public ActionResult<Outcome> record(SyncStep.Record record) {
+        SyncSet inEffect = view.server().replication().configured().orElse(SyncSet.BLOCKED);
         long revision = view.state().established().orElseThrow().revision();
-        return propose(new RecordSync(self(), epoch, record.members(), record.promises(), inForce, revision));
+        return propose(new RecordSync(self(), epoch, record.members(), record.promises(), inEffect, revision));
     }
 
     @Override
-    public ActionResult<End> establish(SyncStep.Establish establish) {
+    public ActionResult<Outcome> establish(SyncStep.Establish establish) {
         Optional<Incarnation> incarnation = view.server().incarnation();
         return incarnation.isPresent()
                 ? propose(new EstablishEpoch(
@@ -112,7 +112,7 @@ public final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOp
         return parts.self();
     }
 
-    private ActionResult<End> propose(ClusterCommand command) {
+    private ActionResult<Outcome> propose(ClusterCommand command) {
         boolean isPerhapsSubmitted = unsettled.isPresent();
         for (int i = 0; i < TRIES; i++) {
             ProposalOutcome outcome = proposals.propose(command);
@@ -122,16 +122,16 @@ public final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOp
                         .addKeyValue("epoch", epoch)
                         .addKeyValue("rejection", refused.rejection())
                         .log("a change of the synchronous standbys was rejected");
-                boolean isSafetyAmiss = refused.rejection().code() == Rejection.Code.QUORUM_NOT_SAFE;
-                return ActionResult.done(isSafetyAmiss ? new End.Refused() : new End.Settled());
+                boolean isUnsafe = refused.rejection().code() == Rejection.Code.QUORUM_NOT_SAFE;
+                return ActionResult.done(isUnsafe ? new Outcome.Refused() : new Outcome.Settled());
             }
             if (outcome.isApplied()) {
-                return ActionResult.done(new End.Settled());
+                return ActionResult.done(new Outcome.Settled());
             }
             isPerhapsSubmitted |= outcome instanceof ProposalOutcome.Unknown;
         }
         return isPerhapsSubmitted
-                ? ActionResult.done(new End.NotKnown(command))
+                ? ActionResult.done(new Outcome.Unknown(command))
                 : ActionResult.failed("could not submit the change of the synchronous standbys to a Raft leader");
     }
 }

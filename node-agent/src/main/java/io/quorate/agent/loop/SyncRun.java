@@ -18,43 +18,43 @@ final class SyncRun {
     private final long postmaster;
     private final Epoch epoch;
     private final Lsn recovered;
-    private final StandbyTracks tracks;
+    private final StandbyTimers tracks;
     private final Stopwatch since;
-    private Optional<SyncProof> proof;
-    private boolean mayBeOvertaken;
+    private Optional<VerifiedSyncSet> verification;
+    private boolean mayHavePendingRecord;
     private boolean wasOpen;
 
     /**
      * Creates the state for a newly observed primary.
      *
      * @param recovered a WAL position after everything that the server recovered
-     * @param mayBeOvertaken whether a record that was proposed by a previous agent, or before a restart, may still be
+     * @param mayHavePendingRecord whether a record that was proposed by a previous agent, or before a restart, may still be
      *     applied
      */
     SyncRun(
             long postmaster,
             Epoch epoch,
             Lsn recovered,
-            Optional<SyncProof> proof,
-            boolean mayBeOvertaken,
+            Optional<VerifiedSyncSet> verification,
+            boolean mayHavePendingRecord,
             LongSupplier nanoTime) {
         this.postmaster = postmaster;
         this.epoch = epoch;
         this.recovered = recovered;
-        this.proof = proof;
-        this.mayBeOvertaken = mayBeOvertaken;
-        this.tracks = new StandbyTracks(nanoTime);
+        this.verification = verification;
+        this.mayHavePendingRecord = mayHavePendingRecord;
+        this.tracks = new StandbyTimers(nanoTime);
         this.since = new Stopwatch(nanoTime);
         since.restart();
     }
 
-    void prove(SyncProof proven) {
-        proof = Optional.of(proven);
+    void setVerification(VerifiedSyncSet verified) {
+        verification = Optional.of(verified);
     }
 
     /** Discards the verification, because it is unknown which set is in effect. */
-    void doubt() {
-        proof = Optional.empty();
+    void invalidate() {
+        verification = Optional.empty();
     }
 
     /**
@@ -62,7 +62,7 @@ final class SyncRun {
      * lost.
      */
     void settled() {
-        mayBeOvertaken = false;
+        mayHavePendingRecord = false;
     }
 
     /** Records that the server has admitted clients. This remains true if it refuses them later. */
@@ -74,25 +74,25 @@ final class SyncRun {
         return wasOpen;
     }
 
-    boolean mayBeOvertaken() {
-        return mayBeOvertaken;
+    boolean mayHavePendingRecord() {
+        return mayHavePendingRecord;
     }
 
-    boolean isOf(long server, Epoch inEpoch) {
+    boolean matches(long server, Epoch inEpoch) {
         return postmaster == server && epoch.equals(inEpoch);
     }
 
-    boolean isProven(SyncSet configured, Map<NodeId, SeenStatus> others) {
-        return proof.filter(proven -> proven.set().equals(configured))
-                .filter(proven -> proven.isAliveAsProven(others))
+    boolean isVerified(SyncSet configured, Map<NodeId, SeenStatus> others) {
+        return verification.filter(verified -> verified.set().equals(configured))
+                .filter(proven -> proven.hasSameIncarnations(others))
                 .isPresent();
     }
 
     /**
      * Returns the position that a standby must confirm to have every commit that an older set may have acknowledged.
      */
-    Lsn provenFrom() {
-        return proof.map(SyncProof::from).orElse(recovered);
+    Lsn verifiedFrom() {
+        return verification.map(VerifiedSyncSet::from).orElse(recovered);
     }
 
     Epoch epoch() {
@@ -103,7 +103,7 @@ final class SyncRun {
         return recovered;
     }
 
-    StandbyTracks tracks() {
+    StandbyTimers tracks() {
         return tracks;
     }
 

@@ -1,6 +1,6 @@
 package io.quorate.agent.loop;
 
-import io.quorate.agent.decision.sync.SeenStandby;
+import io.quorate.agent.decision.sync.ObservedStandby;
 import io.quorate.agent.decision.sync.StandbySelection;
 import io.quorate.agent.decision.sync.SyncPlan;
 import io.quorate.agent.decision.sync.SyncStep;
@@ -40,7 +40,7 @@ final class SynchronousStandbys {
      * How long a standby's agent may be silent before elections cannot rely on it. A restarting agent is back within
      * this time.
      */
-    private static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
+    private static final Duration MAX_SILENCE = Duration.ofSeconds(5);
 
     /** How long the primary counts as overloaded after a late response. */
     private static final Duration OVERLOAD = Duration.ofSeconds(10);
@@ -49,7 +49,7 @@ final class SynchronousStandbys {
     private final Stopwatch sinceSlow;
     private final LongSupplier nanoTime;
     private Optional<SyncRun> current = Optional.empty();
-    private Optional<SyncProof> promoted = Optional.empty();
+    private Optional<VerifiedSyncSet> promoted = Optional.empty();
     /**
      * The epoch to which an unsettled command belongs. Restarting the server within that epoch does not settle the
      * command.
@@ -70,7 +70,7 @@ final class SynchronousStandbys {
      * @param before the statuses of the other nodes from before the promotion
      */
     void promoted(SyncSet set, Map<NodeId, SeenStatus> before) {
-        promoted = Optional.of(SyncProof.of(set, new Lsn(0), before));
+        promoted = Optional.of(VerifiedSyncSet.of(set, new Lsn(0), before));
         current = Optional.empty();
     }
 
@@ -80,12 +80,12 @@ final class SynchronousStandbys {
      * @param before the statuses of the other nodes from before the verification
      */
     void applied(SyncSet set, Lsn from, Map<NodeId, SeenStatus> before) {
-        current.ifPresent(run -> run.prove(SyncProof.of(set, from, before)));
+        current.ifPresent(run -> run.setVerification(VerifiedSyncSet.of(set, from, before)));
     }
 
     /** Records that a change of the set has failed, so it is unknown which set is in effect. */
-    void doubt() {
-        current.ifPresent(SyncRun::doubt);
+    void invalidate() {
+        current.ifPresent(SyncRun::invalidate);
     }
 
     /**
@@ -113,45 +113,45 @@ final class SynchronousStandbys {
         current.ifPresent(SyncRun::settled);
     }
 
-    void notKnown(ClusterCommand command) {
+    void markUnsettled(ClusterCommand command) {
         unsettled = Optional.of(command);
     }
 
-    void saw(ServerObservation seen, ClusterState state) {
-        if (seen.process() == ServerProcess.SLOW_PRIMARY) {
+    void update(ServerObservation observation, ClusterState state) {
+        if (observation.process() == ServerProcess.SLOW_PRIMARY) {
             sinceSlow.restart();
         }
-        Optional<Lsn> end = seen.position().map(WalPosition::lsn);
-        if (seen.process() != ServerProcess.PRIMARY || seen.postmaster().isEmpty() || end.isEmpty()) {
-            if (seen.process() == ServerProcess.DOWN || seen.process() == ServerProcess.IN_RECOVERY) {
+        Optional<Lsn> end = observation.position().map(WalPosition::lsn);
+        if (observation.process() != ServerProcess.PRIMARY || observation.postmaster().isEmpty() || end.isEmpty()) {
+            if (observation.process() == ServerProcess.DOWN || observation.process() == ServerProcess.IN_RECOVERY) {
                 current = Optional.empty();
             }
-            if (seen.process() == ServerProcess.DOWN) {
+            if (observation.process() == ServerProcess.DOWN) {
                 // The verification from a promotion applies only to the promoted server process, not to one that starts
                 // later.
                 promoted = Optional.empty();
             }
             return;
         }
-        long postmaster = seen.postmaster().get();
-        if (current.filter(run -> run.isOf(postmaster, seen.epoch())).isEmpty()) {
+        long postmaster = observation.postmaster().get();
+        if (current.filter(run -> run.matches(postmaster, observation.epoch())).isEmpty()) {
             // This is the first observation after a promotion. All recovered WAL precedes the position that it shows.
-            Optional<SyncProof> proof = promoted.map(known -> known.startingAt(end.get()));
-            if (!servedEpoch.equals(Optional.of(seen.epoch()))) {
+            Optional<VerifiedSyncSet> verification = promoted.map(known -> known.startingAt(end.get()));
+            if (!servedEpoch.equals(Optional.of(observation.epoch()))) {
                 unsettled = Optional.empty();
             }
-            servedEpoch = Optional.of(seen.epoch());
+            servedEpoch = Optional.of(observation.epoch());
             // No record can be pending in an epoch in which this agent has just promoted the server and that is not
             // established yet.
-            boolean isFirstOfEpoch = proof.isPresent() && state.established().isEmpty();
-            current = Optional.of(new SyncRun(postmaster, seen.epoch(), end.get(), proof, !isFirstOfEpoch, nanoTime));
+            boolean isFirstOfEpoch = verification.isPresent() && state.established().isEmpty();
+            current = Optional.of(new SyncRun(postmaster, observation.epoch(), end.get(), verification, !isFirstOfEpoch, nanoTime));
         }
         promoted = Optional.empty();
-        if (seen.admitsClients() && state.settings().eagerFailover()) {
+        if (observation.admitsClients() && state.settings().eagerFailover()) {
             // Standbys that disconnect during a suspicion get their usual grace period, even while clients are refused.
             current.get().opened();
         }
-        current.get().tracks().saw(seen.replication(), seen.epoch(), HeardStandbys.of(state, self), end.get());
+        current.get().tracks().update(observation.replication(), observation.epoch(), StandbyStatuses.of(state, self), end.get());
     }
 
     /**
@@ -160,11 +160,11 @@ final class SynchronousStandbys {
      */
     SyncWork work(NodeView node) {
         ClusterState state = node.state();
-        ServerObservation seen = node.server();
-        Optional<SyncSet> configured = seen.replication().configured();
-        boolean isPrimary = seen.process() == ServerProcess.PRIMARY
+        ServerObservation observation = node.server();
+        Optional<SyncSet> configured = observation.replication().configured();
+        boolean isPrimary = observation.process() == ServerProcess.PRIMARY
                 && state.lease()
-                        .filter(lease -> lease.isHeldBy(self, seen.epoch()))
+                        .filter(lease -> lease.isHeldBy(self, observation.epoch()))
                         .isPresent()
                 && state.primary().isPresent();
         if (!isPrimary || current.isEmpty()) {
@@ -175,23 +175,23 @@ final class SynchronousStandbys {
             return new SyncWork(new SyncStep.Apply(SyncSet.BLOCKED), unsettled.isPresent(), false);
         }
         SyncRun run = current.get();
-        HeardStandbys heard = new HeardStandbys(self, state, node.others());
-        List<SeenStandby> standbys = standbys(run, seen, configured.get(), heard);
-        Optional<Map<NodeId, Incarnation>> wish = wish(run, seen, configured.get(), standbys, heard);
-        if (wish.isEmpty()) {
+        StandbyStatuses statuses = new StandbyStatuses(self, state, node.others());
+        List<ObservedStandby> standbys = standbys(run, observation, configured.get(), statuses);
+        Optional<Map<NodeId, Incarnation>> desiredStandbys = desiredStandbys(run, observation, configured.get(), standbys, statuses);
+        if (desiredStandbys.isEmpty()) {
             return new SyncWork(new SyncStep.AwaitConfirmation(), unsettled.isPresent(), false);
         }
-        SyncView view = view(run, seen, configured.get(), wish.get(), standbys, heard);
+        SyncView view = view(run, observation, configured.get(), desiredStandbys.get(), standbys, statuses);
         boolean mayAdmit = unsettled.isEmpty() && SyncPlan.mayAdmitClients(view);
-        SyncWork work = new SyncWork(step(view, seen.admitsClients()), unsettled.isPresent(), mayAdmit);
-        boolean changesSomething = work.isDue() || (mayAdmit && !seen.admitsClients());
+        SyncWork work = new SyncWork(step(view, observation.admitsClients()), unsettled.isPresent(), mayAdmit);
+        boolean changesSomething = work.isDue() || (mayAdmit && !observation.admitsClients());
         boolean isBlocking =
                 work.step() instanceof SyncStep.Apply apply && apply.set().equals(SyncSet.BLOCKED);
-        return run.mayBeOvertaken()
+        return run.mayHavePendingRecord()
                         && changesSomething
                         && !isBlocking
                         && state.established().isPresent()
-                ? new SyncWork(asItIs(state.established().get()), unsettled.isPresent(), false)
+                ? new SyncWork(rewriteRecord(state.established().get()), unsettled.isPresent(), false)
                 : work;
     }
 
@@ -199,7 +199,7 @@ final class SynchronousStandbys {
      * Returns a step that writes the current record again. A previous agent of this node may have a proposal in flight,
      * which the new revision then rejects.
      */
-    private static SyncStep asItIs(SyncReplication record) {
+    private static SyncStep rewriteRecord(SyncReplication record) {
         return new SyncStep.Record(record.members(), record.promises());
     }
 
@@ -208,7 +208,7 @@ final class SynchronousStandbys {
      * clients, so a restarted agent leaves everything as it is.
      */
     private static SyncStep step(SyncView view, boolean admitsClients) {
-        if (!view.isProven() && SyncPlan.next(view.asProven()) instanceof SyncStep.Keep keep) {
+        if (!view.isVerified() && SyncPlan.next(view.asVerified()) instanceof SyncStep.Keep keep) {
             return admitsClients ? keep : new SyncStep.Apply(view.configured());
         }
         return SyncPlan.next(view);
@@ -216,26 +216,26 @@ final class SynchronousStandbys {
 
     private SyncView view(
             SyncRun run,
-            ServerObservation seen,
+            ServerObservation observation,
             SyncSet configured,
-            Map<NodeId, Incarnation> wish,
-            List<SeenStandby> standbys,
-            HeardStandbys heard) {
-        ClusterState state = heard.state();
+            Map<NodeId, Incarnation> desiredStandbys,
+            List<ObservedStandby> standbys,
+            StandbyStatuses statuses) {
+        ClusterState state = statuses.state();
         Map<NodeId, Incarnation> confirmed = new TreeMap<>();
-        for (NodeId node : seen.replication().confirmed(run.epoch(), run.provenFrom())) {
-            heard.incarnation(node).ifPresent(life -> confirmed.put(node, life));
+        for (NodeId node : observation.replication().confirmed(run.epoch(), run.verifiedFrom())) {
+            statuses.incarnation(node).ifPresent(incarnation -> confirmed.put(node, incarnation));
         }
         Set<NodeId> leaving = new TreeSet<>();
-        standbys.stream().filter(SeenStandby::mustLeave).map(SeenStandby::node).forEach(leaving::add);
+        standbys.stream().filter(ObservedStandby::mustLeave).map(ObservedStandby::node).forEach(leaving::add);
         return new SyncView(
                 run.epoch(),
                 self,
                 state.sync(),
                 configured,
-                run.isProven(configured, heard.others()),
+                run.isVerified(configured, statuses.others()),
                 confirmed,
-                wish,
+                desiredStandbys,
                 leaving,
                 state.settings().durability(),
                 state.settings().acknowledgements());
@@ -245,64 +245,64 @@ final class SynchronousStandbys {
      * Returns the desired synchronous standbys, or empty while a server that has not admitted clients yet is waiting
      * for expected standbys.
      */
-    private Optional<Map<NodeId, Incarnation>> wish(
-            SyncRun run, ServerObservation seen, SyncSet configured, List<SeenStandby> standbys, HeardStandbys heard) {
-        ClusterState state = heard.state();
+    private Optional<Map<NodeId, Incarnation>> desiredStandbys(
+            SyncRun run, ServerObservation observation, SyncSet configured, List<ObservedStandby> standbys, StandbyStatuses statuses) {
+        ClusterState state = statuses.state();
         if (state.settings().durability() == Durability.ASYNC) {
             return Optional.of(Map.of());
         }
-        if ((seen.admitsClients() || run.wasOpen()) && state.established().isPresent()) {
+        if ((observation.admitsClients() || run.wasOpen()) && state.established().isPresent()) {
             return Optional.of(
-                    StandbySelection.standing(standbys, state.settings().acknowledgements()));
+                    StandbySelection.selectForEstablishedEpoch(standbys, state.settings().acknowledgements()));
         }
-        Set<NodeId> expected = heard.expected();
+        Set<NodeId> expected = statuses.expected();
         int acknowledgements = state.settings().acknowledgements();
         Optional<Map<NodeId, Incarnation>> gathered =
-                StandbySelection.gathering(standbys, expected, acknowledgements, run.age());
+                StandbySelection.selectAtStartup(standbys, expected, acknowledgements, run.age());
         // Include the expected standbys from the start, so that the set need not change when they connect.
         return gathered.map(
-                there -> there.size() >= acknowledgements ? withExpected(there, configured, expected, heard) : there);
+                present -> present.size() >= acknowledgements ? withExpected(present, configured, expected, statuses) : present);
     }
 
     private static Map<NodeId, Incarnation> withExpected(
-            Map<NodeId, Incarnation> there, SyncSet configured, Set<NodeId> expected, HeardStandbys heard) {
-        Map<NodeId, Incarnation> all = new TreeMap<>(there);
+            Map<NodeId, Incarnation> present, SyncSet configured, Set<NodeId> expected, StandbyStatuses statuses) {
+        Map<NodeId, Incarnation> all = new TreeMap<>(present);
         // Changing the set terminates every WAL sender while clients wait. A standby that is not needed now is added
         // later, in the usual way.
-        if (there.keySet().stream().filter(configured.standbys()::contains).count()
-                >= heard.state().settings().acknowledgements()) {
+        if (present.keySet().stream().filter(configured.standbys()::contains).count()
+                >= statuses.state().settings().acknowledgements()) {
             all.keySet().retainAll(configured.standbys());
         }
         configured.standbys().stream()
                 .filter(expected::contains)
-                .forEach(node -> heard.incarnation(node).ifPresent(life -> all.putIfAbsent(node, life)));
+                .forEach(node -> statuses.incarnation(node).ifPresent(incarnation -> all.putIfAbsent(node, incarnation)));
         return all;
     }
 
-    private List<SeenStandby> standbys(SyncRun run, ServerObservation seen, SyncSet configured, HeardStandbys heard) {
-        Set<NodeId> confirmed = seen.replication().confirmed(run.epoch(), run.recovered());
+    private List<ObservedStandby> standbys(SyncRun run, ServerObservation observation, SyncSet configured, StandbyStatuses statuses) {
+        Set<NodeId> confirmed = observation.replication().confirmed(run.epoch(), run.recovered());
         Map<NodeId, Incarnation> recorded =
-                heard.state().established().map(SyncReplication::members).orElse(Map.of());
+                statuses.state().established().map(SyncReplication::members).orElse(Map.of());
         boolean isOverloaded = sinceSlow.isRunning() && sinceSlow.elapsed().compareTo(OVERLOAD) < 0;
-        List<SeenStandby> standbys = new ArrayList<>();
-        for (NodeId node : heard.all()) {
+        List<ObservedStandby> standbys = new ArrayList<>();
+        for (NodeId node : statuses.all()) {
             // A standby whose agent is silent keeps its recorded incarnation. Its WAL sender shows whether it is
             // connected.
-            Optional<Incarnation> life = heard.incarnation(node).or(() -> Optional.ofNullable(recorded.get(node)));
-            if (life.isEmpty()) {
+            Optional<Incarnation> incarnation = statuses.incarnation(node).or(() -> Optional.ofNullable(recorded.get(node)));
+            if (incarnation.isEmpty()) {
                 continue;
             }
-            standbys.add(new SeenStandby(
+            standbys.add(new ObservedStandby(
                     node,
-                    life.get(),
+                    incarnation.get(),
                     recorded.containsKey(node) || configured.standbys().contains(node),
-                    heard.isLeaving(node),
-                    run.tracks().unableFor(node, !heard.couldPromise(node)).compareTo(LONGEST_SILENCE) < 0,
+                    statuses.isLeaving(node),
+                    run.tracks().unableFor(node, !statuses.couldPromise(node)).compareTo(MAX_SILENCE) < 0,
                     confirmed.contains(node),
                     run.tracks().notConnectedFor(node),
                     run.tracks().notProgressingFor(node),
                     run.tracks().caughtUpFor(node),
-                    isOverloaded && heard.follows(node)));
+                    isOverloaded && statuses.follows(node)));
         }
         return standbys;
     }
@@ -320,13 +320,13 @@ final class SynchronousStandbys {
                     ? SyncSet.BLOCKED
                     : new SyncSet(record.members().keySet(), record.members().size() - record.promises() + 1);
         }
-        Set<NodeId> expected = new HeardStandbys(self, state, others).expected();
-        int asked = state.settings().acknowledgements();
+        Set<NodeId> expected = new StandbyStatuses(self, state, others).expected();
+        int acknowledgements = state.settings().acknowledgements();
         return switch (state.settings().durability()) {
             case ASYNC -> SyncSet.BLOCKED;
             case QUORUM ->
-                expected.isEmpty() ? SyncSet.BLOCKED : new SyncSet(expected, Math.min(asked, expected.size()));
-            case STRICT -> new SyncSet(expected, asked);
+                expected.isEmpty() ? SyncSet.BLOCKED : new SyncSet(expected, Math.min(acknowledgements, expected.size()));
+            case STRICT -> new SyncSet(expected, acknowledgements);
         };
     }
 }

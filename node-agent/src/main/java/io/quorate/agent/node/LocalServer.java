@@ -13,7 +13,7 @@ import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.archive.ServerArchive;
-import io.quorate.agent.reconcile.ServerUpkeep;
+import io.quorate.agent.reconcile.ServerRepair;
 import io.quorate.agent.settings.NodeSettings;
 import io.quorate.agent.upgrade.model.MajorUpgrade;
 import java.time.Duration;
@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
  *
  * @param guards the guard's processes; empty on a witness
  * @param fence ends the server at once and puts the standing fence back; depends on nothing else of the agent
- * @param trials tries how long the guard needs; empty on a witness
+ * @param stopTimeWatch tries how long the guard needs; empty on a witness
  * @param load checks the protection from the server's load; empty on a witness, and in commands that run no agent
  * @param watched what people watch of it; empty on a witness
  * @param settings brings the settings that are the same on all nodes to the server; empty on a witness
@@ -41,18 +41,18 @@ public record LocalServer(
         LeaseGuard guard,
         Optional<Guard> guards,
         BooleanSupplier fence,
-        Optional<StopTimeWatch> trials,
+        Optional<StopTimeWatch> stopTimeWatch,
         Optional<LoadWatch> load,
         Optional<WatchedServer> watched,
         Optional<NodeSettings> settings,
-        Optional<ServerUpkeep> upkeep,
+        Optional<ServerRepair> upkeep,
         Optional<AdoptedServer> adopted,
         Optional<ServerBackups> backups,
         Optional<MajorUpgrade> upgrade,
         Runnable closing)
         implements AutoCloseable {
-    private static final GuardStopTime NO_GUARD = GuardStopTime.untried(Duration.ZERO);
-    private static final Duration LONGEST_TRIAL = Duration.ofSeconds(3);
+    private static final GuardStopTime NO_GUARD = GuardStopTime.unmeasured(Duration.ZERO);
+    private static final Duration MEASUREMENT_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration AFTER_ADOPTION = Duration.ofSeconds(10);
     /**
      * Starts the first observation of the server on a separate thread while the Raft log starts. The first observation
@@ -60,10 +60,10 @@ public record LocalServer(
      * its lease. This method also starts measuring the guard's stop time. That measurement is delayed if the agent has
      * to take over a lease deadline, which needs the CPU more urgently.
      */
-    public void lookAhead() throws InterruptedException {
-        trials.ifPresent(trial -> trial.start(holdsDeadline() ? AFTER_ADOPTION : Duration.ZERO));
-        Thread look = DaemonThreads.create("first-look", server::observe);
-        look.start();
+    public void startEarlyChecks() throws InterruptedException {
+        stopTimeWatch.ifPresent(watch -> watch.start(holdsDeadline() ? AFTER_ADOPTION : Duration.ZERO));
+        Thread observer = DaemonThreads.create("first-look", server::observe);
+        observer.start();
         if (load.isPresent()) {
             load.get().start();
         }
@@ -78,21 +78,21 @@ public record LocalServer(
 
     /** Returns the server's WAL archive, or empty on a witness. */
     public Optional<ServerArchive> archive() {
-        return upkeep.map(ServerUpkeep::archive);
+        return upkeep.map(ServerRepair::archive);
     }
 
     /**
      * Returns whether the server accepts TLS connections from other nodes. The result is empty while this is unknown,
      * and on a witness.
      */
-    Optional<Boolean> takesTls() {
-        return upkeep.flatMap(ServerUpkeep::takesTls);
+    Optional<Boolean> acceptsTls() {
+        return upkeep.flatMap(ServerRepair::acceptsTls);
     }
 
     /** Returns the current estimate of how long the guard needs to kill PostgreSQL. */
     public GuardStopTime stopTime() {
-        GuardStopTime tried = trials.map(StopTimeWatch::current).orElse(NO_GUARD);
-        return loadReport().map(LoadReport::stopTime).map(tried::withServer).orElse(tried);
+        GuardStopTime measured = stopTimeWatch.map(StopTimeWatch::current).orElse(NO_GUARD);
+        return loadReport().map(LoadReport::stopTime).map(measured::withServer).orElse(measured);
     }
 
     /** Returns how the server's load can affect fencing, if that is known. */
@@ -105,9 +105,9 @@ public record LocalServer(
      * become primary. A node whose guard holds a lease deadline does not wait, because it has a running server to
      * manage.
      */
-    public void awaitTrial() throws InterruptedException {
-        if (trials.isPresent() && !holdsDeadline()) {
-            trials.get().awaitFirst(LONGEST_TRIAL);
+    public void awaitStopTimeMeasurement() throws InterruptedException {
+        if (stopTimeWatch.isPresent() && !holdsDeadline()) {
+            stopTimeWatch.get().awaitFirst(MEASUREMENT_TIMEOUT);
         }
     }
 
@@ -117,7 +117,7 @@ public record LocalServer(
 
     @Override
     public void close() {
-        trials.ifPresent(StopTimeWatch::close);
+        stopTimeWatch.ifPresent(StopTimeWatch::close);
         load.ifPresent(LoadWatch::close);
         closing.run();
     }

@@ -6,7 +6,7 @@ import io.quorate.agent.api.WatchedServer;
 import io.quorate.agent.backup.ServerBackups;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
-import io.quorate.agent.fencing.FencedEnd;
+import io.quorate.agent.fencing.KillAndFence;
 import io.quorate.agent.fencing.Guard;
 import io.quorate.agent.fencing.LoadWatch;
 import io.quorate.agent.fencing.ProcessGuard;
@@ -22,8 +22,8 @@ import io.quorate.agent.os.scheduling.ProtectionMethod;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
-import io.quorate.agent.postgres.monitor.OwnData;
-import io.quorate.agent.reconcile.ServerUpkeep;
+import io.quorate.agent.postgres.monitor.DataDirectoryOwnership;
+import io.quorate.agent.reconcile.ServerRepair;
 import io.quorate.agent.settings.NodeSettings;
 import io.quorate.agent.upgrade.LocalUpgrade;
 import java.io.IOException;
@@ -54,7 +54,7 @@ public final class LocalServers {
      * Creates the components for a running agent, and protects the agent from the server's load with the allowed
      * methods.
      */
-    public static LocalServer ofAgent(AgentConfig config, Path guardScript, Set<ProtectionMethod> allowed)
+    public static LocalServer forAgent(AgentConfig config, Path guardScript, Set<ProtectionMethod> allowed)
             throws IOException, InterruptedException {
         if (config.postgres().isEmpty()) {
             return WitnessServer.local();
@@ -71,17 +71,17 @@ public final class LocalServers {
         BootClock clock = new ProcUptimeClock();
         BootId boot = BootId.read();
         LastServer last = LastServer.in(lease, boot);
-        OwnData own = OwnData.in(
+        DataDirectoryOwnership own = DataDirectoryOwnership.in(
                 data,
                 config.directories().postgres(),
                 config.postgres().orElseThrow().adopt());
-        DataDirectoryProcesses processes = new DataDirectoryProcesses(data, last, own::areOthers);
+        DataDirectoryProcesses processes = new DataDirectoryProcesses(data, last, own::isForeign);
         LocalPostgresServer server = new LocalPostgresServer(config.toServerSettings(), account, processes, own);
         ServerContext context = server.context();
-        ServerUpkeep upkeep = new ServerUpkeep(context);
+        ServerRepair upkeep = new ServerRepair(context);
         List<String> realTime = protection.map(LoadProtection::guardPrefix).orElse(List.of());
         Guard process = new Guard(guardScript, realTime, data, lease, clock, boot);
-        StopTimeWatch trials =
+        StopTimeWatch stopTimeWatch =
                 new StopTimeWatch(guardScript, realTime, lease, clock, boot, config.guardStopTimeFloor());
         Optional<LoadWatch> load =
                 protection.map(applied -> new LoadWatch(applied, last, process, upkeep::maxConnections));
@@ -91,17 +91,17 @@ public final class LocalServers {
                 processes,
                 new ProcessGuard(process, clock),
                 Optional.of(process),
-                new FencedEnd(
-                        new DataDirectoryProcesses(data, last, own::areOthers),
+                new KillAndFence(
+                        new DataDirectoryProcesses(data, last, own::isForeign),
                         new StandingFence(data),
-                        own::areOthers),
-                Optional.of(trials),
+                        own::isForeign),
+                Optional.of(stopTimeWatch),
                 load,
                 Optional.of(new WatchedServer(
-                        process::countWorking, server::figures, () -> load.flatMap(LoadWatch::report))),
-                Optional.of(new NodeSettings(context, own::areOthers)),
+                        process::countWorking, server::statistics, () -> load.flatMap(LoadWatch::report))),
+                Optional.of(new NodeSettings(context, own::isForeign)),
                 Optional.of(upkeep),
-                Optional.of(new AdoptedServer(context, () -> adoptionObstacle(config, account), own::isServerThere)),
+                Optional.of(new AdoptedServer(context, () -> adoptionObstacle(config, account), own::isServerRunning)),
                 Optional.of(new ServerBackups(context)),
                 Optional.of(new LocalUpgrade(context)),
                 server::close);

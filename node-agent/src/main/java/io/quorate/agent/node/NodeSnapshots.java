@@ -51,6 +51,6 @@ public final class NodeSnapshots implements Supplier<NodeSnapshot> {
                 leadership,
                 leaderSeen,
                 exchange.others(),
-                views.vantage(false).switchoverPendingFor());
+                views.answerSource(false).switchoverPendingFor());
     }
 }

@@ -1,6 +1,6 @@
 package io.quorate.agent.node;
 
-import io.quorate.agent.bootstrap.FoundingResult;
+import io.quorate.agent.bootstrap.BootstrapResult;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.recovery.RecoveryOrder;
@@ -20,13 +20,13 @@ public final class RaftSetup {
      * Returns the Raft settings for this node. The initial voters of a recovered group are the surviving nodes. A
      * joining node starts without voters and is added by the existing ones.
      */
-    public static RatisSettings settings(AgentConfig config, FoundingResult.Proceed founding, AgentTransport transport) {
-        Optional<RecoveryOrder> recovery = founding.recovery();
+    public static RatisSettings settings(AgentConfig config, BootstrapResult.Proceed bootstrap, AgentTransport transport) {
+        Optional<RecoveryOrder> recovery = bootstrap.recovery();
         Address listen = config.listen().raft();
         List<Member> members =
                 recovery.map(order -> List.copyOf(order.members())).orElseGet(config::members);
         List<RaftVoter> voters = members.stream()
-                .filter(unused -> founding.raftIncarnation() == Member.FIRST_INCARNATION)
+                .filter(unused -> bootstrap.raftIncarnation() == Member.FIRST_INCARNATION)
                 .map(member -> new RaftVoter(member.id(), Member.FIRST_INCARNATION, member.raftAddress()))
                 .toList();
         RaftTuning tuning = new RaftTuning(
@@ -38,13 +38,13 @@ public final class RaftSetup {
         return RatisSettings.of(
                         config.cluster(),
                         config.node(),
-                        founding.raftIncarnation(),
+                        bootstrap.raftIncarnation(),
                         config.directories().raft(),
                         listen.host(),
                         listen.port(),
                         voters)
                 .withRecovery(recovery.map(RecoveryOrder::name).orElse(""))
                 .withTuning(tuning)
-                .withTls(transport.ofLog());
+                .withTls(transport.raftTls());
     }
 }

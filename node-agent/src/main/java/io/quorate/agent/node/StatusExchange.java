@@ -64,14 +64,14 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
         this.self = self;
         this.httpUrl = httpUrl;
         this.board = board;
-        this.reporter = new StatusReporter(board, channels, this::vouchedFor, group);
+        this.reporter = new StatusReporter(board, channels, this::freshStatus, group);
     }
 
     /**
      * Returns this node's status only if it is fresh. If the control loop is stuck, its last status must not be resent
      * as if it were current.
      */
-    private Optional<NodeStatus> vouchedFor() {
+    private Optional<NodeStatus> freshStatus() {
         return own().filter(SeenStatus::isFresh).map(SeenStatus::status);
     }
 
@@ -92,14 +92,14 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
     public void publish(NodeStatus status, boolean atOnce) {
         LogFormats formats = new LogFormats(ClusterState.FORMAT_VERSION, storage.format());
         NodeStatus complete = status.withHealth(health.get())
-                .ofAgent(
+                .withAgentInfo(
                         httpUrl,
-                        local.takesTls(),
+                        local.acceptsTls(),
                         local.archive().flatMap(ServerArchive::mark),
                         formats,
                         Stream.concat(
                                         problems.get().stream().map(ProblemCode.AGENT_TLS_SETUP_FAILED::remark),
-                                        reporter.troubles().stream().map(ProblemCode.PEER_CONNECTION_FAILED::remark))
+                                        reporter.problems().stream().map(ProblemCode.PEER_CONNECTION_FAILED::remark))
                                 .toList());
         own = Optional.of(local.loadReport()
                 .flatMap(LoadReport::warning)

@@ -12,7 +12,7 @@ import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
@@ -39,7 +39,7 @@ public final class WitnessServer implements PostgresServer, ServerProcesses, Lea
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            ReceiverState.CUT,
+            ReceiverState.STOPPED,
             false,
             Epoch.NONE,
             Replication.NONE,
@@ -100,7 +100,7 @@ public final class WitnessServer implements PostgresServer, ServerProcesses, Lea
     }
 
     @Override
-    public ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline) {
+    public ActionResult<WalPosition> stopReceiver(Epoch promised, Duration deadline) {
         return refuse();
     }
 
@@ -131,7 +131,7 @@ public final class WitnessServer implements PostgresServer, ServerProcesses, Lea
     }
 
     @Override
-    public ActionResult<Void> keepSlots(Set<NodeId> standbys, Duration deadline) {
+    public ActionResult<Void> reconcileSlots(Set<NodeId> standbys, Duration deadline) {
         return refuse();
     }
 
@@ -146,7 +146,7 @@ public final class WitnessServer implements PostgresServer, ServerProcesses, Lea
     }
 
     @Override
-    public ActionResult<List<String>> unendingSessions(Duration deadline) {
+    public ActionResult<List<String>> uninterruptibleSessions(Duration deadline) {
         return refuse();
     }
 
@@ -161,7 +161,7 @@ public final class WitnessServer implements PostgresServer, ServerProcesses, Lea
     }
 
     @Override
-    public ActionResult<UpstreamAnswer> askUpstream(Upstream upstream, Duration deadline) {
+    public ActionResult<UpstreamAnswer> queryUpstream(Upstream upstream, Duration deadline) {
         return refuse();
     }
 
@@ -176,7 +176,7 @@ public final class WitnessServer implements PostgresServer, ServerProcesses, Lea
     }
 
     @Override
-    public boolean endAtOnce(Duration deadline) {
+    public boolean kill(Duration deadline) {
         return true;
     }
 
@@ -206,7 +206,7 @@ public final class WitnessServer implements PostgresServer, ServerProcesses, Lea
     }
 
     @Override
-    public boolean endAll(Duration deadline) {
+    public boolean killAll(Duration deadline) {
         return true;
     }
 
@@ -221,7 +221,7 @@ public final class WitnessServer implements PostgresServer, ServerProcesses, Lea
     }
 
     @Override
-    public GuardView complete() {
+    public GuardView restartMissing() {
         return view();
     }
 

@@ -32,10 +32,10 @@ public enum BackupAlarm {
     private static final Pattern PUBLIC_VALUE = Pattern.compile("(?<![\\w/.-])(?:\\d{8}-\\d{6}F(?:_\\d{8}-\\d{6}[DI])?"
             + "|(?:base|global|pg_tblspc)(?:/(?:PG_\\d+_)?\\d+)+(?:_fsm|_vm|_init)?(?:\\.\\d+)?)");
 
-    private final String what;
+    private final String summary;
 
-    BackupAlarm(String what) {
-        this.what = what;
+    BackupAlarm(String summary) {
+        this.summary = summary;
     }
 
     public String word() {
@@ -44,7 +44,7 @@ public enum BackupAlarm {
 
     /** Returns the problem text that a node reports for this alarm. */
     public String problem(String detail) {
-        return what + ": " + detail;
+        return summary + ": " + detail;
     }
 
     /** Returns the problem under the {@link ProblemCode} of the same name. */

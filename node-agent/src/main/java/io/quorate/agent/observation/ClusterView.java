@@ -69,7 +69,7 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
     }
 
     /** Returns the data members other than the given node, ordered by name. */
-    public List<Member> dataMembersBut(Optional<NodeId> node) {
+    public List<Member> dataMembersExcept(Optional<NodeId> node) {
         return state.members().values().stream()
                 .filter(Member::isData)
                 .filter(member -> !node.equals(Optional.of(member.id())))

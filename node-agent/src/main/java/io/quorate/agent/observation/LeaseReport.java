@@ -8,9 +8,9 @@ import java.util.Optional;
  *
  * @param margin the margin that the node uses: the recorded one, or more if its guard needs more
  * @param stopTime the assumed time that its guard needs, from the deadline until the last process has exited
- * @param worstTrial the slowest of the recent measurements of the guard; empty before the first one
- * @param trials the number of those measurements
- * @param leastDuration the minimum lease duration for that margin
+ * @param slowestMeasurement the slowest of the recent measurements of the guard; empty before the first one
+ * @param measurements the number of those measurements
+ * @param minDuration the minimum lease duration for that margin
  * @param lastRoundTrip the time from sending the last renewal until it was known to be applied; empty if none was sent
  * @param worstRoundTrip the longest of the last 100 round trips
  * @param driftBoundMillionths the assumed maximum difference between the rates of two clocks, in parts per million
@@ -20,9 +20,9 @@ public record LeaseReport(
         Duration margin,
         Duration stopTime,
         Duration stopTimeFloor,
-        Optional<Duration> worstTrial,
-        int trials,
-        Duration leastDuration,
+        Optional<Duration> slowestMeasurement,
+        int measurements,
+        Duration minDuration,
         Optional<Duration> lastRoundTrip,
         Optional<Duration> worstRoundTrip,
         int driftBoundMillionths,

@@ -9,7 +9,7 @@ import java.util.Optional;
  * The state that the control loop keeps about its own operations.
  *
  * @param operation the long operation that is in progress
- * @param onlyTends whether that operation leaves a running server unchanged, so that the server must respond as usual
+ * @param isNonDisruptive whether that operation leaves a running server unchanged, so that the server must respond as usual
  * @param isBackingOff whether an operation has just failed, so that the next one must wait
  * @param servedEpoch the last epoch in which this agent observed its own server as the primary
  * @param failedEpoch the last epoch in which this node held the lease but failed to become or remain the primary
@@ -19,8 +19,8 @@ import java.util.Optional;
  *     cancelled after the shutdown
  * @param crashes the events that decide whether a crashed primary is restarted in place
  * @param failedSwitchover the ID of the last switchover that this node cancelled, or 0
- * @param putOffHandOver why a switchover is currently postponed while clients keep writing; empty if it is not
- * @param cut the promise, with its WAL position, that was given while no node holds the lease
+ * @param postponedHandOver why a switchover is currently postponed while clients keep writing; empty if it is not
+ * @param promise the promise, with its WAL position, that was given while no node holds the lease
  * @param silence how long the server has been unresponsive or unable to write to its disk; zero if it is healthy
  * @param orphaned how long processes have outlived their postmaster outside an operation; empty if there are none
  * @param starting how long the server has been starting outside an operation; zero if it is not
@@ -29,15 +29,15 @@ import java.util.Optional;
  * @param slotsAreDue whether the next check of the primary's replication slots is due
  * @param notStreaming how long a standby has neither streamed nor advanced although a primary is running; zero
  *     otherwise
- * @param answer the primary's last assessment of this standby's WAL; empty if the standby has streamed or its server
+ * @param upstreamAnswer the primary's last assessment of this standby's WAL; empty if the standby has streamed or its server
  *     was changed since
- * @param order the operator's pending request for the server
+ * @param request the operator's pending request for the server
  * @param isStopping whether the node is being stopped permanently
- * @param hearing the failure detector's findings about the lease holder, or about the other nodes
+ * @param detectorResult the failure detector's findings about the lease holder, or about the other nodes
  */
 public record NodeMemory(
         Optional<Operation> operation,
-        boolean onlyTends,
+        boolean isNonDisruptive,
         boolean isBackingOff,
         Optional<Epoch> servedEpoch,
         Optional<Epoch> failedEpoch,
@@ -46,21 +46,21 @@ public record NodeMemory(
         boolean restartInPlace,
         CrashHistory crashes,
         long failedSwitchover,
-        Optional<String> putOffHandOver,
-        Optional<CutPosition> cut,
+        Optional<String> postponedHandOver,
+        Optional<ElectionPromise> promise,
         Duration silence,
         Optional<Duration> orphaned,
         Duration starting,
         Duration notStreaming,
         boolean isDataUnusable,
         boolean slotsAreDue,
-        Optional<UpstreamAnswer> answer,
-        ServerRequest order,
+        Optional<UpstreamAnswer> upstreamAnswer,
+        ServerRequest request,
         boolean isStopping,
-        Hearing hearing) {
+        DetectorResult detectorResult) {
 
     /** Returns true if no operation is in progress that stops the server. */
     public boolean leavesServerRunning() {
-        return operation.isEmpty() || onlyTends;
+        return operation.isEmpty() || isNonDisruptive;
     }
 }

@@ -21,12 +21,12 @@ import java.util.Optional;
  * @param timeline the timeline of the node's WAL
  * @param lsn the end of the node's WAL
  * @param incarnation the incarnation of its data directory; empty if it has no complete data directory
- * @param cut its promise for the current election
- * @param missedEpoch see {@link Hearing#missed}
+ * @param promise its promise for the current election
+ * @param unreachableEpoch see {@link DetectorResult#unreachableEpoch}
  * @param leavesSync whether it must clone, rewind or stop, and is waiting to be removed from the synchronous standbys
  * @param isInMaintenance whether its agent has left the server to an operator and does not manage it
  * @param notElectable why the node must not be elected now; empty if it is eligible
- * @param gaveBackEpoch the epoch of the last lease that it released because it could not promote its server
+ * @param releasedEpoch the epoch of the last lease that it released because it could not promote its server
  * @param replayPaused whether WAL replay is paused, in which case a promotion would stop the server
  * @param replayDelay the configured delay of a standby ({@code recovery_min_apply_delay}); empty if it has none
  * @param admitsClients whether its PostgreSQL server accepts client connections; empty if unknown, and on a witness
@@ -36,7 +36,7 @@ import java.util.Optional;
  * @param leaseReport its lease calculation; empty on a witness
  * @param operation the long operation that is in progress; empty if there is none
  * @param httpUrl the URL of its HTTP interface; empty if it has none
- * @param takesTls whether its PostgreSQL server accepts TLS connections from other nodes; empty if unknown, and for
+ * @param acceptsTls whether its PostgreSQL server accepts TLS connections from other nodes; empty if unknown, and for
  *     older agents
  * @param archived the position up to which the primary knows the WAL archive to be complete; empty without an archive,
  *     if unknown, and for older agents
@@ -55,12 +55,12 @@ public record NodeStatus(
         Optional<Long> systemIdentifier,
         DataDirectory dataDirectory,
         Optional<Incarnation> incarnation,
-        Optional<CutPosition> cut,
-        Optional<Epoch> missedEpoch,
+        Optional<ElectionPromise> promise,
+        Optional<Epoch> unreachableEpoch,
         boolean leavesSync,
         boolean isInMaintenance,
         Optional<Remark> notElectable,
-        Optional<Epoch> gaveBackEpoch,
+        Optional<Epoch> releasedEpoch,
         boolean replayPaused,
         Optional<String> replayDelay,
         Optional<Boolean> admitsClients,
@@ -72,7 +72,7 @@ public record NodeStatus(
         String agentVersion,
         String postgresVersion,
         Optional<String> httpUrl,
-        Optional<Boolean> takesTls,
+        Optional<Boolean> acceptsTls,
         Optional<WalPosition> archived,
         LogFormats formats,
         Remarks remarks) {
@@ -83,7 +83,7 @@ public record NodeStatus(
     }
 
     /** Returns true if, according to its control loop, the node accepts writes from clients. */
-    public boolean takesWrites() {
+    public boolean acceptsWrites() {
         return role == NodeRole.PRIMARY && holdsLease && admitsClients.orElse(false);
     }
 
@@ -91,11 +91,11 @@ public record NodeStatus(
      * Returns true if the statuses differ only in fields that need no immediate broadcast, such as WAL positions and
      * messages.
      */
-    public boolean isAlike(NodeStatus other) {
+    public boolean differsOnlyInDetails(NodeStatus other) {
         return role == other.role
                 && state == other.state
-                && cut.equals(other.cut)
-                && missedEpoch.equals(other.missedEpoch)
+                && promise.equals(other.promise)
+                && unreachableEpoch.equals(other.unreachableEpoch)
                 && operation.equals(other.operation)
                 && notElectable.equals(other.notElectable)
                 && leavesSync == other.leavesSync
@@ -114,46 +114,46 @@ public record NodeStatus(
 
     /** Returns a copy with the sequence number that the sender assigns. */
     public NodeStatus withSequence(long number) {
-        return with(number, timeline, httpUrl, takesTls, archived, formats, remarks);
+        return with(number, timeline, httpUrl, acceptsTls, archived, formats, remarks);
     }
 
     /** Returns a copy with the values that only the composition root knows. */
-    public NodeStatus ofAgent(
+    public NodeStatus withAgentInfo(
             Optional<String> url,
-            Optional<Boolean> isTlsTaken,
-            Optional<WalPosition> wholeArchive,
+            Optional<Boolean> isTlsAccepted,
+            Optional<WalPosition> archivedUpTo,
             LogFormats logFormats,
             List<Remark> problems) {
         Remarks all = remarks;
         for (Remark problem : problems) {
             all = all.and(problem);
         }
-        return with(sequence, timeline, url, isTlsTaken, wholeArchive, logFormats, all);
+        return with(sequence, timeline, url, isTlsAccepted, archivedUpTo, logFormats, all);
     }
 
     /** Returns a copy with those parts of the health report that apply to the node's role. */
     public NodeStatus withHealth(HealthReport report) {
-        return with(sequence, timeline, httpUrl, takesTls, archived, formats, remarks.withHealth(report.forRole(role)));
+        return with(sequence, timeline, httpUrl, acceptsTls, archived, formats, remarks.withHealth(report.forRole(role)));
     }
 
     /** Returns a copy with one more note. */
     public NodeStatus withNote(Remark note) {
-        return with(sequence, timeline, httpUrl, takesTls, archived, formats, remarks.andNote(note));
+        return with(sequence, timeline, httpUrl, acceptsTls, archived, formats, remarks.andNote(note));
     }
 
     /** Returns a copy that uses the previously known timeline if the current one is unknown. */
     public NodeStatus orTimeline(Optional<Timeline> before) {
-        return with(sequence, timeline.or(() -> before), httpUrl, takesTls, archived, formats, remarks);
+        return with(sequence, timeline.or(() -> before), httpUrl, acceptsTls, archived, formats, remarks);
     }
 
     private NodeStatus with(
             long number,
             Optional<Timeline> known,
             Optional<String> url,
-            Optional<Boolean> isTlsTaken,
-            Optional<WalPosition> wholeArchive,
+            Optional<Boolean> isTlsAccepted,
+            Optional<WalPosition> archivedUpTo,
             LogFormats logFormats,
-            Remarks told) {
+            Remarks newRemarks) {
         return new NodeStatus(
                 node,
                 agentIncarnation,
@@ -167,12 +167,12 @@ public record NodeStatus(
                 systemIdentifier,
                 dataDirectory,
                 incarnation,
-                cut,
-                missedEpoch,
+                promise,
+                unreachableEpoch,
                 leavesSync,
                 isInMaintenance,
                 notElectable,
-                gaveBackEpoch,
+                releasedEpoch,
                 replayPaused,
                 replayDelay,
                 admitsClients,
@@ -184,9 +184,9 @@ public record NodeStatus(
                 agentVersion,
                 postgresVersion,
                 url,
-                isTlsTaken,
-                wholeArchive,
+                isTlsAccepted,
+                archivedUpTo,
                 logFormats,
-                told);
+                newRemarks);
     }
 }

@@ -35,9 +35,9 @@ public record NodeView(
      * Returns the renewal count of another node's lease while that lease is suspected. The holder does not take part in
      * that election.
      */
-    public Optional<Long> othersDoubt() {
+    public Optional<Long> suspicionOfOtherHolder() {
         return state.lease()
-                .filter(lease -> lease.isDoubted() && !lease.holder().equals(self))
+                .filter(lease -> lease.isSuspected() && !lease.holder().equals(self))
                 .map(Lease::renewals);
     }
 }

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * @param cause why its server does not start or stream, or why its last operation failed
  * @param problems descriptions of any other problems
  * @param notes informational messages
- * @param restartWaits whether parameter changes are pending a server restart
+ * @param isRestartPending whether parameter changes are pending a server restart
  * @param health the health report; empty for an agent of an earlier version. The text of each issue is also among the
  *     problems
  */
@@ -20,7 +20,7 @@ public record Remarks(
         Optional<Remark> cause,
         List<Remark> problems,
         List<Remark> notes,
-        boolean restartWaits,
+        boolean isRestartPending,
         BackupReport backups,
         Optional<HealthReport> health) {
     public static final Remarks NONE = of(List.of());
@@ -35,14 +35,14 @@ public record Remarks(
             Optional<Remark> cause,
             List<Remark> problems,
             List<Remark> notes,
-            boolean restartWaits,
+            boolean isRestartPending,
             BackupReport backups) {
-        this(cause, problems, notes, restartWaits, backups, Optional.empty());
+        this(cause, problems, notes, isRestartPending, backups, Optional.empty());
     }
 
     /** Creates remarks without a backup report. */
-    public Remarks(Optional<Remark> cause, List<Remark> problems, List<Remark> notes, boolean restartWaits) {
-        this(cause, problems, notes, restartWaits, BackupReport.NONE);
+    public Remarks(Optional<Remark> cause, List<Remark> problems, List<Remark> notes, boolean isRestartPending) {
+        this(cause, problems, notes, isRestartPending, BackupReport.NONE);
     }
 
     public static Remarks of(List<Remark> problems) {
@@ -55,7 +55,7 @@ public record Remarks(
                 cause,
                 Stream.concat(problems.stream(), Stream.of(problem)).toList(),
                 notes,
-                restartWaits,
+                isRestartPending,
                 backups,
                 health);
     }
@@ -66,7 +66,7 @@ public record Remarks(
                 cause,
                 problems,
                 Stream.concat(notes.stream(), Stream.of(note)).toList(),
-                restartWaits,
+                isRestartPending,
                 backups,
                 health);
     }
@@ -78,7 +78,7 @@ public record Remarks(
                         .noneMatch(issue -> issue.equals(issue.condition().issue(problem.text()))));
         List<Remark> all = Stream.concat(report.issues().stream().map(HealthIssue::remark), others)
                 .toList();
-        return new Remarks(cause, all, notes, restartWaits, backups, Optional.of(report));
+        return new Remarks(cause, all, notes, isRestartPending, backups, Optional.of(report));
     }
 
     /** Returns the note about the progress of the long operation that is running. */

@@ -16,7 +16,7 @@ public final class ReplayLag {
      * The maximum replay lag of a switchover target. Clients cannot write during a switchover until the target has
      * replayed its WAL.
      */
-    public static final Duration LONGEST = Duration.ofSeconds(3);
+    public static final Duration MAX_LAG = Duration.ofSeconds(3);
 
     private final LongSupplier nanoTime;
     private final Deque<Sample> recent = new ArrayDeque<>();
@@ -29,19 +29,19 @@ public final class ReplayLag {
 
     /** Records how much WAL the standby has received by now. */
     public void sample(NodeStatus standby) {
-        forgetOld();
+        discardOld();
         standby.lsn().ifPresent(received -> recent.add(new Sample(nanoTime.getAsLong(), standby.node(), received)));
     }
 
     /** Returns whether there is a sample of the last few seconds to compare with. */
     public boolean hasSamples() {
-        forgetOld();
+        discardOld();
         return !recent.isEmpty();
     }
 
-    /** Returns whether the standby has replayed everything that it had received at some time within {@link #LONGEST}. */
+    /** Returns whether the standby has replayed everything that it had received at some time within {@link #MAX_LAG}. */
     public boolean isShort(NodeStatus standby) {
-        forgetOld();
+        discardOld();
         return recent.stream()
                 .filter(sample -> sample.node().equals(standby.node()))
                 .anyMatch(sample -> standby.replayLsn()
@@ -49,8 +49,8 @@ public final class ReplayLag {
                         .isPresent());
     }
 
-    private void forgetOld() {
+    private void discardOld() {
         long now = nanoTime.getAsLong();
-        recent.removeIf(sample -> now - sample.nanos() > LONGEST.toNanos());
+        recent.removeIf(sample -> now - sample.nanos() > MAX_LAG.toNanos());
     }
 }

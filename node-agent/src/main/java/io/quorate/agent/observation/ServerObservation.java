@@ -19,7 +19,7 @@ import java.util.Optional;
  * @param epoch the epoch that {@code SHOW quorate.epoch} returns: a primary's own epoch, or the last one in which a
  *     standby followed or was a primary; {@link Epoch#NONE} before the first epoch, and if the server does not respond
  * @param replication {@link Replication#NONE} unless the server is a primary
- * @param fenceStands whether both directories of the standing fence exist
+ * @param isFenceRaised whether both directories of the standing fence exist
  * @param isReplayPaused whether WAL replay is paused, in which case a promotion would stop the server
  * @param replayDelay the configured delay of a standby ({@code recovery_min_apply_delay}); empty if it has none
  * @param admitsClients whether clients other than the agent and replication may connect
@@ -39,7 +39,7 @@ public record ServerObservation(
         boolean isLocalReplayFinished,
         Epoch epoch,
         Replication replication,
-        boolean fenceStands,
+        boolean isFenceRaised,
         boolean isReplayPaused,
         Optional<String> replayDelay,
         boolean admitsClients,
@@ -51,7 +51,7 @@ public record ServerObservation(
      * result omits the standbys' positions and that replay had finished, because decisions must not rely on old values
      * of these.
      */
-    public ServerObservation repeating(ServerObservation known, boolean isAdmissionOpen) {
+    public ServerObservation withEarlierResponse(ServerObservation known, boolean isAdmissionOpen) {
         return new ServerObservation(
                 dataDirectory,
                 known.process.isPrimary() ? ServerProcess.SLOW_PRIMARY : ServerProcess.SLOW_STANDBY,
@@ -64,7 +64,7 @@ public record ServerObservation(
                 false,
                 known.epoch,
                 Replication.NONE,
-                fenceStands,
+                isFenceRaised,
                 known.isReplayPaused,
                 known.replayDelay,
                 isAdmissionOpen,

@@ -38,7 +38,7 @@ public record UpstreamAnswer(Epoch epoch, WalPosition position, Verdict verdict,
     }
 
     /** Returns true if this assessment was made by the primary of the given epoch for exactly this WAL position. */
-    public boolean isAbout(Epoch primary, WalPosition end) {
+    public boolean appliesTo(Epoch primary, WalPosition end) {
         return epoch.equals(primary) && position.equals(end);
     }
 

@@ -46,8 +46,8 @@ public final class DataDirectoryProcesses implements ServerProcesses {
 
     private final Path dataDirectory;
     private final LastServer last;
-    private final BooleanSupplier isOthers;
-    private final LifeWatch life = new LifeWatch();
+    private final BooleanSupplier isForeignData;
+    private final ProcessLiveness liveness = new ProcessLiveness();
 
     /**
      * Creates a process finder that does not record the last server for the guard.
@@ -55,20 +55,20 @@ public final class DataDirectoryProcesses implements ServerProcesses {
      * @param dataDirectory the data directory, which may be a symbolic link and need not exist yet
      */
     public DataDirectoryProcesses(Path dataDirectory) {
-        this(dataDirectory, LastServer.unwritten(), () -> false);
+        this(dataDirectory, LastServer.inMemory(), () -> false);
     }
 
     /**
      * Creates a process finder for the given data directory.
      *
      * @param last the record of the last server seen, shared by all objects that track the same server
-     * @param isOthers returns true if the directory currently holds foreign data. It is called on every scan, including
+     * @param isForeignData returns true if the directory currently holds foreign data. It is called on every scan, including
      *     at the lease deadline, so it must not block.
      */
-    public DataDirectoryProcesses(Path dataDirectory, LastServer last, BooleanSupplier isOthers) {
+    public DataDirectoryProcesses(Path dataDirectory, LastServer last, BooleanSupplier isForeignData) {
         this.dataDirectory = dataDirectory;
         this.last = last;
-        this.isOthers = isOthers;
+        this.isForeignData = isForeignData;
     }
 
     /**
@@ -77,21 +77,21 @@ public final class DataDirectoryProcesses implements ServerProcesses {
      */
     @Override
     public Optional<Long> postmaster() {
-        Optional<Living> known = lastPostmaster();
+        Optional<LiveProcess> known = lastPostmaster();
         if (known.isPresent()) {
             remember(known.get());
-            return known.map(Living::pid);
+            return known.map(LiveProcess::pid);
         }
-        List<Living> all = living();
-        Optional<Living> found = postmasterAmong(all);
+        List<LiveProcess> all = liveProcesses();
+        Optional<LiveProcess> found = postmasterAmong(all);
         if (all.stream().allMatch(isIn(keyOf(dataDirectory)))) {
             found.ifPresent(this::remember);
         }
-        return found.map(Living::pid);
+        return found.map(LiveProcess::pid);
     }
 
-    private void remember(Living postmaster) {
-        last.saw(new LastServer.Seen(postmaster.pid(), postmaster.started(), postmaster.directory(), true));
+    private void remember(LiveProcess postmaster) {
+        last.record(new LastServer.ServerIdentity(postmaster.pid(), postmaster.started(), postmaster.directory(), true));
     }
 
     @Override
@@ -104,35 +104,35 @@ public final class DataDirectoryProcesses implements ServerProcesses {
         if (last.get().isEmpty()) {
             return Optional.empty();
         }
-        return lastPostmaster().map(List::of).orElseGet(this::living).stream()
+        return lastPostmaster().map(List::of).orElseGet(this::liveProcesses).stream()
                 .filter(Predicate.not(isIn(keyOf(dataDirectory))))
                 .findFirst()
                 .map(process -> nameOfDirectory(process.pid()));
     }
 
-    private static Predicate<Living> isIn(@Nullable String directory) {
+    private static Predicate<LiveProcess> isIn(@Nullable String directory) {
         return process -> process.directory().equals(directory);
     }
 
     @Override
     public boolean isAlive(long pid) {
-        return life.isAlive(pid);
+        return liveness.isAlive(pid);
     }
 
     @Override
     public List<Long> all() {
-        return living().stream().map(Living::pid).toList();
+        return liveProcesses().stream().map(LiveProcess::pid).toList();
     }
 
     @Override
-    public boolean endAll(Duration deadline) {
+    public boolean killAll(Duration deadline) {
         long start = System.nanoTime();
         boolean isInterrupted = false;
         try {
             killKnownServer();
             for (int pass = 1; !isNoneLeftAfterSignals(pass > 1, start + deadline.toNanos()); pass++) {
                 if (System.nanoTime() - start >= deadline.toNanos()) {
-                    return living().isEmpty();
+                    return liveProcesses().isEmpty();
                 }
                 isInterrupted |= Thread.interrupted();
                 LockSupport.parkNanos(RESCAN_NANOS);
@@ -155,8 +155,8 @@ public final class DataDirectoryProcesses implements ServerProcesses {
                 ProcessStatus.childrenOf(postmaster.pid()).forEach(child -> killChild(child, postmaster.pid()));
                 postmaster.handle().destroyForcibly();
             });
-        } catch (UncheckedIOException notKnown) {
-            LOG.atDebug().setCause(notKnown).log("could not list the postmaster's children; scanning for them instead");
+        } catch (UncheckedIOException e) {
+            LOG.atDebug().setCause(e).log("could not list the postmaster's children; scanning for them instead");
         }
     }
 
@@ -170,9 +170,9 @@ public final class DataDirectoryProcesses implements ServerProcesses {
     }
 
     /** Killed processes need CPU time to exit, and an agent with a real-time priority would leave them none if it kept scanning. */
-    private static void awaitExit(List<Living> killed, long endNanos) {
+    private static void awaitExit(List<LiveProcess> killed, long endNanos) {
         long start = System.nanoTime();
-        for (Living process : killed) {
+        for (LiveProcess process : killed) {
             while (directoryOf(process.pid()) != null) {
                 long now = System.nanoTime();
                 if (now - start >= LONGEST_PAUSE_NANOS || now - endNanos >= 0) {
@@ -191,13 +191,13 @@ public final class DataDirectoryProcesses implements ServerProcesses {
      */
     private boolean isNoneLeftAfterSignals(boolean waits, long endNanos) {
         try {
-            List<Living> found = living();
+            List<LiveProcess> found = liveProcesses();
             kill(found);
             if (waits) {
                 awaitExit(found, endNanos);
             }
             return found.isEmpty();
-        } catch (UncheckedIOException notKnown) {
+        } catch (UncheckedIOException e) {
             // The caller retries until the deadline. The final scan after the deadline propagates the exception.
             return false;
         }
@@ -208,32 +208,32 @@ public final class DataDirectoryProcesses implements ServerProcesses {
      * instead would require running an external program. The next scan finds any process that was forked after this
      * scan, or that could not be signalled.
      */
-    private void kill(List<Living> found) {
-        Optional<Living> postmaster = postmasterAmong(found);
+    private void kill(List<LiveProcess> found) {
+        Optional<LiveProcess> postmaster = postmasterAmong(found);
         postmaster.ifPresent(process -> process.handle().destroyForcibly());
-        for (Living process : found) {
+        for (LiveProcess process : found) {
             process.handle().destroyForcibly();
         }
     }
 
-    private List<Living> living() {
-        Optional<LastServer.Seen> server = last.get();
+    private List<LiveProcess> liveProcesses() {
+        Optional<LastServer.ServerIdentity> server = last.get();
         Set<String> directories = new HashSet<>();
-        boolean isLeftAlone = isOthers.getAsBoolean();
+        boolean isLeftAlone = isForeignData.getAsBoolean();
         String named = isLeftAlone ? null : keyOf(dataDirectory);
         if (named != null) {
             directories.add(named);
         }
         server.ifPresent(seen -> directories.add(seen.directory()));
-        List<Living> found = directories.isEmpty() ? List.of() : livingIn(directories);
+        List<LiveProcess> found = directories.isEmpty() ? List.of() : liveProcessesIn(directories);
         if (server.isEmpty()) {
             return found;
         }
         String lastDirectory = server.get().directory();
         boolean isSure =
-                server.get().isWitnessed() && (!isLeftAlone || server.get().isRunning());
+                server.get().wasSeenRunning() && (!isLeftAlone || server.get().isRunning());
         if (!isSure && !lastDirectory.equals(named)) {
-            found = withoutStrangers(found, lastDirectory);
+            found = withoutForeignProcesses(found, lastDirectory);
         }
         if (found.stream().noneMatch(isIn(lastDirectory)) && !server.get().isRunning()) {
             last.forget(server.get());
@@ -245,19 +245,19 @@ public final class DataDirectoryProcesses implements ServerProcesses {
      * Keeps only orphaned backends among the processes in the last server's directory. That directory may belong to
      * another server by now, so only backends without a postmaster can be left over from the last server.
      */
-    private static List<Living> withoutStrangers(List<Living> found, String lastDirectory) {
-        Set<Long> pids = found.stream().map(Living::pid).collect(Collectors.toSet());
-        Predicate<Living> isOrphan = process -> isRenamed(process.pid()) && !pids.contains(process.parent());
+    private static List<LiveProcess> withoutForeignProcesses(List<LiveProcess> found, String lastDirectory) {
+        Set<Long> pids = found.stream().map(LiveProcess::pid).collect(Collectors.toSet());
+        Predicate<LiveProcess> isOrphan = process -> isRenamed(process.pid()) && !pids.contains(process.parent());
         return found.stream()
                 .filter(Predicate.not(isIn(lastDirectory)).or(isOrphan))
                 .toList();
     }
 
-    private static List<Living> livingIn(Set<String> directories) {
-        List<Living> found = new ArrayList<>();
+    private static List<LiveProcess> liveProcessesIn(Set<String> directories) {
+        List<LiveProcess> found = new ArrayList<>();
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(PROC, "[0-9]*")) {
             for (Path entry : entries) {
-                livingAt(Long.parseLong(entry.getFileName().toString()))
+                liveProcess(Long.parseLong(entry.getFileName().toString()))
                         .filter(process -> directories.contains(process.directory()))
                         .ifPresent(found::add);
             }
@@ -273,14 +273,14 @@ public final class DataDirectoryProcesses implements ServerProcesses {
      * Returns the last known postmaster if it is still running. A backend that was mistaken for a postmaster just after
      * its fork has changed its process title by now, and is excluded.
      */
-    private Optional<Living> lastPostmaster() {
+    private Optional<LiveProcess> lastPostmaster() {
         return last.get()
-                .flatMap(server -> livingAt(server.pid()).filter(process -> process.started() == server.started()))
+                .flatMap(server -> liveProcess(server.pid()).filter(process -> process.started() == server.started()))
                 .filter(process -> !isRenamed(process.pid()));
     }
 
     /** Returns the process with this ID if it is a live PostgreSQL process that this user may inspect. */
-    private static Optional<Living> livingAt(long pid) {
+    private static Optional<LiveProcess> liveProcess(long pid) {
         ProcessStatus status = ProcessStatus.of(pid).orElse(null);
         if (status == null || status.isDead() || !status.isPostgres()) {
             return Optional.empty();
@@ -291,7 +291,7 @@ public final class DataDirectoryProcesses implements ServerProcesses {
         String directory = directoryOf(pid);
         return handle == null || directory == null
                 ? Optional.empty()
-                : Optional.of(new Living(pid, status.parent(), status.started(), directory, handle));
+                : Optional.of(new LiveProcess(pid, status.parent(), status.started(), directory, handle));
     }
 
     /**
@@ -342,7 +342,7 @@ public final class DataDirectoryProcesses implements ServerProcesses {
      * backend, has not changed its title to {@code postgres: ...}. A backend that was forked just before its postmaster
      * died is mistaken for a postmaster until it changes its title. The following check then fails and is repeated.
      */
-    private Optional<Living> postmasterAmong(List<Living> processes) {
+    private Optional<LiveProcess> postmasterAmong(List<LiveProcess> processes) {
         Set<Long> pids = new HashSet<>();
         processes.forEach(process -> pids.add(process.pid()));
         Optional<Long> recorded = recordedPostmaster();
@@ -375,5 +375,5 @@ public final class DataDirectoryProcesses implements ServerProcesses {
      *
      * @param directory the device and inode of its working directory; see {@link #keyOf}
      */
-    private record Living(long pid, long parent, long started, String directory, ProcessHandle handle) {}
+    private record LiveProcess(long pid, long parent, long started, String directory, ProcessHandle handle) {}
 }

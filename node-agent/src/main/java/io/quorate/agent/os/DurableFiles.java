@@ -48,15 +48,15 @@ public final class DurableFiles {
         return new DurableFiles(Optional.empty(), true);
     }
 
-    private FileAttribute<?>[] attributes(Set<PosixFilePermission> ofSecret) {
+    private FileAttribute<?>[] attributes(Set<PosixFilePermission> secretPermissions) {
         return isSecret
-                ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(ofSecret)}
+                ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(secretPermissions)}
                 : new FileAttribute<?>[0];
     }
 
-    private void give(Path created) throws IOException {
+    private void assignOwner(Path created) throws IOException {
         if (owner.isPresent()) {
-            owner.get().give(created);
+            owner.get().assignTo(created);
         }
     }
 
@@ -97,14 +97,14 @@ public final class DurableFiles {
                 channel.force(true);
             }
         }
-        give(next);
+        assignOwner(next);
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 
     /** Writes the file durably if its content differs from the text. Returns true if the file was written. */
     public boolean writeChanged(Path file, String text) throws IOException {
         byte[] content = text.getBytes(StandardCharsets.UTF_8);
-        boolean differs = !holds(file, content);
+        boolean differs = !hasContent(file, content);
         if (differs) {
             write(file, content);
         }
@@ -120,14 +120,14 @@ public final class DurableFiles {
      * Writes the file without fsync if its content differs from the given bytes. Returns true if the file was written.
      */
     public boolean writeChangedForThisRun(Path file, byte[] content) throws IOException {
-        boolean differs = !holds(file, content);
+        boolean differs = !hasContent(file, content);
         if (differs) {
             writeForThisRun(file, content);
         }
         return differs;
     }
 
-    private static boolean holds(Path file, byte[] content) throws IOException {
+    private static boolean hasContent(Path file, byte[] content) throws IOException {
         // Compare bytes, because the file may not be valid text after a power failure.
         return Files.exists(file) && Arrays.equals(Files.readAllBytes(file), content);
     }
@@ -142,7 +142,7 @@ public final class DurableFiles {
             makeDirectory(parent);
         }
         Files.createDirectory(directory, attributes(DIRECTORY));
-        give(directory);
+        assignOwner(directory);
         syncParent(directory);
     }
 
@@ -153,7 +153,7 @@ public final class DurableFiles {
         try (FileChannel channel = FileChannel.open(to, StandardOpenOption.WRITE)) {
             channel.force(true);
         }
-        give(to);
+        assignOwner(to);
     }
 
     public void delete(Path file) throws IOException {

@@ -12,10 +12,10 @@ import java.nio.file.attribute.PosixFileAttributes;
  * Thread-safe.
  */
 public final class FileOwner {
-    private final Path model;
+    private final Path reference;
 
-    private FileOwner(Path model) {
-        this.model = model;
+    private FileOwner(Path reference) {
+        this.reference = reference;
     }
 
     /**
@@ -31,7 +31,7 @@ public final class FileOwner {
      *
      * @throws IOException if an I/O error occurs, or this process is not permitted to make the change
      */
-    public void give(Path created) throws IOException {
+    public void assignTo(Path created) throws IOException {
         PosixFileAttributes wanted = attributes(nearestExisting(created));
         PosixFileAttributes present = attributes(created);
         if (!present.owner().equals(wanted.owner())) {
@@ -41,7 +41,7 @@ public final class FileOwner {
     }
 
     private Path nearestExisting(Path created) {
-        Path candidate = model.toAbsolutePath();
+        Path candidate = reference.toAbsolutePath();
         while (!Files.exists(candidate) || candidate.equals(created.toAbsolutePath())) {
             Path parent = candidate.getParent();
             if (parent == null) {

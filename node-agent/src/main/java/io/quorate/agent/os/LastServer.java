@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * Remembers the server that was last seen in a data directory. A server keeps running when its directory is renamed,
  * removed or hidden by a mount, so it is identified by its process, and its directory by device and inode. The record
  * is stored in the lease directory, where the guards (see guard.sh) and the next agent read it. Thread-safe; only
- * {@link #saw} blocks on the file system.
+ * {@link #record} blocks on the file system.
  */
 public final class LastServer {
     private static final Logger LOG = LoggerFactory.getLogger(LastServer.class);
@@ -25,12 +25,12 @@ public final class LastServer {
 
     private final Optional<Path> file;
     private final String boot;
-    private volatile Optional<Seen> last;
-    private volatile Optional<Seen> gone = Optional.empty();
+    private volatile Optional<ServerIdentity> last;
+    private volatile Optional<ServerIdentity> gone = Optional.empty();
     private boolean isWritten;
-    private boolean isRefused;
+    private boolean hasWriteFailed;
 
-    private LastServer(Optional<Path> file, String boot, Optional<Seen> last) {
+    private LastServer(Optional<Path> file, String boot, Optional<ServerIdentity> last) {
         this.file = file;
         this.boot = boot;
         this.last = last;
@@ -55,7 +55,7 @@ public final class LastServer {
     }
 
     /** Returns an in-memory record, for processes that no guard watches. */
-    static LastServer unwritten() {
+    static LastServer inMemory() {
         return new LastServer(Optional.empty(), "", Optional.empty());
     }
 
@@ -63,32 +63,32 @@ public final class LastServer {
      * Parses the stored record. Returns empty if it is malformed, or is from an earlier boot, whose processes no longer
      * exist.
      */
-    private static Optional<Seen> parse(String line, BootId boot) {
+    private static Optional<ServerIdentity> parse(String line, BootId boot) {
         Matcher matcher = LINE.matcher(line);
         if (!matcher.matches() || !matcher.group(1).equals(boot.value())) {
             return Optional.empty();
         }
-        Seen seen =
-                new Seen(Long.parseLong(matcher.group(2)), Long.parseLong(matcher.group(3)), matcher.group(4), false);
-        return Optional.of(seen.isRunning() ? seen.witnessed() : seen);
+        ServerIdentity seen =
+                new ServerIdentity(Long.parseLong(matcher.group(2)), Long.parseLong(matcher.group(3)), matcher.group(4), false);
+        return Optional.of(seen.isRunning() ? seen.asSeenRunning() : seen);
     }
 
     /** Returns true if the postmaster of the last server is still running. */
     public boolean isRunning() {
-        return last.filter(Seen::isRunning).isPresent();
+        return last.filter(ServerIdentity::isRunning).isPresent();
     }
 
     /** Returns the process ID of the last postmaster if it is still running. This reads one file. */
     public Optional<Long> runningPostmaster() {
-        return last.filter(Seen::isRunning).map(Seen::pid);
+        return last.filter(ServerIdentity::isRunning).map(ServerIdentity::pid);
     }
 
-    Optional<Seen> get() {
+    Optional<ServerIdentity> get() {
         return gone.equals(last) ? Optional.empty() : last;
     }
 
     /** Records the given server as the last one seen. If the record cannot be written, the next call tries again. */
-    synchronized void saw(Seen server) {
+    synchronized void record(ServerIdentity server) {
         boolean isKnown = get().filter(server::isSameProcess).isPresent();
         if (isKnown && isWritten) {
             return;
@@ -107,23 +107,23 @@ public final class LastServer {
      * Forgets a server whose processes have all exited. The file is left in place, because no other process can match
      * the process ID and start time in it.
      */
-    void forget(Seen server) {
+    void forget(ServerIdentity server) {
         gone = Optional.of(server);
     }
 
-    private boolean write(Path target, Seen server) {
+    private boolean write(Path target, ServerIdentity server) {
         Path next = target.resolveSibling("postmaster.next");
         try {
             String line = boot + " " + server.pid() + " " + server.started() + " " + server.directory() + "\n";
             Files.writeString(next, line, StandardCharsets.US_ASCII);
             Files.move(next, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            isRefused = false;
+            hasWriteFailed = false;
             return true;
         } catch (IOException e) {
-            if (!isRefused) {
+            if (!hasWriteFailed) {
                 LOG.atWarn().setCause(e).log("could not record the running server for the guards in {}", target);
             }
-            isRefused = true;
+            hasWriteFailed = true;
             return false;
         }
     }
@@ -134,15 +134,15 @@ public final class LastServer {
      * @param pid the process ID of the postmaster
      * @param started the start time of the postmaster; see {@link ProcessStatus#started}
      * @param directory the device and inode of the working directory of the server's processes
-     * @param isWitnessed true if this agent has seen the postmaster running; otherwise the inode may have been reused
+     * @param wasSeenRunning true if this agent has seen the postmaster running; otherwise the inode may have been reused
      *     for another directory
      */
-    record Seen(long pid, long started, String directory, boolean isWitnessed) {
-        Seen witnessed() {
-            return new Seen(pid, started, directory, true);
+    record ServerIdentity(long pid, long started, String directory, boolean wasSeenRunning) {
+        ServerIdentity asSeenRunning() {
+            return new ServerIdentity(pid, started, directory, true);
         }
 
-        boolean isSameProcess(Seen other) {
+        boolean isSameProcess(ServerIdentity other) {
             return pid == other.pid && started == other.started;
         }
 

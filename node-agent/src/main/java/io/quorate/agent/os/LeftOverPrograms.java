@@ -60,7 +60,7 @@ public final class LeftOverPrograms {
     }
 
     /** Returns the environment variables that mark a program as working on this data directory. */
-    public Map<String, String> mark() {
+    public Map<String, String> markerEnvironment() {
         return Map.of(VARIABLE, value);
     }
 
@@ -94,18 +94,18 @@ public final class LeftOverPrograms {
      * @return the IDs of the processes that were found; empty if there were none
      * @throws IOException if processes remain at the deadline, or cannot be listed
      */
-    public List<Long> endAll(Duration deadline) throws IOException, InterruptedException {
+    public List<Long> killAll(Duration deadline) throws IOException, InterruptedException {
         long start = System.nanoTime();
-        List<Long> ended = new ArrayList<>();
+        List<Long> killed = new ArrayList<>();
         try {
-            for (List<Long> found = surelyAll(); !found.isEmpty(); found = surelyAll()) {
+            for (List<Long> found = allWithRescan(); !found.isEmpty(); found = allWithRescan()) {
                 if (System.nanoTime() - start >= deadline.toNanos()) {
                     throw new IOException("could not kill the programs that an earlier agent started on " + dataDirectory + ": processes " + found + " are still running");
                 }
                 for (long pid : found) {
                     kill(pid);
-                    if (!ended.contains(pid)) {
-                        ended.add(pid);
+                    if (!killed.contains(pid)) {
+                        killed.add(pid);
                     }
                 }
                 if (Thread.interrupted()) {
@@ -113,7 +113,7 @@ public final class LeftOverPrograms {
                 }
                 LockSupport.parkNanos(RESCAN_NANOS);
             }
-            return ended;
+            return killed;
         } catch (UncheckedIOException e) {
             throw new IOException(
                     "could not determine whether programs that an earlier agent started are still working on " + dataDirectory + ": " + e.getMessage(),
@@ -125,7 +125,7 @@ public final class LeftOverPrograms {
      * Lists the marked processes, and scans a second time if there are none. The environment of a process appears empty
      * while it calls execve.
      */
-    private List<Long> surelyAll() {
+    private List<Long> allWithRescan() {
         List<Long> found = all();
         if (found.isEmpty()) {
             LockSupport.parkNanos(RESCAN_NANOS);

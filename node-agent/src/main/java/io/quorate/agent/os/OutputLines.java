@@ -8,10 +8,10 @@ import java.util.function.Consumer;
  * truncated.
  */
 final class OutputLines {
-    private static final int LONGEST = 16 * 1024;
+    private static final int MAX_LINE_BYTES = 16 * 1024;
 
     private final Consumer<String> reader;
-    private final byte[] line = new byte[LONGEST];
+    private final byte[] line = new byte[MAX_LINE_BYTES];
     private int length;
 
     OutputLines(Consumer<String> reader) {
@@ -21,14 +21,14 @@ final class OutputLines {
     void add(byte[] bytes, int count) {
         for (int i = 0; i < count; i++) {
             if (bytes[i] == '\n') {
-                end();
-            } else if (length < LONGEST) {
+                emitLine();
+            } else if (length < MAX_LINE_BYTES) {
                 line[length++] = bytes[i];
             }
         }
     }
 
-    private void end() {
+    private void emitLine() {
         reader.accept(RawText.readable(Arrays.copyOf(line, length)));
         length = 0;
     }

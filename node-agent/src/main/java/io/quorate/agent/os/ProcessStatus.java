@@ -28,9 +28,9 @@ public record ProcessStatus(String program, char state, long parent, long starte
 
     private static final int LAST_FIELD = STARTED + 2;
 
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final int LOOKS_AT_ARGUMENTS = 10;
-    private static final int LOOKS_AT_FILE = 2;
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final int ARGUMENT_ATTEMPTS = 10;
+    private static final int READ_ATTEMPTS = 2;
 
     /**
      * The names of the server executable. Up to PostgreSQL 15, {@code postmaster} is installed as a link to
@@ -69,8 +69,8 @@ public record ProcessStatus(String program, char state, long parent, long starte
      */
     public static List<String> settledArgumentsOf(long pid) {
         List<String> arguments = argumentsOf(pid);
-        for (int look = 1; arguments.isEmpty() && look < LOOKS_AT_ARGUMENTS; look++) {
-            LockSupport.parkNanos(LOOK_NANOS);
+        for (int attempt = 1; arguments.isEmpty() && attempt < ARGUMENT_ATTEMPTS; attempt++) {
+            LockSupport.parkNanos(RETRY_NANOS);
             arguments = argumentsOf(pid);
         }
         return arguments;
@@ -116,7 +116,7 @@ public record ProcessStatus(String program, char state, long parent, long starte
      */
     private static Optional<byte[]> read(long pid, String name) {
         Path process = Path.of("/proc", Long.toString(pid));
-        for (int look = 1; true; look++) {
+        for (int attempt = 1; true; attempt++) {
             try {
                 return Optional.of(Files.readAllBytes(process.resolve(name)));
             } catch (NoSuchFileException gone) {
@@ -126,7 +126,7 @@ public record ProcessStatus(String program, char state, long parent, long starte
                     return Optional.empty();
                 }
                 // The process ID may have just been reused, so try once more.
-                if (look == LOOKS_AT_FILE) {
+                if (attempt == READ_ATTEMPTS) {
                     throw new UncheckedIOException("could not read the " + name + " file of process " + pid, e);
                 }
             }

@@ -24,9 +24,9 @@ public final class Programs {
      * The variables that keep backends from inheriting the postmaster's protection from the OOM killer (see "Linux
      * Memory Overcommit" in the PostgreSQL manual).
      */
-    private static final Set<String> OF_SESSIONS = Set.of("PG_OOM_ADJUST_FILE", "PG_OOM_ADJUST_VALUE");
+    private static final Set<String> OOM_VARIABLES = Set.of("PG_OOM_ADJUST_FILE", "PG_OOM_ADJUST_VALUE");
 
-    private final Map<String, String> ofSessions;
+    private final Map<String, String> oomEnvironment;
 
     public Programs() {
         this(System.getenv());
@@ -35,11 +35,11 @@ public final class Programs {
     /**
      * Creates a runner that passes on the OOM adjustment variables of the given environment.
      *
-     * @param own the agent's environment
+     * @param agentEnvironment the agent's environment
      */
-    Programs(Map<String, String> own) {
-        ofSessions = new HashMap<>(own);
-        ofSessions.keySet().retainAll(OF_SESSIONS);
+    Programs(Map<String, String> agentEnvironment) {
+        oomEnvironment = new HashMap<>(agentEnvironment);
+        oomEnvironment.keySet().retainAll(OOM_VARIABLES);
     }
 
     /**
@@ -129,7 +129,7 @@ public final class Programs {
         builder.environment().keySet().removeIf(name -> name.startsWith("PG") || name.equals("NOTIFY_SOCKET"));
         builder.environment().put("LC_ALL", "C");
         builder.environment().putAll(environment);
-        builder.environment().putAll(ofSessions);
+        builder.environment().putAll(oomEnvironment);
         return builder;
     }
 

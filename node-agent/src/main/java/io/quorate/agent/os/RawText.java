@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 public final class RawText {
     /** The largest number of continuation bytes in a UTF-8 character. */
-    private static final int LONGEST_REST = 3;
+    private static final int MAX_CONTINUATION_BYTES = 3;
 
     private RawText() {}
 
@@ -67,7 +67,7 @@ public final class RawText {
      */
     public static String readableEnd(byte[] bytes) {
         int start = 0;
-        while (start < bytes.length && start < LONGEST_REST && (bytes[start] & 0xC0) == 0x80) {
+        while (start < bytes.length && start < MAX_CONTINUATION_BYTES && (bytes[start] & 0xC0) == 0x80) {
             start++;
         }
         return readable(Arrays.copyOfRange(bytes, start, bytes.length));
@@ -90,7 +90,7 @@ public final class RawText {
                     .newDecoder()
                     .decode(ByteBuffer.wrap(bytes, start, end - start))
                     .toString());
-        } catch (CharacterCodingException another) {
+        } catch (CharacterCodingException notUtf8) {
             return Optional.empty();
         }
     }

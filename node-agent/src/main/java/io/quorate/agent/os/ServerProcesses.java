@@ -44,5 +44,5 @@ public interface ServerProcesses {
      * @param deadline how long to keep trying; signals are sent at least once, even if it is zero
      * @return true if no process is left; false if the deadline passed first
      */
-    boolean endAll(Duration deadline);
+    boolean killAll(Duration deadline);
 }

@@ -15,12 +15,12 @@ final class BackupReportCodec {
 
     static BackupFigures encode(BackupReport report) {
         BackupFigures.Builder message = BackupFigures.newBuilder()
-                .setWanted(report.areWanted())
-                .addAllWork(report.work())
+                .setWanted(report.areEnabled())
+                .addAllWork(report.runningJobs())
                 .addAllAlarms(
                         report.alarms().stream().sorted().map(BackupAlarm::word).toList());
         report.backupAge().map(Duration::toMillis).ifPresent(message::setBackupAgeMs);
-        report.proofAge().map(Duration::toMillis).ifPresent(message::setProofAgeMs);
+        report.verificationAge().map(Duration::toMillis).ifPresent(message::setProofAgeMs);
         report.dumpAge().map(Duration::toMillis).ifPresent(message::setDumpAgeMs);
         report.repositoryFree().ifPresent(message::setRepositoryFreeBytes);
         RepositoryReport repository = report.repository();

@@ -11,7 +11,7 @@ import java.util.function.IntConsumer;
 public final class GroupWatch {
     private final Group own;
     private final IntConsumer whenLeftBehind;
-    private final Consumer<String> whenTorn;
+    private final Consumer<String> whenSplit;
 
     /**
      * Creates the monitor for this node's group.
@@ -19,18 +19,18 @@ public final class GroupWatch {
      * @param recovery the number of quorum recoveries that led to this node's group
      * @param order the name of the recovery order that created the group; empty for the original group
      * @param whenLeftBehind called with the number of a later recovery each time one is seen; must not block for long
-     * @param whenTorn called with the name of a different order with the same number, which means that two orders have
+     * @param whenSplit called with the name of a different order with the same number, which means that two orders have
      *     each created a group
      */
     public GroupWatch(
-            String cluster, int recovery, String order, IntConsumer whenLeftBehind, Consumer<String> whenTorn) {
+            String cluster, int recovery, String order, IntConsumer whenLeftBehind, Consumer<String> whenSplit) {
         this.own = Group.newBuilder()
                 .setCluster(cluster)
                 .setRecovery(recovery)
                 .setOrder(order)
                 .build();
         this.whenLeftBehind = whenLeftBehind;
-        this.whenTorn = whenTorn;
+        this.whenSplit = whenSplit;
     }
 
     /** Returns the group identity that this node sends in every request and response. */
@@ -48,14 +48,14 @@ public final class GroupWatch {
     }
 
     /** Handles a report from a member of this node's group that it belongs to the given group. */
-    void met(Group other) {
+    void observe(Group other) {
         if (!isOfCluster(other)) {
             return;
         }
         if (other.getRecovery() > own.getRecovery()) {
             whenLeftBehind.accept(other.getRecovery());
         } else if (other.getRecovery() == own.getRecovery() && !isOwn(other)) {
-            whenTorn.accept(other.getOrder());
+            whenSplit.accept(other.getOrder());
         }
     }
 }

@@ -56,11 +56,11 @@ final class LeaderCalls {
         CompletableFuture<ProposalOutcome> result = new CompletableFuture<>();
         PeerServiceGrpc.newStub(connected.get())
                 .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS)
-                .propose(request, new Answer(leader, notSubmitted, result));
+                .propose(request, new ReplyObserver(leader, notSubmitted, result));
         return result;
     }
 
-    private record Answer(NodeId leader, ProposalOutcome notSubmitted, CompletableFuture<ProposalOutcome> result)
+    private record ReplyObserver(NodeId leader, ProposalOutcome notSubmitted, CompletableFuture<ProposalOutcome> result)
             implements StreamObserver<ProposeReply> {
         @Override
         public void onNext(ProposeReply reply) {

@@ -15,11 +15,11 @@ final class LeaseReportCodec {
                 .setMarginMs(report.margin().toMillis())
                 .setStopTimeMs(report.stopTime().toMillis())
                 .setStopTimeFloorMs(report.stopTimeFloor().toMillis())
-                .setTrials(report.trials())
-                .setLeastDurationMs(report.leastDuration().toMillis())
+                .setTrials(report.measurements())
+                .setLeastDurationMs(report.minDuration().toMillis())
                 .setDriftBoundPpm(report.driftBoundMillionths())
                 .setNotElectable(report.notElectable().orElse(""));
-        report.worstTrial().ifPresent(time -> message.setWorstTrialMs(time.toMillis()));
+        report.slowestMeasurement().ifPresent(time -> message.setWorstTrialMs(time.toMillis()));
         report.lastRoundTrip().ifPresent(time -> message.setLastRoundTripMs(time.toMillis()));
         report.worstRoundTrip().ifPresent(time -> message.setWorstRoundTripMs(time.toMillis()));
         return message.build();

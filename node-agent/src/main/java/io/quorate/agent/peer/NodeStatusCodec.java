@@ -1,7 +1,7 @@
 package io.quorate.agent.peer;
 
 import io.quorate.agent.observation.BackupReport;
-import io.quorate.agent.observation.CutPosition;
+import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.LogFormats;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.Remarks;
@@ -31,8 +31,8 @@ public final class NodeStatusCodec {
                 .setNode(status.node().name())
                 .setAgentIncarnation(status.agentIncarnation())
                 .setSequence(status.sequence())
-                .setRole(StatusWords.encode(status.role()))
-                .setState(StatusWords.encode(status.state()))
+                .setRole(StatusEnumCodec.encode(status.role()))
+                .setState(StatusEnumCodec.encode(status.state()))
                 .setTimeline(status.timeline()
                         .map(timeline -> (int) timeline.number())
                         .orElse(0))
@@ -40,9 +40,9 @@ public final class NodeStatusCodec {
                 .setReplayLsn(status.replayLsn().map(Lsn::value).orElse(0L))
                 .setUpstream(status.upstream().map(NodeId::name).orElse(""))
                 .setSystemIdentifier(status.systemIdentifier().orElse(0L))
-                .setDataDirectory(StatusWords.encode(status.dataDirectory()))
+                .setDataDirectory(StatusEnumCodec.encode(status.dataDirectory()))
                 .setNotElectable(status.notElectable().map(Remark::text).orElse(""))
-                .setGaveBackEpoch(status.gaveBackEpoch().map(Epoch::number).orElse(0L))
+                .setGaveBackEpoch(status.releasedEpoch().map(Epoch::number).orElse(0L))
                 .setReplayPaused(status.replayPaused())
                 .setReplayDelay(status.replayDelay().orElse(""))
                 .setGuardAlive(status.guardAlive())
@@ -55,22 +55,22 @@ public final class NodeStatusCodec {
                 .setKnownFormat(status.formats().known())
                 .setStoredFormat(status.formats().stored());
         encode(status.remarks(), status.notElectable(), message);
-        status.incarnation().ifPresent(incarnation -> message.setIncarnation(incarnation.word()));
+        status.incarnation().ifPresent(incarnation -> message.setIncarnation(incarnation.id()));
         message.setLeavesSync(status.leavesSync()).setInMaintenance(status.isInMaintenance());
         status.admitsClients().ifPresent(message::setAdmitsClients);
-        status.takesTls().ifPresent(message::setTakesTls);
+        status.acceptsTls().ifPresent(message::setTakesTls);
         status.archived().map(ModelCodec::toProto).ifPresent(message::setArchived);
-        status.cut().ifPresent(cut -> encode(cut, message));
-        status.missedEpoch().map(Epoch::number).ifPresent(message::setMissedEpoch);
+        status.promise().ifPresent(promise -> encode(promise, message));
+        status.unreachableEpoch().map(Epoch::number).ifPresent(message::setMissedEpoch);
         status.leaseReport().ifPresent(report -> message.setLeaseFigures(LeaseReportCodec.encode(report)));
         status.leaseRemaining().ifPresent(left -> message.setLeaseRemainingMs(Math.max(0, left.toMillis())));
         return message.build();
     }
 
-    private static void encode(CutPosition cut, io.quorate.proto.v1.NodeStatus.Builder message) {
-        message.setCutPosition(ModelCodec.toProto(cut.position()))
-                .setCutAfterEpoch(cut.afterEpoch().number());
-        cut.renewals().ifPresent(message::setCutRenewals);
+    private static void encode(ElectionPromise promise, io.quorate.proto.v1.NodeStatus.Builder message) {
+        message.setCutPosition(ModelCodec.toProto(promise.position()))
+                .setCutAfterEpoch(promise.afterEpoch().number());
+        promise.renewals().ifPresent(message::setCutRenewals);
     }
 
     private static void encode(
@@ -78,7 +78,7 @@ public final class NodeStatusCodec {
         List<Remark> notes = remarks.notes().stream().limit(MAX_PROBLEMS).toList();
         List<Remark> problems = remarks.all().stream().limit(MAX_PROBLEMS).toList();
         message.setCause(remarks.cause().map(Remark::text).orElse(""))
-                .setRestartWaits(remarks.restartWaits())
+                .setRestartWaits(remarks.isRestartPending())
                 .addAllNotes(notes.stream().map(Remark::text).toList())
                 .addAllProblems(problems.stream().map(Remark::text).toList());
         Stream.of(problems.stream(), notes.stream(), notElectable.stream())
@@ -103,16 +103,16 @@ public final class NodeStatusCodec {
                 node("node", message.getNode()),
                 message.getAgentIncarnation(),
                 message.getSequence(),
-                StatusWords.decode(message.getRole()),
-                StatusWords.decode(message.getState()),
+                StatusEnumCodec.decode(message.getRole()),
+                StatusEnumCodec.decode(message.getState()),
                 timeline(message.getTimeline()),
                 lsn(message.getLsn()),
                 lsn(message.getReplayLsn()),
                 optionalNode("upstream", message.getUpstream()),
                 known(message.getSystemIdentifier()),
-                StatusWords.decode(message.getDataDirectory()),
+                StatusEnumCodec.decode(message.getDataDirectory()),
                 incarnation(message),
-                cut(message),
+                promise(message),
                 knownEpoch("missed_epoch", message.getMissedEpoch()),
                 message.getLeavesSync(),
                 message.getInMaintenance(),
@@ -144,7 +144,7 @@ public final class NodeStatusCodec {
                 Math.max(LogFormats.FIRST.stored(), message.getStoredFormat()));
     }
 
-    private static Optional<CutPosition> cut(io.quorate.proto.v1.NodeStatus message) throws CodecException {
+    private static Optional<ElectionPromise> promise(io.quorate.proto.v1.NodeStatus message) throws CodecException {
         if (!message.hasCutPosition()) {
             return Optional.empty();
         }
@@ -152,7 +152,7 @@ public final class NodeStatusCodec {
         if (incarnation.isEmpty()) {
             throw new CodecException("incarnation is missing: expected the data directory incarnation to which the promise applies");
         }
-        return Optional.of(new CutPosition(
+        return Optional.of(new ElectionPromise(
                 epoch("cut_after_epoch", message.getCutAfterEpoch()),
                 ModelCodec.fromProto(message.getCutPosition()),
                 incarnation.get(),
@@ -160,14 +160,14 @@ public final class NodeStatusCodec {
     }
 
     private static Optional<Incarnation> incarnation(io.quorate.proto.v1.NodeStatus message) throws CodecException {
-        String word = message.getIncarnation();
-        if (word.isEmpty()) {
+        String id = message.getIncarnation();
+        if (id.isEmpty()) {
             return Optional.empty();
         }
-        if (!Incarnation.isValid(word)) {
-            throw new CodecException("invalid value \"" + word + "\" for incarnation: expected 16 hexadecimal digits");
+        if (!Incarnation.isValid(id)) {
+            throw new CodecException("invalid value \"" + id + "\" for incarnation: expected 16 hexadecimal digits");
         }
-        return Optional.of(new Incarnation(word));
+        return Optional.of(new Incarnation(id));
     }
 
     private static Optional<Duration> leaseRemaining(io.quorate.proto.v1.NodeStatus message) throws CodecException {

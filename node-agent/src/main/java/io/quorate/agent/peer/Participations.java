@@ -14,18 +14,18 @@ import java.util.function.BooleanSupplier;
  */
 public final class Participations {
     private final ClusterLog log;
-    private final BooleanSupplier holdsNothing;
+    private final BooleanSupplier isLogEmpty;
     private final StatusBoard board;
 
     /**
      * Creates the check.
      *
-     * @param holdsNothing whether this node has stored no Raft entry since the bootstrap; false in a recovered group,
+     * @param isLogEmpty whether this node has stored no Raft entry since the bootstrap; false in a recovered group,
      *     whose log starts afresh
      */
-    public Participations(ClusterLog log, BooleanSupplier holdsNothing, StatusBoard board) {
+    public Participations(ClusterLog log, BooleanSupplier isLogEmpty, StatusBoard board) {
         this.log = log;
-        this.holdsNothing = holdsNothing;
+        this.isLogEmpty = isLogEmpty;
         this.board = board;
     }
 
@@ -36,15 +36,15 @@ public final class Participations {
      */
     public Participation of(String node) {
         ClusterState state = log.applied().state();
-        boolean isHeard = NodeId.isValid(node) && board.last(new NodeId(node)).isPresent();
-        if (isHeard || !state.lastEpoch().equals(Epoch.NONE)) {
+        boolean hasReported = NodeId.isValid(node) && board.last(new NodeId(node)).isPresent();
+        if (hasReported || !state.lastEpoch().equals(Epoch.NONE)) {
             return Participation.PARTICIPATION_POSSIBLE;
         }
-        if (holdsNothing.getAsBoolean()) {
+        if (isLogEmpty.getAsBoolean()) {
             return Participation.PARTICIPATION_NOTHING_STORED;
         }
         // Without a leader, the other nodes may have committed entries that have not reached this node.
-        return state.isFounded() && log.leadership().leader().isPresent()
+        return state.isBootstrapped() && log.leadership().leader().isPresent()
                 ? Participation.PARTICIPATION_NEVER
                 : Participation.PARTICIPATION_NOT_KNOWN;
     }

@@ -95,7 +95,7 @@ public final class PeerChannels implements AutoCloseable {
 
     private Map<NodeId, String> addresses() {
         ClusterState state = topology.get();
-        if (!state.isFounded()) {
+        if (!state.isBootstrapped()) {
             return configuredPeers;
         }
         Map<NodeId, String> recorded = new HashMap<>();

@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
 
 /** The gRPC service that other agents call. No method blocks. */
 public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
-    private static final Duration LONGEST_PROPOSAL = Duration.ofSeconds(30);
+    private static final Duration MAX_PROPOSAL_TIME = Duration.ofSeconds(30);
 
     private final ClusterLog log;
     private final StatusBoard board;
@@ -98,7 +98,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
             return;
         }
         if (!group.isOwn(request.getGroup())) {
-            meet(status.node(), request.getGroup());
+            observeGroup(status.node(), request.getGroup());
             // Ignore the status of a node in another group, and respond only with this node's group.
             reply.onNext(ReportReply.newBuilder().setGroup(group.own()).build());
             reply.onCompleted();
@@ -127,9 +127,9 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
      * Passes on the group that a member reports. Surviving nodes are members of every earlier group, so a report from a
      * non-member is never a reason to fence.
      */
-    private void meet(NodeId sender, Group other) {
+    private void observeGroup(NodeId sender, Group other) {
         if (channels.others().containsKey(sender)) {
-            group.met(other);
+            group.observe(other);
         }
     }
 
@@ -141,10 +141,10 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     private static Duration remaining() {
         Deadline deadline = Context.current().getDeadline();
         if (deadline == null) {
-            return LONGEST_PROPOSAL;
+            return MAX_PROPOSAL_TIME;
         }
         long left = Math.max(0, deadline.timeRemaining(TimeUnit.MILLISECONDS));
-        return Duration.ofMillis(Math.min(left, LONGEST_PROPOSAL.toMillis()));
+        return Duration.ofMillis(Math.min(left, MAX_PROPOSAL_TIME.toMillis()));
     }
 
     private record ProposeAnswer(StreamObserver<ProposeReply> reply) implements ProposalOutcome.Handler<Runnable> {

@@ -47,16 +47,16 @@ public final class StatusBoard {
      */
     public boolean put(NodeStatus status) {
         long now = nanoTime.getAsLong();
-        boolean isNews;
+        boolean isSignificant;
         synchronized (entries) {
             Entry known = entries.get(status.node());
             if (known != null && known.isNewerThan(status)) {
                 return false;
             }
-            isNews = known == null || known.makesNewsOf(status, now);
+            isSignificant = known == null || known.isSignificantChange(status, now);
             entries.put(status.node(), Entry.after(known, status, now));
         }
-        if (isNews) {
+        if (isSignificant) {
             listeners.forEach(listener -> listener.accept(status));
         }
         return true;
@@ -82,7 +82,7 @@ public final class StatusBoard {
 
     /**
      * Registers a listener for significant statuses: those that come from a new process, differ from the previous one
-     * (see {@link NodeStatus#isAlike}), or follow a silence. The listener runs on the receiving thread, so it must be
+     * (see {@link NodeStatus#differsOnlyInDetails}), or follow a silence. The listener runs on the receiving thread, so it must be
      * fast and must not block.
      */
     public void subscribe(Consumer<NodeStatus> listener) {
@@ -117,9 +117,9 @@ public final class StatusBoard {
                     : earlierProcesses.contains(other.agentIncarnation());
         }
 
-        boolean makesNewsOf(NodeStatus next, long now) {
+        boolean isSignificantChange(NodeStatus next, long now) {
             return !isOfSameProcess(next)
-                    || !status.isAlike(next)
+                    || !status.differsOnlyInDetails(next)
                     || !seenAt(now).isFresh();
         }
 

@@ -35,9 +35,9 @@ public final class StatusReporter implements AutoCloseable {
     private final Supplier<Optional<NodeStatus>> ownStatus;
     private final GroupWatch group;
     private final PeriodicTask task = PeriodicTask.of("status-reporter", this::report, StatusReporter::logFailure);
-    private final Map<NodeId, String> troubles = new ConcurrentSkipListMap<>();
-    private final AtomicBoolean isReportAsked = new AtomicBoolean();
-    private final Map<NodeId, PeerLine> lines = new HashMap<>();
+    private final Map<NodeId, String> problems = new ConcurrentSkipListMap<>();
+    private final AtomicBoolean isReportRequested = new AtomicBoolean();
+    private final Map<NodeId, PeerSender> senders = new HashMap<>();
     private long sequence;
 
     /**
@@ -64,7 +64,7 @@ public final class StatusReporter implements AutoCloseable {
      * in one report.
      */
     public void reportNow() {
-        if (isReportAsked.compareAndSet(false, true)) {
+        if (isReportRequested.compareAndSet(false, true)) {
             task.runSoon();
         }
     }
@@ -76,7 +76,7 @@ public final class StatusReporter implements AutoCloseable {
     }
 
     private void report() {
-        isReportAsked.set(false);
+        isReportRequested.set(false);
         ownStatus.get().ifPresent(status -> send(status.withSequence(++sequence)));
     }
 
@@ -88,18 +88,18 @@ public final class StatusReporter implements AutoCloseable {
     }
 
     /** Returns the connection problems with other agents that an operator has to fix. May be called from any thread. */
-    public List<String> troubles() {
-        return List.copyOf(troubles.values());
+    public List<String> problems() {
+        return List.copyOf(problems.values());
     }
 
-    private void tell(NodeId node, String failure) {
-        int reason = failure.indexOf(EndOfCall.FOR_PEOPLE);
+    private void updateProblem(NodeId node, String failure) {
+        int reason = failure.indexOf(CallCompletionObserver.REASON_SEPARATOR);
         if (reason < 0) {
-            troubles.remove(node);
+            problems.remove(node);
         } else {
-            troubles.put(
+            problems.put(
                     node,
-                    "the agent cannot communicate with the agent of " + node + ": " + failure.substring(reason + EndOfCall.FOR_PEOPLE.length()));
+                    "the agent cannot communicate with the agent of " + node + ": " + failure.substring(reason + CallCompletionObserver.REASON_SEPARATOR.length()));
         }
     }
 
@@ -110,10 +110,10 @@ public final class StatusReporter implements AutoCloseable {
                 .setGroup(group.own())
                 .build();
         Map<NodeId, String> others = channels.others();
-        lines.keySet().retainAll(others.keySet());
-        troubles.keySet().retainAll(others.keySet());
+        senders.keySet().retainAll(others.keySet());
+        problems.keySet().retainAll(others.keySet());
         others.keySet()
-                .forEach(node -> lines.computeIfAbsent(node, PeerLine::new).offer(request));
+                .forEach(node -> senders.computeIfAbsent(node, PeerSender::new).offer(request));
     }
 
     private void run(Runnable action) {
@@ -121,18 +121,18 @@ public final class StatusReporter implements AutoCloseable {
     }
 
     /** Sends the reports to one node. Confined to the reporter's thread. */
-    private final class PeerLine {
+    private final class PeerSender {
         private final NodeId node;
-        private boolean isUnderWay;
+        private boolean isInFlight;
         private Optional<ReportRequest> waiting = Optional.empty();
         private String lastFailure = "";
 
-        PeerLine(NodeId node) {
+        PeerSender(NodeId node) {
             this.node = node;
         }
 
         void offer(ReportRequest request) {
-            if (isUnderWay) {
+            if (isInFlight) {
                 waiting = Optional.of(request);
                 return;
             }
@@ -140,26 +140,26 @@ public final class StatusReporter implements AutoCloseable {
         }
 
         private void call(ManagedChannel channel, ReportRequest request) {
-            isUnderWay = true;
+            isInFlight = true;
             PeerServiceGrpc.newStub(channel)
                     .withDeadlineAfter(CALL_DEADLINE.toMillis(), TimeUnit.MILLISECONDS)
                     .report(
                             request,
-                            new EndOfCall<>(
-                                    reply -> group.met(reply.getGroup()), failure -> run(() -> ended(failure))));
+                            new CallCompletionObserver<>(
+                                    reply -> group.observe(reply.getGroup()), failure -> run(() -> onCompletion(failure))));
         }
 
-        private void ended(String failure) {
-            isUnderWay = false;
+        private void onCompletion(String failure) {
+            isInFlight = false;
             if (!failure.equals(lastFailure)) {
                 // The cluster status already shows that a node is down. Warn only about causes that nothing else
                 // reports, such as a wrong host name or a DNS failure.
-                boolean isForPeople = (failure + lastFailure).contains(EndOfCall.FOR_PEOPLE);
-                LOG.atLevel(isForPeople ? Level.WARN : Level.DEBUG)
+                boolean needsOperator = (failure + lastFailure).contains(CallCompletionObserver.REASON_SEPARATOR);
+                LOG.atLevel(needsOperator ? Level.WARN : Level.DEBUG)
                         .addKeyValue("node", node)
                         .log(failure.isEmpty() ? "status reports to this node are delivered again" : "could not deliver a status report: " + failure);
                 lastFailure = failure;
-                tell(node, failure);
+                updateProblem(node, failure);
             }
             Optional<ReportRequest> next = waiting;
             waiting = Optional.empty();

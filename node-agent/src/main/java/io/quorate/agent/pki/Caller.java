@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
  */
 public record Caller(String cluster, Role role, String name) {
     /** Describes the valid user names, for error messages. */
-    public static final String RULE =
+    public static final String NAME_RULE =
             "1 to 40 letters, digits, dots, hyphens, @ or _, beginning with a letter or digit";
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,39}");
@@ -35,7 +35,7 @@ public record Caller(String cluster, Role role, String name) {
         /** A user with read-only access. */
         VIEWER,
         /**
-         * A machine that is about to become this node and has no certificate yet. It presents an {@link Invitation},
+         * A machine that is about to become this node and has no certificate yet. It presents an {@link JoinToken},
          * which allows it only to join.
          */
         INVITED;
@@ -72,7 +72,7 @@ public record Caller(String cluster, Role role, String name) {
     }
 
     /** Returns a description for messages, such as {@code alice is a viewer}. */
-    public String sentence() {
+    public String describe() {
         return switch (role) {
             case OPERATOR -> name + " is an operator";
             case NODE, VIEWER -> name + " is a " + role.word();

@@ -66,13 +66,13 @@ final class Certificates {
     }
 
     /** Creates a self-signed CA certificate. */
-    static X509Certificate authority(KeyPair keys, String name) throws GeneralSecurityException {
+    static X509Certificate createCaCertificate(KeyPair keys, String name) throws GeneralSecurityException {
         byte[] subject = name(name);
         byte[] extensions = Der.sequence(
                 extension(BASIC_CONSTRAINTS, true, Der.sequence(Der.isTrue(), Der.integer(BigInteger.ZERO))),
                 extension(KEY_USAGE, true, SIGNS_CERTIFICATES),
                 extension(SUBJECT_KEY, false, Der.octets(identifier(keys.getPublic()))));
-        return signed(subject, subject, ALWAYS, NEVER, keys.getPublic(), extensions, keys.getPrivate());
+        return sign(subject, subject, ALWAYS, NEVER, keys.getPublic(), extensions, keys.getPrivate());
     }
 
     /**
@@ -81,10 +81,10 @@ final class Certificates {
      * @param hosts the host names and addresses against which programs other than Quorate can verify the certificate;
      *     empty for a user
      */
-    static X509Certificate issued(
+    static X509Certificate issue(
             Caller caller,
             List<String> hosts,
-            Instant end,
+            Instant expiry,
             PublicKey key,
             X509Certificate authority,
             PrivateKey authorityKey)
@@ -102,8 +102,8 @@ final class Certificates {
                 extension(AUTHORITY_KEY, false, Der.sequence(Der.implicit(0, identifier(authority.getPublicKey())))));
         byte[] issuer = authority.getSubjectX500Principal().getEncoded();
         // The common name has two words, so that no program can mistake it for a host name.
-        return signed(
-                issuer, name(caller.role().word() + " " + caller.name()), ALWAYS, end, key, extensions, authorityKey);
+        return sign(
+                issuer, name(caller.role().word() + " " + caller.name()), ALWAYS, expiry, key, extensions, authorityKey);
     }
 
     /** Returns the first bytes of the key identifier, for operators to compare. */
@@ -116,11 +116,11 @@ final class Certificates {
         }
     }
 
-    private static X509Certificate signed(
+    private static X509Certificate sign(
             byte[] issuer,
             byte[] subject,
             Instant begin,
-            Instant end,
+            Instant expiry,
             PublicKey key,
             byte[] extensions,
             PrivateKey authorityKey)
@@ -130,7 +130,7 @@ final class Certificates {
                 Der.integer(new BigInteger(SERIAL_BITS, RANDOM).setBit(SERIAL_BITS)),
                 ECDSA_WITH_SHA256,
                 issuer,
-                Der.sequence(Der.time(begin), Der.time(end)),
+                Der.sequence(Der.time(begin), Der.time(expiry)),
                 subject,
                 key.getEncoded(),
                 Der.explicit(3, extensions));

@@ -38,7 +38,7 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
     private static final Base64.Encoder LINES = Base64.getMimeEncoder(64, new byte[] {'\n'});
 
     /** The maximum file size. A larger file is rejected without being read. */
-    private static final int LARGEST = 1 << 20;
+    private static final int MAX_SIZE = 1 << 20;
 
     private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rw-------");
 
@@ -54,7 +54,7 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
      */
     static KeyFile read(Path file) throws IdentityException {
         try {
-            if (Files.size(file) > LARGEST) {
+            if (Files.size(file) > MAX_SIZE) {
                 throw new IdentityException(
                         "file " + file + " is larger than 1 MiB: expected a PEM file with keys and certificates");
             }
@@ -87,8 +87,8 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
     static KeyFile parse(String text, String origin) throws IdentityException {
         List<PrivateKey> keys = new ArrayList<>();
         List<X509Certificate> certificates = new ArrayList<>();
-        int whole = 0;
-        for (Matcher block = BLOCK.matcher(text); block.find(); whole++) {
+        int completeBlocks = 0;
+        for (Matcher block = BLOCK.matcher(text); block.find(); completeBlocks++) {
             try {
                 byte[] content = Base64.getMimeDecoder().decode(block.group(2));
                 switch (block.group(1)) {
@@ -103,7 +103,7 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
                         origin + " contains an invalid PEM block '" + block.group(1) + "': " + e.getMessage());
             }
         }
-        if (BEGINNING.matcher(text).results().count() != whole) {
+        if (BEGINNING.matcher(text).results().count() != completeBlocks) {
             throw new IdentityException(origin + " is corrupt: it contains an incomplete PEM block");
         }
         return new KeyFile(keys, certificates);

@@ -25,9 +25,9 @@ public final class NodeIdentity {
     private static final String FILE = "node.pem";
 
     private final X509ExtendedKeyManager key;
-    private final Trust trust;
+    private final TrustVerifier trust;
 
-    private NodeIdentity(X509ExtendedKeyManager key, Trust trust) {
+    private NodeIdentity(X509ExtendedKeyManager key, TrustVerifier trust) {
         this.key = key;
         this.trust = trust;
     }
@@ -45,14 +45,14 @@ public final class NodeIdentity {
      * @throws IdentityException if the node has no usable certificate and cannot create one
      */
     public static NodeIdentity open(
-            Authority authority, String cluster, String node, List<String> hosts, Path directory)
+            CertificateAuthority authority, String cluster, String node, List<String> hosts, Path directory)
             throws IdentityException {
-        Trust trust = new Trust(cluster, authority);
+        TrustVerifier trust = new TrustVerifier(cluster, authority);
         Caller self = new Caller(cluster, Role.NODE, node);
         Path file = fileIn(directory);
         if (authority.signer().isPresent()) {
             try {
-                return new NodeIdentity(make(authority.signer().get(), self, hosts, directory), trust);
+                return new NodeIdentity(create(authority.signer().get(), self, hosts, directory), trust);
             } catch (IdentityException e) {
                 if (!Files.exists(file)) {
                     throw e;
@@ -63,13 +63,13 @@ public final class NodeIdentity {
             }
         }
         if (Files.exists(file)) {
-            return new NodeIdentity(kept(KeyFile.readSecret(file), authority, trust, self, file), trust);
+            return new NodeIdentity(loadExisting(KeyFile.readSecret(file), authority, trust, self, file), trust);
         }
-        throw new IdentityException("this node has no certificate (" + file + ") and cannot create one: " + Authority.KEY + " is not in the secrets directory");
+        throw new IdentityException("this node has no certificate (" + file + ") and cannot create one: " + CertificateAuthority.KEY + " is not in the secrets directory");
     }
 
-    private static X509ExtendedKeyManager make(
-            Authority.Signer signer, Caller caller, List<String> hosts, Path directory) throws IdentityException {
+    private static X509ExtendedKeyManager create(
+            CertificateAuthority.Signer signer, Caller caller, List<String> hosts, Path directory) throws IdentityException {
         Path file = fileIn(directory);
         try {
             KeyPair keys = Certificates.newKeys();
@@ -78,7 +78,7 @@ public final class NodeIdentity {
             files.makeDirectory(directory);
             // Use one file, so that the key and the certificate are replaced atomically.
             files.write(file, KeyFile.text(keys.getPrivate()) + KeyFile.text(certificate));
-            return new OwnKey(keys.getPrivate(), certificate, signer.certificate());
+            return new NodeKeyManager(keys.getPrivate(), certificate, signer.certificate());
         } catch (IOException e) {
             throw new IdentityException("could not write file " + file + ": " + e);
         } catch (GeneralSecurityException e) {
@@ -86,19 +86,19 @@ public final class NodeIdentity {
         }
     }
 
-    private static X509ExtendedKeyManager kept(KeyFile file, Authority authority, Trust trust, Caller self, Path path)
+    private static X509ExtendedKeyManager loadExisting(KeyFile file, CertificateAuthority authority, TrustVerifier trust, Caller self, Path path)
             throws IdentityException {
         if (file.keys().size() != 1
                 || file.certificates().isEmpty()
                 || !KeyFile.belongsTo(file.keys().get(0), file.certificates().get(0))) {
-            throw new IdentityException("file " + path + " does not contain a key and its certificate: remove it, and put " + Authority.KEY + " in the secrets directory for one start");
+            throw new IdentityException("file " + path + " does not contain a key and its certificate: remove it, and put " + CertificateAuthority.KEY + " in the secrets directory for one start");
         }
         X509Certificate certificate = file.certificates().get(0);
-        Trust.Verdict verdict = trust.judge(certificate);
+        TrustVerifier.Verdict verdict = trust.verify(certificate);
         if (!verdict.caller().equals(Optional.of(self))) {
-            throw new IdentityException("the certificate in " + path + " " + verdict.caller().map(other -> "was issued for a different identity: " + other.sentence()).orElse(verdict.refusal()));
+            throw new IdentityException("the certificate in " + path + " " + verdict.caller().map(other -> "was issued for a different identity: " + other.describe()).orElse(verdict.refusal()));
         }
-        return new OwnKey(
+        return new NodeKeyManager(
                 file.keys().get(0), certificate, authority.signerOf(certificate).orElseThrow());
     }
 
@@ -109,15 +109,15 @@ public final class NodeIdentity {
 
     /** Returns the trust manager for connections between nodes. */
     public X509ExtendedTrustManager nodesOnly() {
-        return new NodeTrust(trust);
+        return new NodeTrustManager(trust);
     }
 
     /** Returns the trust manager for a port on which each call is authorized separately, with {@link #trust}. */
     public X509ExtendedTrustManager anyCaller() {
-        return new AnyCaller();
+        return new AcceptAnyClientTrustManager();
     }
 
-    public Trust trust() {
+    public TrustVerifier trust() {
         return trust;
     }
 }

@@ -33,7 +33,7 @@ public final class ServerCertificate {
      * certificate's signature (RFC 5929, section 4.1), and libpq and PostgreSQL close the connection if there is none.
      * Returns false for an unreadable file, which PostgreSQL reports itself.
      */
-    public static boolean shutsOut(Path file) {
+    public static boolean breaksChannelBinding(Path file) {
         return read(file)
                 .filter(certificate ->
                         WITHOUT_DIGEST.matcher(certificate.getSigAlgOID()).matches())
@@ -59,17 +59,17 @@ public final class ServerCertificate {
      * Returns the PEM text of a new key and a certificate that no trusted CA has signed. This is sufficient between
      * nodes, where the password authenticates the peer.
      */
-    public static String spare(String cluster, String node) {
+    public static String createFallback(String cluster, String node) {
         try {
-            KeyPair nobody = Certificates.newKeys();
+            KeyPair throwawayCaKeys = Certificates.newKeys();
             KeyPair keys = Certificates.newKeys();
-            X509Certificate certificate = Certificates.issued(
+            X509Certificate certificate = Certificates.issue(
                     new Caller(cluster, Role.NODE, node),
                     List.of(),
                     Certificates.NEVER,
                     keys.getPublic(),
-                    Certificates.authority(nobody, "Nobody"),
-                    nobody.getPrivate());
+                    Certificates.createCaCertificate(throwawayCaKeys, "Nobody"),
+                    throwawayCaKeys.getPrivate());
             return KeyFile.text(keys.getPrivate()) + KeyFile.text(certificate);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("could not create a key on an elliptic curve that every JDK supports", e);

@@ -14,7 +14,7 @@ public sealed interface ActionResult<T> {
         /**
          * Returns true if the server cannot use its data, so that a retry with the same data is unlikely to succeed.
          */
-        public boolean isForData() {
+        public boolean isCausedByData() {
             return extent == Extent.FOR_DATA;
         }
 
@@ -22,7 +22,7 @@ public sealed interface ActionResult<T> {
          * Returns true if the operation failed before it started, because a precondition was missing. The server and
          * its data are unchanged.
          */
-        public boolean isBeforeBegin() {
+        public boolean isBeforeStart() {
             return extent == Extent.BEFORE_BEGIN;
         }
     }
@@ -52,15 +52,15 @@ public sealed interface ActionResult<T> {
         return new Failed<>(reason, Extent.NOT_KNOWN);
     }
 
-    static <T> ActionResult<T> failedForData(String reason) {
+    static <T> ActionResult<T> failedDueToData(String reason) {
         return new Failed<>(reason, Extent.FOR_DATA);
     }
 
-    static <T> ActionResult<T> failedForSource(String reason) {
+    static <T> ActionResult<T> failedDueToSource(String reason) {
         return new Failed<>(reason, Extent.SOURCE_LOST);
     }
 
-    static <T> ActionResult<T> failedBeforeBegin(String reason) {
+    static <T> ActionResult<T> failedBeforeStart(String reason) {
         return new Failed<>(reason, Extent.BEFORE_BEGIN);
     }
 }

@@ -3,7 +3,7 @@ package io.quorate.agent.postgres;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.UpstreamAnswer;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
@@ -24,7 +24,7 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Operations block, are called one at a time from the agent's operation thread, and finish within the given deadline
  * or fail with a timeout message. For a start, a promotion, a checkpoint and a stop, the deadline limits only the time
- * without progress. {@link #observe} and {@link #endAtOnce} may be called from any thread, even during an operation.
+ * without progress. {@link #observe} and {@link #kill} may be called from any thread, even during an operation.
  * External failures are returned as {@link ActionResult.Failed} and never thrown.
  */
 public interface PostgresServer {
@@ -35,10 +35,10 @@ public interface PostgresServer {
      * Specifies which database system belongs to the cluster. Any other data in the data directory is left untouched.
      * May be called repeatedly, from any thread.
      */
-    default void belongTo(ClusterState state) {}
+    default void updateClusterState(ClusterState state) {}
 
     /** Returns the operations for eager failover, or empty if this node has no server. */
-    default Optional<DoubtSteps> doubtSteps() {
+    default Optional<SuspicionSteps> suspicionSteps() {
         return Optional.empty();
     }
 
@@ -106,7 +106,7 @@ public interface PostgresServer {
      * unchanged. Client sessions that block replay are terminated, if necessary by restarting the server. This method
      * is idempotent.
      */
-    ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline);
+    ActionResult<WalPosition> stopReceiver(Epoch promised, Duration deadline);
 
     /**
      * Points a running standby at an upstream with a reload, and admits read-only clients. The standby uses this node's
@@ -143,7 +143,7 @@ public interface PostgresServer {
      *
      * <p>Fails on a server that is in recovery or belongs to another epoch. After a failure, an older set, this set, or
      * a mixture of both may be in effect. Any server other than this primary blocks commits, which
-     * {@link #startFenced}, {@link #cutReceiver} and {@link #follow} ensure.
+     * {@link #startFenced}, {@link #stopReceiver} and {@link #follow} ensure.
      *
      * @return a WAL position read after the verification; every commit that was acknowledged under an older set
      *     precedes it
@@ -163,7 +163,7 @@ public interface PostgresServer {
      * Ensures that exactly these standbys have a physical replication slot on this server, and drops Quorate's other
      * physical slots.
      */
-    ActionResult<Void> keepSlots(Set<NodeId> standbys, Duration deadline);
+    ActionResult<Void> reconcileSlots(Set<NodeId> standbys, Duration deadline);
 
     /**
      * Reloads the server configuration, including the user's files. Fails if one of the user's lines is invalid, in
@@ -188,7 +188,7 @@ public interface PostgresServer {
      * Describes, for the operator, the sessions that would block a shutdown because they are in a call that PostgreSQL
      * cannot interrupt, as far as that is visible while the server runs. The list is empty if there are none.
      */
-    ActionResult<List<String>> unendingSessions(Duration deadline);
+    ActionResult<List<String>> uninterruptibleSessions(Duration deadline);
 
     /**
      * Stops the server like {@link #stopFast}, but returns as soon as the shutdown checkpoint is written. The archiver
@@ -220,7 +220,7 @@ public interface PostgresServer {
      * Determines whether the upstream's WAL continues where this standby's ends, and why the standby does not stream.
      * It connects like the WAL receiver and changes nothing. An unreachable upstream is also a valid result.
      */
-    ActionResult<UpstreamAnswer> askUpstream(Upstream upstream, Duration deadline);
+    ActionResult<UpstreamAnswer> queryUpstream(Upstream upstream, Duration deadline);
 
     /**
      * Clones the upstream into a new directory, without starting the server. The previous data directory is renamed
@@ -228,9 +228,9 @@ public interface PostgresServer {
      * fails later leaves the previous data intact, so that it can be started again.
      *
      * @param deadline how long the clone may go without progress
-     * @param begins called when nothing prevents the clone any more, before the server is stopped
+     * @param onStart called when nothing prevents the clone any more, before the server is stopped
      */
-    ActionResult<Void> cloneFrom(Upstream upstream, Duration deadline, Runnable begins);
+    ActionResult<Void> cloneFrom(Upstream upstream, Duration deadline, Runnable onStart);
 
     /** Clones the upstream, without a callback for the start of the clone. */
     default ActionResult<Void> cloneFrom(Upstream upstream, Duration deadline) {
@@ -256,5 +256,5 @@ public interface PostgresServer {
      * Immediately kills every process of this data directory and restores the fence. Returns true if no process is
      * left. Data that does not belong to the cluster is left untouched.
      */
-    boolean endAtOnce(Duration deadline);
+    boolean kill(Duration deadline);
 }

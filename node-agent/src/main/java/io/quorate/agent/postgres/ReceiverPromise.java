@@ -11,12 +11,12 @@ import java.util.Optional;
  *     renewals than this, because no grant can rely on the promise then. Empty if the promise is permanent
  */
 public record ReceiverPromise(Epoch epoch, Optional<Long> renewals) {
-    public static ReceiverPromise forGood(Epoch epoch) {
+    public static ReceiverPromise permanent(Epoch epoch) {
         return new ReceiverPromise(epoch, Optional.empty());
     }
 
-    public static ReceiverPromise inDoubt(Epoch doubted, long renewals) {
-        return new ReceiverPromise(doubted.next(), Optional.of(renewals));
+    public static ReceiverPromise duringSuspicion(Epoch suspected, long renewals) {
+        return new ReceiverPromise(suspected.next(), Optional.of(renewals));
     }
 
     public boolean allows(Upstream upstream) {
@@ -26,7 +26,7 @@ public record ReceiverPromise(Epoch epoch, Optional<Long> renewals) {
     }
 
     /** Returns true if this promise is strictly stronger than the other one. */
-    public boolean isBeyond(ReceiverPromise other) {
+    public boolean isStrongerThan(ReceiverPromise other) {
         int byEpoch = epoch.compareTo(other.epoch);
         return byEpoch > 0 || (byEpoch == 0 && renewals.orElse(Long.MAX_VALUE) > other.renewals.orElse(Long.MAX_VALUE));
     }

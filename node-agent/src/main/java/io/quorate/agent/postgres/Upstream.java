@@ -13,15 +13,15 @@ import java.util.Optional;
  * A node to stream from, clone from or rewind against. The host is a name or an address without brackets.
  *
  * @param epoch the epoch in which the node is the primary; a standby includes it in its application name
- * @param takesTls whether its agent has verified that its server accepts TLS. Connections then require TLS and
+ * @param acceptsTls whether its agent has verified that its server accepts TLS. Connections then require TLS and
  *     authenticate the server. Otherwise TLS is only preferred, because the node may have an older agent or no
  *     certificates
  * @param renewals the renewal count of its lease in this node's Raft log; 0 without eager failover. See
  *     {@link ReceiverPromise}
  */
-public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean takesTls, long renewals) {
-    public Upstream(NodeId node, String host, int port, Epoch epoch, boolean takesTls) {
-        this(node, host, port, epoch, takesTls, 0);
+public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean acceptsTls, long renewals) {
+    public Upstream(NodeId node, String host, int port, Epoch epoch, boolean acceptsTls) {
+        this(node, host, port, epoch, acceptsTls, 0);
     }
 
     public Upstream(NodeId node, String host, int port, Epoch epoch) {
@@ -46,13 +46,13 @@ public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean 
                 Integer.parseInt(member.postgresAddress().substring(colon + 1)),
                 primary.epoch(),
                 Optional.ofNullable(others.get(holder))
-                        .flatMap(seen -> seen.status().takesTls())
+                        .flatMap(seen -> seen.status().acceptsTls())
                         .orElse(false),
                 state.settings().eagerFailover() ? state.lease().orElseThrow().renewals() : 0);
     }
 
     /** Returns a copy that specifies whether the upstream is known to accept TLS. */
-    public Upstream takingTls(boolean isSo) {
-        return new Upstream(node, host, port, epoch, isSo, renewals);
+    public Upstream withTls(boolean isTlsAccepted) {
+        return new Upstream(node, host, port, epoch, isTlsAccepted, renewals);
     }
 }

@@ -16,20 +16,20 @@ import java.util.List;
  * one thread may use an instance.
  */
 final class LateSync {
-    private static final Duration IN_FORCE = Duration.ofSeconds(2);
-    private static final Duration LONGEST = Duration.ofMinutes(10);
+    private static final Duration RELOAD_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration SYNC_TIMEOUT = Duration.ofMinutes(10);
     private static final int POLL_MILLIS = 20;
 
-    private final ServerContext on;
+    private final ServerContext context;
     private boolean isDue;
     private boolean isCheckpointDue;
 
-    LateSync(ServerContext on) {
-        this.on = on;
+    LateSync(ServerContext context) {
+        this.context = context;
     }
 
     /** Records whether fsync or full_page_writes is off. Must be called before the settings are repaired. */
-    void look(ServerSession session) throws SQLException {
+    void check(ServerSession session) throws SQLException {
         isDue |= !isOn("fsync", session);
         isCheckpointDue |= !isOn("full_page_writes", session);
     }
@@ -42,7 +42,7 @@ final class LateSync {
         if (!isDue && !isCheckpointDue) {
             return;
         }
-        Deadline limit = Deadline.in(IN_FORCE);
+        Deadline limit = Deadline.in(RELOAD_TIMEOUT);
         while (!(isOn("fsync", session) && isOn("full_page_writes", session))) {
             if (limit.hasPassed()) {
                 return;
@@ -61,11 +61,11 @@ final class LateSync {
 
     private void sync() throws IOException, InterruptedException {
         try {
-            String unused = on.programs()
+            String unused = context.programs()
                     .output(
                             "initdb",
-                            List.of("--sync-only", "-D", on.files().data().toString()),
-                            Deadline.afterIdleProgram(LONGEST));
+                            List.of("--sync-only", "-D", context.files().data().toString()),
+                            Deadline.afterIdleProgram(SYNC_TIMEOUT));
         } catch (OperationFailed e) {
             throw new IOException(
                     "could not sync the data that was written with fsync=off: " + e.getMessage(), e);
@@ -73,8 +73,8 @@ final class LateSync {
     }
 
     private void checkpoint() throws IOException, SQLException, InterruptedException {
-        try (ServerSession session = on.sessions().open(Deadline.in(LONGEST))) {
-            Checkpoints.runImmediate(on, session, Deadline.in(LONGEST));
+        try (ServerSession session = context.sessions().open(Deadline.in(SYNC_TIMEOUT))) {
+            Checkpoints.runImmediate(context, session, Deadline.in(SYNC_TIMEOUT));
         } catch (OperationFailed e) {
             throw new IOException("could not flush what was written with fsync=off: " + e.getMessage(), e);
         }

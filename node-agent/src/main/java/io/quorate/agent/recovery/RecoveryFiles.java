@@ -31,7 +31,7 @@ public final class RecoveryFiles {
      * Returns true if either file may exist, which means that this node is affected by a quorum recovery. The files are
      * not read.
      */
-    public boolean isConcerned() {
+    public boolean isAffected() {
         return !Files.notExists(order) || !Files.notExists(leftBehind);
     }
 
@@ -56,8 +56,8 @@ public final class RecoveryFiles {
      * Stores the recovery order. This is done by a survivor, and by a node that joins the Raft group that the order
      * created.
      */
-    public void writeOrder(RecoveryOrder taken) throws IOException {
-        write(order, taken.text());
+    public void writeOrder(RecoveryOrder accepted) throws IOException {
+        write(order, accepted.text());
     }
 
     /** Returns the number of the latest recovery that has left this node behind, or 0 if there is none. */

@@ -23,11 +23,11 @@ enum HookRole {
      * Returns the role after the given status. An unknown state does not change the role, because a script must not
      * move an IP address merely because an agent restarted.
      */
-    HookRole after(NodeStatus said) {
-        return switch (said.role()) {
+    HookRole after(NodeStatus status) {
+        return switch (status.role()) {
             case STANDBY -> STANDBY;
-            case PRIMARY -> said.takesWrites() ? PRIMARY : withoutWrites();
-            case UNKNOWN -> mayOnlyHang(said) ? this : NONE;
+            case PRIMARY -> status.acceptsWrites() ? PRIMARY : withoutWrites();
+            case UNKNOWN -> mayBeUnresponsive(status) ? this : NONE;
             case WITNESS -> this;
         };
     }
@@ -41,7 +41,7 @@ enum HookRole {
     }
 
     /** Returns true if the primary may merely be unresponsive. Such a primary either resumes or loses the lease. */
-    private boolean mayOnlyHang(NodeStatus said) {
-        return said.state() == NodeState.STOPPED && said.holdsLease() && (this == UNKNOWN || this == PRIMARY);
+    private boolean mayBeUnresponsive(NodeStatus status) {
+        return status.state() == NodeState.STOPPED && status.holdsLease() && (this == UNKNOWN || this == PRIMARY);
     }
 }

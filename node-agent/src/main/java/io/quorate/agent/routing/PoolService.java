@@ -19,11 +19,11 @@ public final class PoolService extends PoolServiceGrpc.PoolServiceImplBase {
         var call = (ServerCallStreamObserver<PrimaryNews>) reply;
         // Without a cancel handler, sending an update to a follower that has disconnected would throw an exception.
         call.setOnCancelHandler(() -> {});
-        Follower follower = pools.join(call);
+        PoolFollower follower = pools.join(call);
         return new StreamObserver<>() {
             @Override
             public void onNext(PoolReport report) {
-                pools.hear(follower, report);
+                pools.receive(follower, report);
             }
 
             @Override

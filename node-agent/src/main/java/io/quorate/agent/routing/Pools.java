@@ -29,18 +29,18 @@ import org.slf4j.LoggerFactory;
 public final class Pools {
     private static final Logger LOG = LoggerFactory.getLogger(Pools.class);
 
-    private static final int MOST_FOLLOWERS = 1000;
-    private static final Duration AGAIN = Duration.ofSeconds(1);
+    private static final int MAX_FOLLOWERS = 1000;
+    private static final Duration RESEND_INTERVAL = Duration.ofSeconds(1);
     /** How long a follower may be silent. It responds to every update, so silence suggests that its host has failed. */
-    private static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
+    private static final Duration MAX_SILENCE = Duration.ofSeconds(5);
 
-    private static final long LOOK_MS = 20;
+    private static final long POLL_MS = 20;
 
     private final Supplier<ClusterState> state;
     private final Supplier<Map<NodeId, SeenStatus>> others;
     private final Journal journal;
     private final LongSupplier nanoTime;
-    private final List<Follower> followers = new ArrayList<>();
+    private final List<PoolFollower> followers = new ArrayList<>();
     private Optional<NodeStatus> own = Optional.empty();
     private PrimaryNews last = PrimaryNews.getDefaultInstance();
     private long lastAt;
@@ -66,14 +66,14 @@ public final class Pools {
     }
 
     /** Accepts this node's status from the control loop, in every iteration. Never blocks. */
-    public synchronized void see(NodeStatus status) {
+    public synchronized void update(NodeStatus status) {
         own = Optional.of(status);
         // A switchover may be cancelled after the server has stopped. Only a status from after the operation is certain
         // to reflect that.
         if (pauseFor != 0 && !isPending(pauseFor) && status.operation().isEmpty()) {
             pauseFor = 0;
         }
-        tell();
+        broadcast();
     }
 
     /**
@@ -113,41 +113,41 @@ public final class Pools {
      */
     private synchronized String askToPause(long switchover) {
         pauseFor = switchover;
-        tell();
+        broadcast();
         List<String> names = names();
         return names.isEmpty() ? "" : (names.size() == 1 ? "pool of " : "pools of ") + String.join(", ", names);
     }
 
     /** Returns the names of the connected followers, for messages. */
     synchronized List<String> names() {
-        return followers.stream().map(Follower::name).distinct().toList();
+        return followers.stream().map(PoolFollower::name).distinct().toList();
     }
 
     private synchronized List<String> awaitAnswers(long switchover, long start) throws InterruptedException {
-        while (!isClosed && goesOn(switchover) && isAnybodyAwaited(switchover, start)) {
-            wait(LOOK_MS);
+        while (!isClosed && isInProgress(switchover) && isAnyFollowerPending(switchover, start)) {
+            wait(POLL_MS);
         }
         if (isClosed) {
             throw new InterruptedException("the agent is shutting down");
         }
-        if (!goesOn(switchover)) {
+        if (!isInProgress(switchover)) {
             // The wait ended early, so no pool is reported as late.
             return List.of();
         }
         return followers.stream()
                 .flatMap(follower -> follower
-                        .trouble(switchover)
+                        .problem(switchover)
                         .map(why -> "stopped waiting for the connection pool of " + follower.name() + ": " + why)
                         .stream())
                 .distinct()
                 .toList();
     }
 
-    private boolean goesOn(long switchover) {
-        return isPending(switchover) && own.filter(NodeStatus::takesWrites).isPresent();
+    private boolean isInProgress(long switchover) {
+        return isPending(switchover) && own.filter(NodeStatus::acceptsWrites).isPresent();
     }
 
-    private boolean isAnybodyAwaited(long switchover, long start) {
+    private boolean isAnyFollowerPending(long switchover, long start) {
         Duration waited = Duration.ofNanos(nanoTime.getAsLong() - start);
         return followers.stream()
                 .anyMatch(follower -> !follower.hasAnswered(switchover) && waited.compareTo(follower.drain()) < 0);
@@ -165,47 +165,47 @@ public final class Pools {
                 .isPresent();
     }
 
-    synchronized Follower join(ServerCallStreamObserver<PrimaryNews> call) {
-        Follower follower = new Follower(call, nanoTime.getAsLong());
-        if (followers.size() < MOST_FOLLOWERS) {
+    synchronized PoolFollower join(ServerCallStreamObserver<PrimaryNews> call) {
+        PoolFollower follower = new PoolFollower(call, nanoTime.getAsLong());
+        if (followers.size() < MAX_FOLLOWERS) {
             followers.add(follower);
         } else {
-            follower.end(Status.RESOURCE_EXHAUSTED.withDescription(
-                    "too many pool followers: this agent accepts at most " + MOST_FOLLOWERS));
+            follower.close(Status.RESOURCE_EXHAUSTED.withDescription(
+                    "too many pool followers: this agent accepts at most " + MAX_FOLLOWERS));
         }
         return follower;
     }
 
-    synchronized void hear(Follower follower, PoolReport report) {
-        follower.hear(report, nanoTime.getAsLong());
+    synchronized void receive(PoolFollower follower, PoolReport report) {
+        follower.receive(report, nanoTime.getAsLong());
         notifyAll();
     }
 
     /** Removes a follower, and returns true if its call was still open. */
-    synchronized boolean leave(Follower follower) {
+    synchronized boolean leave(PoolFollower follower) {
         notifyAll();
         return followers.remove(follower);
     }
 
-    private void tell() {
+    private void broadcast() {
         if (followers.isEmpty() || own.isEmpty()) {
             return;
         }
         long now = nanoTime.getAsLong();
-        PrimaryNews news = News.of(own.get(), others.get(), state.get(), pauseFor).toBuilder()
+        PrimaryNews next = PrimaryUpdates.of(own.get(), others.get(), state.get(), pauseFor).toBuilder()
                 .setSequence(last.getSequence())
                 .build();
-        if (!news.equals(last) || now - lastAt >= AGAIN.toNanos()) {
-            last = news.toBuilder().setSequence(last.getSequence() + 1).build();
+        if (!next.equals(last) || now - lastAt >= RESEND_INTERVAL.toNanos()) {
+            last = next.toBuilder().setSequence(last.getSequence() + 1).build();
             lastAt = now;
         }
-        for (Follower follower : List.copyOf(followers)) {
-            if (follower.silence(now).compareTo(LONGEST_SILENCE) > 0) {
+        for (PoolFollower follower : List.copyOf(followers)) {
+            if (follower.silence(now).compareTo(MAX_SILENCE) > 0) {
                 followers.remove(follower);
-                follower.end(Status.UNAVAILABLE.withDescription(
-                        "the agent has received no message from this pool follower for " + LONGEST_SILENCE.toSeconds() + " s"));
+                follower.close(Status.UNAVAILABLE.withDescription(
+                        "the agent has received no message from this pool follower for " + MAX_SILENCE.toSeconds() + " s"));
             } else {
-                follower.tell(last);
+                follower.send(last);
             }
         }
     }

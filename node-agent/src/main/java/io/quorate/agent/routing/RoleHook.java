@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
 public final class RoleHook implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RoleHook.class);
 
-    private static final Duration LONGEST_END = Duration.ofMillis(500);
-    private static final int LAST_WORDS = 300;
+    private static final Duration STOP_TIMEOUT = Duration.ofMillis(500);
+    private static final int OUTPUT_TAIL_LENGTH = 300;
 
     private final Path program;
     private final Duration timeout;
@@ -38,8 +38,8 @@ public final class RoleHook implements AutoCloseable {
     private final NodeId node;
     private final Journal journal;
     private final Thread thread = DaemonThreads.create("role-hook", this::work);
-    private Standing wanted = new Standing(HookRole.UNKNOWN, Epoch.NONE);
-    private Standing told = wanted;
+    private RoleState wanted = new RoleState(HookRole.UNKNOWN, Epoch.NONE);
+    private RoleState reported = wanted;
     private boolean isStopped;
 
     private RoleHook(Path program, Duration timeout, String cluster, NodeId node, Journal journal) {
@@ -63,11 +63,11 @@ public final class RoleHook implements AutoCloseable {
     }
 
     /** Accepts the latest status of this node from the control loop. Never blocks. */
-    public synchronized void see(NodeStatus status, Epoch epoch) {
+    public synchronized void update(NodeStatus status, Epoch epoch) {
         HookRole role = wanted.role().after(status);
-        boolean isPrimaryAnew = status.takesWrites() && !epoch.equals(wanted.epoch());
-        if (!isStopped && (role != wanted.role() || isPrimaryAnew)) {
-            wanted = new Standing(role, epoch);
+        boolean isPrimaryInNewEpoch = status.acceptsWrites() && !epoch.equals(wanted.epoch());
+        if (!isStopped && (role != wanted.role() || isPrimaryInNewEpoch)) {
+            wanted = new RoleState(role, epoch);
             notifyAll();
         }
     }
@@ -78,10 +78,10 @@ public final class RoleHook implements AutoCloseable {
      */
     public synchronized void awaitLastCall(Epoch epoch, Duration limit) throws InterruptedException {
         isStopped = true;
-        wanted = new Standing(HookRole.NONE, epoch);
+        wanted = new RoleState(HookRole.NONE, epoch);
         notifyAll();
         long end = System.nanoTime() + limit.toNanos();
-        while (wanted.isNewsAfter(told) && end - System.nanoTime() > 0) {
+        while (wanted.requiresCallAfter(reported) && end - System.nanoTime() > 0) {
             TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
         }
     }
@@ -99,14 +99,14 @@ public final class RoleHook implements AutoCloseable {
     }
 
     private synchronized Change awaitChange() throws InterruptedException {
-        while (!wanted.isNewsAfter(told)) {
+        while (!wanted.requiresCallAfter(reported)) {
             wait();
         }
-        return new Change(told.role(), wanted);
+        return new Change(reported.role(), wanted);
     }
 
     private synchronized void done(Change change) {
-        told = change.now();
+        reported = change.now();
         notifyAll();
     }
 
@@ -145,10 +145,10 @@ public final class RoleHook implements AutoCloseable {
                     .toList();
             ProgramRun run = new Programs().run(unprivileged, Map.of(), timeout);
             String output = run.output().strip().replaceAll("\\p{Cntrl}+", " ");
-            String lastWords = output.substring(Math.max(0, output.length() - LAST_WORDS));
+            String outputTail = output.substring(Math.max(0, output.length() - OUTPUT_TAIL_LENGTH));
             return run.isSuccess()
                     ? Optional.empty()
-                    : Optional.of(new ProgramRun(run.exitCode(), lastWords, run.isTimedOut(), true).summary());
+                    : Optional.of(new ProgramRun(run.exitCode(), outputTail, run.isTimedOut(), true).summary());
         } catch (IOException | UncheckedIOException e) {
             return Optional.of("could not be started: " + e.getMessage());
         }
@@ -159,21 +159,21 @@ public final class RoleHook implements AutoCloseable {
     public void close() {
         thread.interrupt();
         try {
-            thread.join(LONGEST_END.toMillis());
+            thread.join(STOP_TIMEOUT.toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private record Standing(HookRole role, Epoch epoch) {
+    private record RoleState(HookRole role, Epoch epoch) {
         /**
          * Returns true if the program must be called for this state. A new epoch of the same primary counts, because
          * another node may have held the IP address in between.
          */
-        boolean isNewsAfter(Standing before) {
+        boolean requiresCallAfter(RoleState before) {
             return role != before.role || (role == HookRole.PRIMARY && !epoch.equals(before.epoch));
         }
     }
 
-    private record Change(HookRole before, Standing now) {}
+    private record Change(HookRole before, RoleState now) {}
 }

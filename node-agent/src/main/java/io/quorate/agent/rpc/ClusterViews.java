@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
 /** Provides views of the cluster as this node knows it. This class is thread-safe. */
 public final class ClusterViews {
     private static final int MISSED_REPORTS = 3;
-    private static final Duration LEAST_REACHABLE_WITHIN = Duration.ofSeconds(2);
+    private static final Duration MIN_REACHABLE_WITHIN = Duration.ofSeconds(2);
 
     private final NodeId self;
     private final ClusterLog log;
@@ -30,7 +30,7 @@ public final class ClusterViews {
         this.board = board;
         this.nanoTime = nanoTime;
         Duration missed = statusInterval.multipliedBy(MISSED_REPORTS);
-        this.reachableWithin = missed.compareTo(LEAST_REACHABLE_WITHIN) > 0 ? missed : LEAST_REACHABLE_WITHIN;
+        this.reachableWithin = missed.compareTo(MIN_REACHABLE_WITHIN) > 0 ? missed : MIN_REACHABLE_WITHIN;
         log.subscribe(this::notePending);
         notePending(log.applied());
     }
@@ -39,7 +39,7 @@ public final class ClusterViews {
         return new ClusterView(log.applied().state(), board.all(), reachableWithin);
     }
 
-    public AnswerSource vantage(boolean isConfirmed) {
+    public AnswerSource answerSource(boolean isConfirmed) {
         Optional<Duration> pendingFor =
                 pending.map(seen -> Duration.ofNanos(Math.max(0, nanoTime.getAsLong() - seen.since)));
         Leadership seen = log.leadership();

@@ -51,7 +51,7 @@ public final class OperatorCommands {
     public void requireCoordinator() {
         Leadership leadership = log.leadership();
         if (!leadership.isSelfReady()) {
-            throw Refusals.elsewhere(leadership.leader(), log.applied().state());
+            throw Refusals.notCoordinator(leadership.leader(), log.applied().state());
         }
     }
 
@@ -77,7 +77,7 @@ public final class OperatorCommands {
     public CompletableFuture<Void> requireConfirmed() {
         return log.propose(new ClusterCommand.Observe(), CONFIRMATION_DEADLINE).thenAccept(outcome -> {
             if (outcome instanceof ProposalOutcome.NotLeader notLeader) {
-                throw Refusals.elsewhere(notLeader.leader(), log.applied().state());
+                throw Refusals.notCoordinator(notLeader.leader(), log.applied().state());
             }
             if (!outcome.isApplied()) {
                 throw Refusals.unknown("a majority of the voters did not confirm that this node is still the coordinator");
@@ -93,49 +93,49 @@ public final class OperatorCommands {
     public <T> CompletableFuture<T> apply(ClusterCommand command, Function<ClusterState, T> reply) {
         requireCoordinator();
         return log.propose(command, DEADLINE)
-                .whenComplete((outcome, unused) -> note(command, outcome))
+                .whenComplete((outcome, unused) -> recordEvent(command, outcome))
                 .thenApply(outcome ->
-                        outcome.<Supplier<T>>accept(new Reading<>(reply)).get());
+                        outcome.<Supplier<T>>accept(new OutcomeToReply<>(reply)).get());
     }
 
-    private void note(ClusterCommand command, ProposalOutcome outcome) {
+    private void recordEvent(ClusterCommand command, ProposalOutcome outcome) {
         Epoch epoch = log.applied().state().lastEpoch();
         if (!outcome.isApplied()) {
             return;
         }
         if (command instanceof PauseCluster pause) {
             journal.note(
-                    Note.asked(epoch, "paused the cluster: automatic actions, including failover, are disabled", pause.requestedBy()));
+                    Note.requested(epoch, "paused the cluster: automatic actions, including failover, are disabled", pause.requestedBy()));
         } else if (command instanceof ResumeCluster resume) {
-            journal.note(Note.asked(epoch, "resumed the cluster", resume.requestedBy()));
+            journal.note(Note.requested(epoch, "resumed the cluster", resume.requestedBy()));
         } else if (command instanceof BeginSwitchover begin) {
             String what = "started " + Wording.word(begin.kind()) + " " + begin.id() + " to " + begin.to();
-            journal.note(Note.asked(epoch, what, begin.requestedBy()));
+            journal.note(Note.requested(epoch, what, begin.requestedBy()));
         } else if (command instanceof AddMember add) {
             String instead = add.inPlaceOf().map(node -> " in place of " + node).orElse("");
-            journal.note(Note.asked(epoch, "added member " + add.member().id() + instead, add.requestedBy()));
+            journal.note(Note.requested(epoch, "added member " + add.member().id() + instead, add.requestedBy()));
         } else if (command instanceof RemoveMember remove) {
-            journal.note(Note.asked(epoch, "removed member " + remove.node(), remove.requestedBy()));
+            journal.note(Note.requested(epoch, "removed member " + remove.node(), remove.requestedBy()));
         } else if (command instanceof ChangeMember change) {
-            journal.note(Note.asked(epoch, change.change().words(), change.requestedBy()));
+            journal.note(Note.requested(epoch, change.change().describe(), change.requestedBy()));
         } else if (command instanceof ChangeSettings change) {
             String what = "changed the cluster-wide PostgreSQL settings to version " + change.version().number();
-            journal.note(Note.asked(epoch, what, change.version().requestedBy()));
+            journal.note(Note.requested(epoch, what, change.version().requestedBy()));
         } else if (command instanceof ReleaseCluster release) {
             String what = "started detaching the cluster: the data on " + release.holder() + " will no longer be managed by Quorate";
-            journal.note(Note.asked(epoch, what, release.requestedBy()));
+            journal.note(Note.requested(epoch, what, release.requestedBy()));
         } else if (command instanceof CancelClusterRelease cancel) {
-            journal.note(Note.asked(epoch, "cancelled the detach: the cluster continues under Quorate", cancel.requestedBy()));
+            journal.note(Note.requested(epoch, "cancelled the detach: the cluster continues under Quorate", cancel.requestedBy()));
         }
     }
 
     /** Records an event for an operation that an operator requested from this node. */
-    public void noteOrder(String what, String requestedBy) {
-        journal.note(Note.asked(log.applied().state().lastEpoch(), what, requestedBy));
+    public void recordRequest(String what, String requestedBy) {
+        journal.note(Note.requested(log.applied().state().lastEpoch(), what, requestedBy));
     }
 
     /** Records an event for an operator's request that was rejected. */
-    public void noteRefusal(OperatorRule rule, List<String> reasons, String requestedBy) {
+    public void recordRejection(OperatorRule rule, List<String> reasons, String requestedBy) {
         journal.note(Note.refused(log.applied().state().lastEpoch(), rule, reasons, requestedBy));
     }
 
@@ -143,7 +143,7 @@ public final class OperatorCommands {
      * Runs an operator's request, and records an event if the request is rejected, either immediately or by the Raft
      * log.
      */
-    public <T> CompletableFuture<T> judge(OperatorRule rule, String requestedBy, Supplier<CompletableFuture<T>> request) {
+    public <T> CompletableFuture<T> runAndRecordRejection(OperatorRule rule, String requestedBy, Supplier<CompletableFuture<T>> request) {
         CompletableFuture<T> answer;
         try {
             answer = request.get();
@@ -151,13 +151,13 @@ public final class OperatorCommands {
             answer = CompletableFuture.failedFuture(refused);
         }
         return answer.whenComplete((value, failure) ->
-                Refusals.reason(failure).ifPresent(reason -> noteRefusal(rule, List.of(reason), requestedBy)));
+                Refusals.reason(failure).ifPresent(reason -> recordRejection(rule, List.of(reason), requestedBy)));
     }
 
-    private final class Reading<T> implements ProposalOutcome.Handler<Supplier<T>> {
+    private final class OutcomeToReply<T> implements ProposalOutcome.Handler<Supplier<T>> {
         private final Function<ClusterState, T> reply;
 
-        Reading(Function<ClusterState, T> reply) {
+        OutcomeToReply(Function<ClusterState, T> reply) {
             this.reply = reply;
         }
 
@@ -173,7 +173,7 @@ public final class OperatorCommands {
 
         @Override
         public Supplier<T> notLeader(ProposalOutcome.NotLeader outcome) {
-            throw Refusals.elsewhere(outcome.leader(), log.applied().state());
+            throw Refusals.notCoordinator(outcome.leader(), log.applied().state());
         }
 
         @Override

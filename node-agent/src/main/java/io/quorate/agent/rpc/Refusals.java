@@ -58,7 +58,7 @@ public final class Refusals {
     }
 
     /** Returns the error that redirects the caller to the coordinator. The command was not submitted. */
-    public static StatusRuntimeException elsewhere(Optional<NodeId> coordinator, ClusterState state) {
+    public static StatusRuntimeException notCoordinator(Optional<NodeId> coordinator, ClusterState state) {
         Metadata trailers = new Metadata();
         String hint = coordinator
                 .flatMap(node -> Optional.ofNullable(state.members().get(node)))

@@ -86,7 +86,7 @@ public final class RequestChecks {
     }
 
     private static String known(ClusterState state) {
-        return state.isFounded()
+        return state.isBootstrapped()
                 ? "the nodes are " + Wording.list(state.members().keySet())
                 : "the cluster has not been created yet";
     }

@@ -14,7 +14,7 @@ public record UpgradeStream(ServerCallStreamObserver<UpgradeProgress> observer) 
         observer.setOnCancelHandler(() -> {});
     }
 
-    public synchronized void tell(String phase) {
+    public synchronized void sendPhase(String phase) {
         if (!observer.isCancelled()) {
             observer.onNext(UpgradeProgress.newBuilder().setPhase(phase).build());
         }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The operating system releases the lock when the process exits, for whatever reason.
  */
 public final class AgentLock implements AutoCloseable {
-    private static final long LOOK_MILLIS = 50;
+    private static final long POLL_MILLIS = 50;
 
     private final FileChannel file;
 
@@ -29,7 +29,7 @@ public final class AgentLock implements AutoCloseable {
      * Acquires the lock, or returns empty if another process holds it. The process that holds the lock must not call
      * this. Creates the state directory if it is missing.
      */
-    public static Optional<AgentLock> tryTake(Path stateDirectory) throws IOException {
+    public static Optional<AgentLock> tryAcquire(Path stateDirectory) throws IOException {
         DurableFiles.ofAgent().makeDirectory(stateDirectory);
         FileChannel file = FileChannel.open(path(stateDirectory), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         return held(file, file.tryLock());
@@ -57,23 +57,23 @@ public final class AgentLock implements AutoCloseable {
      * Acquires a shared lock, which also keeps agents from starting but needs no write access, because the disk may
      * have become read-only. Returns empty while an agent or another exclusive holder is running.
      */
-    public static Optional<AgentLock> keepOut(Path stateDirectory) throws IOException {
+    public static Optional<AgentLock> tryAcquireShared(Path stateDirectory) throws IOException {
         Path path = path(stateDirectory);
         if (Files.notExists(path)) {
-            return tryTake(stateDirectory);
+            return tryAcquire(stateDirectory);
         }
         FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
         return held(file, file.tryLock(0, Long.MAX_VALUE, true));
     }
 
-    /** Retries {@link #tryTake} until the other process exits. Returns empty if the timeout expires first. */
-    public static Optional<AgentLock> take(Path stateDirectory, Duration patience)
+    /** Retries {@link #tryAcquire} until the other process exits. Returns empty if the timeout expires first. */
+    public static Optional<AgentLock> acquire(Path stateDirectory, Duration timeout)
             throws IOException, InterruptedException {
         long start = System.nanoTime();
-        Optional<AgentLock> taken = tryTake(stateDirectory);
-        while (taken.isEmpty() && System.nanoTime() - start < patience.toNanos()) {
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-            taken = tryTake(stateDirectory);
+        Optional<AgentLock> taken = tryAcquire(stateDirectory);
+        while (taken.isEmpty() && System.nanoTime() - start < timeout.toNanos()) {
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+            taken = tryAcquire(stateDirectory);
         }
         return taken;
     }

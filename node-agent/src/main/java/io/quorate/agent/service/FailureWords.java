@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * query, is appended as a one-line reason. The stack trace is printed for bugs, and at the DEBUG and TRACE log levels.
  */
 public final class FailureWords extends ThrowableProxyConverter {
-    private static final Set<Level> MORE = Set.of(Level.DEBUG, Level.TRACE);
+    private static final Set<Level> VERBOSE_LEVELS = Set.of(Level.DEBUG, Level.TRACE);
 
-    private final boolean isMoreWanted;
+    private final boolean isVerbose;
 
     /** Creates the converter that {@code logback.xml} uses. */
     public FailureWords() {
@@ -31,7 +31,7 @@ public final class FailureWords extends ThrowableProxyConverter {
      * @param level the log level of Quorate's own loggers
      */
     FailureWords(@Nullable String level) {
-        isMoreWanted = MORE.contains(Level.toLevel(level, Level.INFO));
+        isVerbose = VERBOSE_LEVELS.contains(Level.toLevel(level, Level.INFO));
     }
 
     @Override
@@ -40,9 +40,9 @@ public final class FailureWords extends ThrowableProxyConverter {
         if (failure == null) {
             return "";
         }
-        return isMoreWanted || isBug(failure)
+        return isVerbose || isBug(failure)
                 ? "\n" + super.convert(event).stripTrailing()
-                : " reason=\"" + words(failure) + "\"";
+                : " reason=\"" + summary(failure) + "\"";
     }
 
     /**
@@ -62,14 +62,14 @@ public final class FailureWords extends ThrowableProxyConverter {
      * Joins the messages of the exception and its causes. Duplicates are skipped, because many exceptions repeat the
      * message of their cause.
      */
-    private static String words(IThrowableProxy failure) {
-        StringBuilder words = new StringBuilder();
+    private static String summary(IThrowableProxy failure) {
+        StringBuilder summary = new StringBuilder();
         for (IThrowableProxy each = failure; each != null; each = each.getCause()) {
             String next = each.getMessage() == null ? each.getClassName() : each.getMessage();
-            if (words.indexOf(next) < 0) {
-                words.append(words.length() == 0 ? "" : ": ").append(next);
+            if (summary.indexOf(next) < 0) {
+                summary.append(summary.length() == 0 ? "" : ": ").append(next);
             }
         }
-        return words.toString().replace("\n", " ");
+        return summary.toString().replace("\n", " ");
     }
 }

@@ -15,7 +15,7 @@ import java.util.Map;
 public final class JournalPriority extends ClassicConverter {
     private static final String VARIABLE = "JOURNAL_STREAM";
 
-    private final boolean isRead;
+    private final boolean isJournal;
 
     /** Creates the converter that {@code logback.xml} uses. */
     public JournalPriority() {
@@ -30,7 +30,7 @@ public final class JournalPriority extends ClassicConverter {
      */
     JournalPriority(Map<String, String> environment, Path stream) {
         String journal = environment.getOrDefault(VARIABLE, "");
-        isRead = !journal.isEmpty()
+        isJournal = !journal.isEmpty()
                 && target(stream).equals("socket:[" + journal.substring(journal.indexOf(':') + 1) + "]");
     }
 
@@ -45,7 +45,7 @@ public final class JournalPriority extends ClassicConverter {
 
     @Override
     public String convert(ILoggingEvent event) {
-        return isRead ? "<" + priority(event.getLevel()) + ">" : "";
+        return isJournal ? "<" + priority(event.getLevel()) + ">" : "";
     }
 
     private static int priority(Level level) {

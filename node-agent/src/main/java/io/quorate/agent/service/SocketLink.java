@@ -18,12 +18,12 @@ import org.slf4j.LoggerFactory;
 public final class SocketLink implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SocketLink.class);
     private static final String VARIABLE = "QUORATE_AGENT_SOCKET_LINK_DIRECTORY";
-    private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(2);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
     private final Path socket;
     private final Path link;
-    private final Thread thread = DaemonThreads.create("socket-link", this::keep);
-    private boolean isFailureTold;
+    private final Thread thread = DaemonThreads.create("socket-link", this::maintain);
+    private boolean isFailureLogged;
 
     SocketLink(Path socket, Path directory) {
         this.socket = socket;
@@ -44,18 +44,18 @@ public final class SocketLink implements AutoCloseable {
     /**
      * Checks the link periodically, because a server that is to be adopted occupies the name until its owner stops it.
      */
-    private void keep() {
+    private void maintain() {
         try {
             while (true) {
-                look();
-                Thread.sleep(BETWEEN_LOOKS.toMillis());
+                ensureLink();
+                Thread.sleep(CHECK_INTERVAL.toMillis());
             }
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         }
     }
 
-    void look() {
+    void ensureLink() {
         if (Files.exists(link) || !Files.exists(socket)) {
             return;
         }
@@ -66,8 +66,8 @@ public final class SocketLink implements AutoCloseable {
             }
             Files.createSymbolicLink(link, socket);
         } catch (IOException e) {
-            if (!isFailureTold) {
-                isFailureTold = true;
+            if (!isFailureLogged) {
+                isFailureLogged = true;
                 LOG.atInfo().log("could not create symbolic link {} ({}): run psql with -h {}", link, e.toString(), socket.getParent());
             }
         }

@@ -25,19 +25,19 @@ public final class StopWait {
      * @throws TimeoutException when the operator's time limit has passed, or no progress was reported for too long
      */
     public static void await(
-            Future<?> stopped, StopOrder order, Supplier<Optional<String>> progress, ServiceNotices notices)
+            Future<?> stopped, NodeStopRequest order, Supplier<Optional<String>> progress, SystemdNotifier notices)
             throws InterruptedException, ExecutionException, TimeoutException {
-        Duration patience = order.limit().time().plus(OTHER_STEPS);
-        long end = System.nanoTime() + patience.toNanos();
+        Duration timeout = order.limit().time().plus(OTHER_STEPS);
+        long end = System.nanoTime() + timeout.toNanos();
         Optional<String> reported = Optional.empty();
         while (!hasCompleted(stopped, Math.min(BETWEEN_REPORTS.toNanos(), end - System.nanoTime()))) {
             Optional<String> current = progress.get();
             if (current.isPresent() && !current.equals(reported)) {
                 reported = current;
-                order.tell(current.get());
+                order.report(current.get());
                 if (!order.limit().isFixed()) {
-                    end = System.nanoTime() + patience.toNanos();
-                    notices.stopping(patience.plus(SYSTEMD_RESERVE));
+                    end = System.nanoTime() + timeout.toNanos();
+                    notices.stopping(timeout.plus(SYSTEMD_RESERVE));
                 }
             }
             if (System.nanoTime() - end >= 0) {

@@ -16,11 +16,11 @@ import java.util.Optional;
  * may write.
  */
 final class TimedLines implements AutoCloseable {
-    private static final int LONGEST = 8192;
+    private static final int MAX_LINE_LENGTH = 8192;
 
     private final SocketChannel channel;
     private final Selector selector;
-    private final ByteBuffer received = ByteBuffer.allocate(LONGEST).flip();
+    private final ByteBuffer received = ByteBuffer.allocate(MAX_LINE_LENGTH).flip();
 
     /** Takes ownership of the channel, which is closed with this object or if the constructor fails. */
     TimedLines(SocketChannel channel) throws IOException {
@@ -43,19 +43,19 @@ final class TimedLines implements AutoCloseable {
     Optional<String> next(Duration limit) throws IOException {
         long start = System.nanoTime();
         ByteArrayOutputStream line = new ByteArrayOutputStream();
-        while (line.size() < LONGEST) {
+        while (line.size() < MAX_LINE_LENGTH) {
             while (received.hasRemaining()) {
-                byte letter = received.get();
-                if (letter == '\n') {
+                byte character = received.get();
+                if (character == '\n') {
                     return Optional.of(line.toString(StandardCharsets.UTF_8));
                 }
-                line.write(letter);
+                line.write(character);
             }
             if (!receive(limit.toMillis() - (System.nanoTime() - start) / 1_000_000)) {
                 return Optional.empty();
             }
         }
-        throw new IOException("a line is longer than " + LONGEST + " bytes");
+        throw new IOException("a line is longer than " + MAX_LINE_LENGTH + " bytes");
     }
 
     /** Reads more data into the buffer, and returns false at the end of the stream. */

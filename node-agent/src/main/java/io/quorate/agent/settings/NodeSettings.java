@@ -10,13 +10,13 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsInstallation;
 import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.config.SettingsText;
-import io.quorate.agent.postgres.config.SettingsTrial;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.config.SettingsValidation;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.lifecycle.LogicalSlotsPresent;
-import io.quorate.agent.postgres.lifecycle.StarvedReplay;
+import io.quorate.agent.postgres.lifecycle.PausedRecovery;
 import io.quorate.agent.postgres.monitor.PendingRestarts;
 import io.quorate.agent.postgres.repair.PreloadedLibraries;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -41,28 +41,28 @@ import java.util.function.BooleanSupplier;
  */
 public final class NodeSettings {
     private static final Duration POLL = Duration.ofMillis(20);
-    private static final Duration ENTRANCE = Duration.ofSeconds(1);
+    private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(1);
     /** The number of login attempts. A server under load may be slow once without its settings being at fault. */
-    private static final int ENTRANCES = 3;
+    private static final int LOGIN_ATTEMPTS = 3;
 
     private static final String TOPIC = "settings";
 
-    private final ServerContext on;
-    private final BooleanSupplier areDataOthers;
+    private final ServerContext context;
+    private final BooleanSupplier isDataForeign;
     private final PermanentSlots slots;
     private final SettingsInstallation files;
 
     /**
      * Creates the component for this node's server.
      *
-     * @param areDataOthers returns true if the data directory holds data that does not belong to the cluster and must
+     * @param isDataForeign returns true if the data directory holds data that does not belong to the cluster and must
      *     not be changed
      */
-    public NodeSettings(ServerContext on, BooleanSupplier areDataOthers) {
-        this.on = on;
-        this.areDataOthers = areDataOthers;
-        this.slots = new PermanentSlots(on);
-        this.files = new SettingsInstallation(on, areDataOthers);
+    public NodeSettings(ServerContext context, BooleanSupplier isDataForeign) {
+        this.context = context;
+        this.isDataForeign = isDataForeign;
+        this.slots = new PermanentSlots(context);
+        this.files = new SettingsInstallation(context, isDataForeign);
     }
 
     /**
@@ -73,31 +73,31 @@ public final class NodeSettings {
      */
     public static List<String> refusals(PostgresSettings settings, int standbys) {
         List<String> refusals = new ArrayList<>(SettingsRules.refusals(settings, standbys));
-        refusals.addAll(BackupPlan.mistakes(settings.parameters()));
-        refusals.addAll(DumpPlan.mistakes(settings.parameters()));
+        refusals.addAll(BackupPlan.errors(settings.parameters()));
+        refusals.addAll(DumpPlan.errors(settings.parameters()));
         return refusals;
     }
 
-    /** Reconciles the replication slots that survive a failover. See {@link PermanentSlots#keep}. */
-    public List<String> keepSlots(SettingsVersion version, Optional<Upstream> primary, Duration limit)
+    /** Reconciles the replication slots that survive a failover. See {@link PermanentSlots#reconcile}. */
+    public List<String> reconcileSlots(SettingsVersion version, Optional<Upstream> primary, Duration limit)
             throws IOException {
-        return slots.keep(version, primary, limit);
+        return slots.reconcile(version, primary, limit);
     }
 
     /**
      * Returns the parameters for which a standby's replay is paused, because the primary has higher values. See
-     * {@link StarvedReplay#lacking}.
+     * {@link PausedRecovery#lacking}.
      */
     public Map<String, String> lackingForReplay(Duration limit) throws IOException, InterruptedException {
-        return new StarvedReplay(on).lacking(limit);
+        return new PausedRecovery(context).lacking(limit);
     }
 
     /**
      * Shuts down a standby whose replay is paused, so that it is restarted with sufficient values. See
-     * {@link StarvedReplay#end}.
+     * {@link PausedRecovery#shutDownServer}.
      */
-    public void endStarvedReplay(Map<String, String> lacking, Duration limit) {
-        new StarvedReplay(on).end(lacking, limit);
+    public void shutDownPausedStandby(Map<String, String> lacking, Duration limit) {
+        new PausedRecovery(context).shutDownServer(lacking, limit);
     }
 
     /** Returns the settings version in this node's files, or 0 if none has been installed. */
@@ -106,13 +106,13 @@ public final class NodeSettings {
     }
 
     /** Returns true if the session has the settings that are in this node's files. */
-    private boolean isInForce(ServerSession session) throws IOException, SQLException {
+    private boolean isInEffect(ServerSession session) throws IOException, SQLException {
         String digest = session.rows("SELECT current_setting('" + SettingsText.DIGEST + "', true)")
                 .get(0)
                 .get(0)
                 .orElse("");
         return AppliedSettings.inForce(session) == version()
-                && digest.equals(SettingsText.digestIn(on.shared().current()));
+                && digest.equals(SettingsText.digestIn(context.shared().current()));
     }
 
     /**
@@ -125,31 +125,31 @@ public final class NodeSettings {
     public List<String> problems(PostgresSettings settings, Duration limit) throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(limit);
         try {
-            List<String> problems = new ArrayList<>(new SettingsTrial(on).problems(settings, deadline));
+            List<String> problems = new ArrayList<>(new SettingsValidation(context).problems(settings, deadline));
             if (problems.isEmpty() && lacksLogicalWal(settings, deadline)) {
                 problems.add("wal_level=logical is not in effect yet; restart the cluster before adding a logical replication slot");
             }
-            problems.addAll(toldByServer(settings, deadline));
-            problems.addAll(new ServerBackups(on).obstacles(settings, deadline));
+            problems.addAll(problemsFromServer(settings, deadline));
+            problems.addAll(new ServerBackups(context).obstacles(settings, deadline));
             return problems;
         } catch (OperationFailed | SQLException e) {
             throw new IOException(e.getMessage(), e);
         }
     }
 
-    private List<String> toldByServer(PostgresSettings settings, Deadline deadline)
+    private List<String> problemsFromServer(PostgresSettings settings, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        SharedLines lines = new SharedLines(on);
+        ClusterAuthRules lines = new ClusterAuthRules(context);
         boolean haveLinesChanged = !lines.areInstalled(settings);
         List<String> problems = new ArrayList<>();
-        try (ServerSession session = on.sessions().open(deadline)) {
+        try (ServerSession session = context.sessions().open(deadline)) {
             if (haveLinesChanged) {
                 problems.addAll(lines.problems(session, settings));
             }
-            PostgresSettings recorded = on.shared().recorded().settings();
+            PostgresSettings recorded = context.shared().recorded().settings();
             problems.addAll(PreloadedLibraries.problems(session, settings.parameters(), recorded.parameters()));
             problems.addAll(LogicalSlotsPresent.problems(
-                    session, on.programs().controlData(on.files().data(), deadline), settings, recorded));
+                    session, context.programs().controlData(context.files().data(), deadline), settings, recorded));
         } catch (SQLException e) {
             if (haveLinesChanged) {
                 throw e;
@@ -165,10 +165,10 @@ public final class NodeSettings {
     private boolean lacksLogicalWal(PostgresSettings settings, Deadline deadline)
             throws OperationFailed, InterruptedException {
         return settings.hasLogicalSlots()
-                && !on.shared().recorded().settings().hasLogicalSlots()
-                && Files.exists(on.files().control())
-                && !on.programs()
-                        .controlData(on.files().data(), deadline)
+                && !context.shared().recorded().settings().hasLogicalSlots()
+                && Files.exists(context.files().control())
+                && !context.programs()
+                        .controlData(context.files().data(), deadline)
                         .walLevel()
                         .equals(SettingsRules.LOGICAL);
     }
@@ -184,19 +184,19 @@ public final class NodeSettings {
         List<String> problems = new ArrayList<>();
         try {
             String before = files.install(version, deadline);
-            try (ServerSession session = on.sessions().open(deadline)) {
-                bringInForce(session, version, before, problems, deadline);
+            try (ServerSession session = context.sessions().open(deadline)) {
+                putIntoEffect(session, version, before, problems, deadline);
             } catch (SQLException isDown) {
                 // The server reads the files at its next start.
             }
         } catch (OperationFailed e) {
             throw new IOException(e.getMessage(), e);
         }
-        on.shared()
+        context.shared()
                 .refusal(SettingsText.of(version))
                 .ifPresent(reason -> problems.add("version " + version.number() + " of the cluster-wide settings is not in effect on this node: " + reason + "; correct it with 'clusterctl settings'"));
-        on.userFiles().missingLines(version.settings()).ifPresent(problems::add);
-        on.problems().report(TOPIC, ProblemCode.SETTINGS_NOT_APPLIED, problems);
+        context.userFiles().missingRulesProblem(version.settings()).ifPresent(problems::add);
+        context.problems().report(TOPIC, ProblemCode.SETTINGS_NOT_APPLIED, problems);
     }
 
     /**
@@ -204,30 +204,30 @@ public final class NodeSettings {
      * blocks.
      */
     public void recorded(SettingsVersion version) {
-        on.shared().recorded(version);
+        context.shared().recorded(version);
     }
 
-    private void bringInForce(
+    private void putIntoEffect(
             ServerSession session, SettingsVersion version, String before, List<String> problems, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        boolean haveLinesChanged = new SharedLines(on).install(session, version.settings(), problems);
-        if (haveLinesChanged || !isInForce(session)) {
+        boolean haveLinesChanged = new ClusterAuthRules(context).install(session, version.settings(), problems);
+        if (haveLinesChanged || !isInEffect(session)) {
             reload(session, deadline);
-            takeBackWhatLetsNobodyIn(session, before, deadline);
-            new ServedTls(on).noticeOff(session);
+            rollBackIfLoginsFail(session, before, deadline);
+            new ServedTls(context).recordIfDisabled(session);
         }
         // The data directory may have been moved or replaced while the server was running.
-        if (!areDataOthers.getAsBoolean()
-                && DataDirectoryLook.majorVersion(on.files().data()).isPresent()) {
-            boolean unused = on.writer().writeChanged(on.files().settingsCopy(), SettingsCopy.text(version.settings()));
+        if (!isDataForeign.getAsBoolean()
+                && DataDirectoryProbe.majorVersion(context.files().data()).isPresent()) {
+            boolean unused = context.writer().writeChanged(context.files().settingsCopy(), SettingsCopy.text(version.settings()));
         }
-        new PendingRestarts(on.programs(), on.files()).tell(session, on.problems(), deadline);
+        new PendingRestarts(context.programs(), context.files()).report(session, context.problems(), deadline);
     }
 
     private void reload(ServerSession session, Deadline deadline)
             throws IOException, SQLException, InterruptedException {
         session.execute("SELECT pg_reload_conf()");
-        while (!isInForce(session) && !deadline.hasPassed()) {
+        while (!isInEffect(session) && !deadline.hasPassed()) {
             Thread.sleep(POLL.toMillis());
         }
     }
@@ -236,33 +236,33 @@ public final class NodeSettings {
      * Rolls back settings that prevent all logins, such as a missing session library. The agent's own sessions do not
      * load such a library, but all others would fail.
      */
-    private void takeBackWhatLetsNobodyIn(ServerSession session, String before, Deadline deadline)
+    private void rollBackIfLoginsFail(ServerSession session, String before, Deadline deadline)
             throws IOException, SQLException, InterruptedException {
-        Optional<String> obstacle = obstacle();
-        String tried = on.shared().current();
-        if (obstacle.isEmpty() || tried.equals(before)) {
+        Optional<String> loginFailure = loginFailure();
+        String tried = context.shared().current();
+        if (loginFailure.isEmpty() || tried.equals(before)) {
             return;
         }
-        on.shared().put(before);
+        context.shared().put(before);
         reload(session, deadline);
-        if (obstacle().isEmpty()) {
-            on.shared().refuse(tried, "could not open a session: " + obstacle.get());
+        if (loginFailure().isEmpty()) {
+            context.shared().refuse(tried, "could not open a session: " + loginFailure.get());
         } else {
-            on.shared().put(tried);
+            context.shared().put(tried);
         }
     }
 
     /** Returns the error that prevents new sessions, or empty if a login succeeds. */
-    private Optional<String> obstacle() {
-        Optional<String> obstacle = enter();
-        for (int i = 1; i < ENTRANCES && obstacle.isPresent(); i++) {
-            obstacle = enter();
+    private Optional<String> loginFailure() {
+        Optional<String> loginFailure = tryLogin();
+        for (int i = 1; i < LOGIN_ATTEMPTS && loginFailure.isPresent(); i++) {
+            loginFailure = tryLogin();
         }
-        return obstacle;
+        return loginFailure;
     }
 
-    private Optional<String> enter() {
-        try (ServerSession fresh = on.sessions().openAsClient(Deadline.in(ENTRANCE))) {
+    private Optional<String> tryLogin() {
+        try (ServerSession fresh = context.sessions().openAsClient(Deadline.in(LOGIN_TIMEOUT))) {
             fresh.execute("SELECT 1");
             return Optional.empty();
         } catch (SQLException e) {

@@ -17,10 +17,10 @@ final class RestartTurn {
      * The number of checks allowed for each standby. They take longer than a restart plus the offset between the
      * standbys' checks.
      */
-    private static final int LOOKS_FOR_EACH = 2;
+    private static final int CHECKS_PER_STANDBY = 2;
 
     private final NodeId self;
-    private int looks;
+    private int checks;
 
     RestartTurn(NodeId self) {
         this.self = self;
@@ -30,13 +30,13 @@ final class RestartTurn {
      * Counts one check, and returns true if this standby may restart now. Returns false while the cluster is paused or
      * this node is in maintenance, because the server would not be started again.
      */
-    boolean hasCome(ClusterState state, boolean isNeeded) {
+    boolean isDue(ClusterState state, boolean isNeeded) {
         if (!isNeeded || state.pause().kind() != PauseState.Kind.RUNNING || state.isInMaintenance(self)) {
-            looks = 0;
+            checks = 0;
             return false;
         }
-        looks++;
-        return looks > LOOKS_FOR_EACH * standbysBefore(state);
+        checks++;
+        return checks > CHECKS_PER_STANDBY * standbysBefore(state);
     }
 
     /**

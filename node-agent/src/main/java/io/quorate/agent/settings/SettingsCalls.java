@@ -1,6 +1,6 @@
 package io.quorate.agent.settings;
 
-import io.quorate.agent.backup.schedule.Timetable;
+import io.quorate.agent.backup.schedule.CronSchedule;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.SettingsChange;
 import io.quorate.agent.observation.ClusterView;
@@ -35,16 +35,16 @@ import java.util.concurrent.CompletableFuture;
 public final class SettingsCalls {
     private final ClusterViews views;
     private final OperatorCommands commands;
-    private final SettingsTrials trials;
+    private final SettingsValidator validator;
 
-    public SettingsCalls(ClusterViews views, OperatorCommands commands, SettingsTrials trials) {
+    public SettingsCalls(ClusterViews views, OperatorCommands commands, SettingsValidator validator) {
         this.views = views;
         this.commands = commands;
-        this.trials = trials;
+        this.validator = validator;
     }
 
-    public CompletableFuture<TrySettingsReply> tryHere(TrySettingsRequest request) {
-        return trials.here().apply(request);
+    public CompletableFuture<TrySettingsReply> validateLocally(TrySettingsRequest request) {
+        return validator.local().apply(request);
     }
 
     public CompletableFuture<ChangeSettingsReply> change(ChangeSettingsRequest request) {
@@ -63,14 +63,14 @@ public final class SettingsCalls {
                 .map(Member::id)
                 .toList();
         refuse(NodeSettings.refusals(wanted, servers.size() - 1));
-        refuse(Timetable.neverDue(state.postgresSettings().settings().parameters(), wanted.parameters()));
-        TrySettingsRequest trial = TrySettingsRequest.newBuilder()
+        refuse(CronSchedule.neverDue(state.postgresSettings().settings().parameters(), wanted.parameters()));
+        TrySettingsRequest validation = TrySettingsRequest.newBuilder()
                 .addAllParameters(request.getParametersList())
                 .addAllHbaLines(request.getHbaLinesList())
                 .addAllIdentLines(request.getIdentLinesList())
                 .addAllSlots(request.getSlotsList())
                 .build();
-        return tried(servers, trial).thenCompose(notes -> {
+        return validateOnAll(servers, validation).thenCompose(notes -> {
             ChangeSettingsReply reply = ChangeSettingsReply.newBuilder()
                     .setVersion(SettingsCodec.toProto(next))
                     .addAllNotes(notes)
@@ -103,12 +103,12 @@ public final class SettingsCalls {
      * Validates the settings on every server. The future completes with a note for each node that could not be reached,
      * and fails if any server rejects the settings.
      */
-    private CompletableFuture<List<String>> tried(List<NodeId> servers, TrySettingsRequest trial) {
+    private CompletableFuture<List<String>> validateOnAll(List<NodeId> servers, TrySettingsRequest validation) {
         Map<String, Set<NodeId>> problems = new TreeMap<>();
         List<String> notes = new ArrayList<>();
         List<CompletableFuture<?>> answers = new ArrayList<>();
         for (NodeId server : servers) {
-            answers.add(trials.on(server, trial).handle((reply, failure) -> {
+            answers.add(validator.validateOn(server, validation).handle((reply, failure) -> {
                 synchronized (problems) {
                     if (failure == null) {
                         reply.getProblemsList()

@@ -9,7 +9,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.consensus.transport.PeerTls;
-import io.quorate.consensus.transport.Strangers;
+import io.quorate.consensus.transport.UnauthenticatedConnections;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -41,10 +41,10 @@ public final class AgentTransport {
      * Returns a transport that uses TLS.
      *
      * @param dialsTls whether outgoing connections use TLS; false while some other agents accept only plaintext
-     * @param takesPlaintext returns whether a new call or connection may currently use plaintext
+     * @param acceptsPlaintext returns whether a new call or connection may currently use plaintext
      */
     public static AgentTransport tls(
-            NodeIdentity identity, String node, boolean dialsTls, BooleanSupplier takesPlaintext) {
+            NodeIdentity identity, String node, boolean dialsTls, BooleanSupplier acceptsPlaintext) {
         try {
             // Use the JDK's TLS provider, to keep native code out of the process that fences PostgreSQL.
             SslContext server = GrpcSslContexts.configure(SslContextBuilder.forServer(identity.key()), SslProvider.JDK)
@@ -58,10 +58,10 @@ public final class AgentTransport {
                     .protocols(PROTOCOL)
                     .build();
             return new AgentTransport(Optional.of(new Tls(
-                    new PeerTls(identity.key(), identity.nodesOnly(), dialsTls, takesPlaintext),
+                    new PeerTls(identity.key(), identity.nodesOnly(), dialsTls, acceptsPlaintext),
                     server,
                     client,
-                    new CallerGate(identity.trust(), node, takesPlaintext, InstantSource.system()))));
+                    new CallerGate(identity.trust(), node, acceptsPlaintext, InstantSource.system()))));
         } catch (SSLException e) {
             throw new IllegalStateException(PROTOCOL + " must be available in every JDK", e);
         }
@@ -69,23 +69,23 @@ public final class AgentTransport {
 
     /** Adds TLS and role-based authorization to a gRPC server. */
     public NettyServerBuilder protect(NettyServerBuilder server) {
-        return protect(server, Strangers.LONGEST);
+        return protect(server, UnauthenticatedConnections.HANDSHAKE_TIMEOUT);
     }
 
     /**
      * Adds TLS and role-based authorization to a gRPC server.
      *
-     * @param longest how long an unauthenticated connection may stay open
+     * @param unauthenticatedTimeout how long an unauthenticated connection may stay open
      */
-    NettyServerBuilder protect(NettyServerBuilder server, Duration longest) {
-        return tls.map(own -> server.protocolNegotiator(new ApiDoor(own.server(), own.gate(), longest))
+    NettyServerBuilder protect(NettyServerBuilder server, Duration unauthenticatedTimeout) {
+        return tls.map(own -> server.protocolNegotiator(new ApiProtocolNegotiator(own.server(), own.gate(), unauthenticatedTimeout))
                         .intercept(own.gate()))
                 .orElse(server);
     }
 
     /** Configures TLS or plaintext for a connection to another agent. */
     public NettyChannelBuilder dial(NettyChannelBuilder channel) {
-        return tls.filter(own -> own.peers().dialsTls())
+        return tls.filter(own -> own.peers().connectsWithTls())
                 .map(own -> channel.sslContext(own.client()))
                 .orElseGet(channel::usePlaintext);
     }
@@ -94,7 +94,7 @@ public final class AgentTransport {
      * Returns the reason why this agent rejected the peer's certificate, or empty if the connection failed for another
      * reason.
      */
-    public static Optional<String> refusalIn(@Nullable Throwable failure) {
+    public static Optional<String> certificateErrorIn(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateException) {
                 return Optional.ofNullable(cause.getMessage());
@@ -104,7 +104,7 @@ public final class AgentTransport {
     }
 
     /** Returns the TLS configuration for the Raft log, or empty for plaintext. */
-    public Optional<PeerTls> ofLog() {
+    public Optional<PeerTls> raftTls() {
         return tls.map(Tls::peers);
     }
 }

@@ -25,47 +25,47 @@ final class EmptySystem {
     private static final String TEMPLATE = "SELECT pg_encoding_to_char(encoding), datcollate, datctype"
             + " FROM pg_database WHERE datname = 'template0'";
 
-    private final ServerContext on;
-    private final int release;
+    private final ServerContext context;
+    private final int majorVersion;
 
-    EmptySystem(ServerContext on, int release) {
-        this.on = on;
-        this.release = release;
+    EmptySystem(ServerContext context, int majorVersion) {
+        this.context = context;
+        this.majorVersion = majorVersion;
     }
 
-    void make(ServerSession present, Deadline deadline)
+    void create(ServerSession present, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        Path place = on.files().upgrading();
-        CloneLayout layout = CloneLayout.of(on.files(), on.settings().node().name(), List.of());
-        layout.make(on.writer());
-        on.writer().makeDirectory(place);
+        Path directory = context.files().upgrading();
+        CloneLayout layout = CloneLayout.of(context.files(), context.settings().node().name(), List.of());
+        layout.createDirectories(context.writer());
+        context.writer().makeDirectory(directory);
         List<Optional<String>> template = present.row(TEMPLATE);
         List<String> arguments = new ArrayList<>(List.of(
-                "--pgdata=" + place,
-                "--username=" + on.settings().superuser(),
+                "--pgdata=" + directory,
+                "--username=" + context.settings().superuser(),
                 "--encoding=" + template.get(0).orElseThrow(),
                 // The locales for messages and formats come from the configuration, which is carried over.
                 "--locale=C",
                 "--lc-collate=" + template.get(1).orElseThrow(),
                 "--lc-ctype=" + template.get(2).orElseThrow(),
-                "--wal-segsize=" + (WalSegments.bytes(present) >> 20),
+                "--wal-segsize=" + (WalSegments.segmentSize(present) >> 20),
                 // This applies only during pg_upgrade, on a private socket. The current pg_hba.conf replaces the file
                 // afterwards.
                 "--auth-local=trust",
                 "--auth-host=reject"));
-        if (release >= FIRST_WITH_PROVIDERS) {
+        if (majorVersion >= FIRST_WITH_PROVIDERS) {
             // A different locale provider is carried over with each database.
             arguments.add("--locale-provider=libc");
         }
         if (present.text("SHOW data_checksums").equals("on")) {
             arguments.add("--data-checksums");
-        } else if (release >= FIRST_WITH_CHECKSUMS) {
+        } else if (majorVersion >= FIRST_WITH_CHECKSUMS) {
             arguments.add("--no-data-checksums");
         }
-        if (Files.getPosixFilePermissions(on.files().data()).contains(PosixFilePermission.GROUP_READ)) {
+        if (Files.getPosixFilePermissions(context.files().data()).contains(PosixFilePermission.GROUP_READ)) {
             arguments.add("--allow-group-access");
         }
         layout.wal().ifPresent(wal -> arguments.add("--waldir=" + wal));
-        String unused = on.programs().ofRelease(release, deadline).output("initdb", arguments, deadline);
+        String unused = context.programs().forMajorVersion(majorVersion, deadline).output("initdb", arguments, deadline);
     }
 }

@@ -16,7 +16,7 @@ import io.quorate.agent.upgrade.check.UpgradeCheck;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.MajorUpgrade;
 import io.quorate.agent.upgrade.model.UpgradeOrder;
-import io.quorate.agent.upgrade.staging.UpgradePlaces;
+import io.quorate.agent.upgrade.staging.ReplacementDirectories;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -28,26 +28,26 @@ public final class LocalUpgrade implements MajorUpgrade {
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final Duration SHORT = Duration.ofSeconds(10);
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    public LocalUpgrade(ServerContext on) {
-        this.on = on;
+    public LocalUpgrade(ServerContext context) {
+        this.context = context;
     }
 
     @Override
     public ActionResult<Findings> prepare(
-            UpgradeOrder order, boolean isTrial, Consumer<String> phases, Duration limit) {
+            UpgradeOrder order, boolean isDryRun, Consumer<String> phases, Duration limit) {
         return whileWorking("check the " + order.operation(), order.operation() + " check", limit, deadline -> {
-            Findings findings = new UpgradeCheck(on, order).findings(deadline);
+            Findings findings = new UpgradeCheck(context, order).findings(deadline);
             if (!findings.obstacles().isEmpty() || !isPrimary()) {
                 return findings;
             }
             if (order.restore().isPresent()) {
-                return new RestoreRun(on, order.restore().get()).prepare(isTrial, phases, deadline);
+                return new RestoreRun(context, order.restore().get()).prepare(isDryRun, phases, deadline);
             }
-            UpgradeRun run = new UpgradeRun(on, order);
+            UpgradeRun run = new UpgradeRun(context, order);
             List<String> refusals = run.prepare(deadline);
-            if (isTrial || !refusals.isEmpty()) {
+            if (isDryRun || !refusals.isEmpty()) {
                 run.discard();
             }
             return new Findings(refusals, findings.warnings(), findings.returnsTo());
@@ -60,14 +60,14 @@ public final class LocalUpgrade implements MajorUpgrade {
      */
     private <T> ActionResult<T> whileWorking(String operation, String shownAs, Duration stall, Attempts.Step<T> step) {
         List<ServerProcesses> servers = Stream.of(Staging.values())
-                .flatMap(staging -> Stream.of(staging.incoming(on.files()), staging.outgoing(on.files())))
+                .flatMap(staging -> Stream.of(staging.incoming(context.files()), staging.outgoing(context.files())))
                 .<ServerProcesses>map(DataDirectoryProcesses::new)
                 .toList();
         ProcessWork work = new ProcessWork(
                 () -> servers.stream().flatMap(each -> each.all().stream()).toList());
-        try (Problems.ProgressNote note = on.problems().progressOf(shownAs)) {
+        try (Problems.ProgressNote note = context.problems().progressOf(shownAs)) {
             Progress shown = note.showing(work, () -> (work.bytesWritten() >> 20) + " MB written by temporary servers");
-            return Attempts.settle(
+            return Attempts.runAndCatch(
                     operation,
                     stall,
                     fixed -> ActionResult.done(
@@ -76,21 +76,21 @@ public final class LocalUpgrade implements MajorUpgrade {
     }
 
     private boolean isPrimary() throws SQLException {
-        try (ServerSession session = on.sessions().open(Deadline.in(CONNECT))) {
+        try (ServerSession session = context.sessions().open(Deadline.in(CONNECT))) {
             return !session.isTrue("SELECT pg_is_in_recovery()");
         }
     }
 
     @Override
-    public ActionResult<NewSystem> make(UpgradeOrder order, Duration limit) {
+    public ActionResult<NewSystem> execute(UpgradeOrder order, Duration limit) {
         return whileWorking(
-                order.operation(), order.operation(), limit, deadline -> new UpgradeRun(on, order).make(deadline));
+                order.operation(), order.operation(), limit, deadline -> new UpgradeRun(context, order).createNewData(deadline));
     }
 
     @Override
-    public ActionResult<Void> giveUp() {
-        return Attempts.settle("abandon the new data", SHORT, deadline -> {
-            UpgradePlaces.giveUpAll(on);
+    public ActionResult<Void> abandon() {
+        return Attempts.runAndCatch("abandon the new data", SHORT, deadline -> {
+            ReplacementDirectories.abandonAll(context);
             return ActionResult.done();
         });
     }

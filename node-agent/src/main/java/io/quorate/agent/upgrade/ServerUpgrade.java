@@ -3,7 +3,7 @@ package io.quorate.agent.upgrade;
 import io.quorate.agent.backup.model.RecoveryResult;
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.MajorUpgrade;
 import io.quorate.agent.upgrade.model.MajorUpgrade.NewSystem;
@@ -39,13 +39,13 @@ public final class ServerUpgrade implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("io.quorate.agent.upgrade.DataReplacement");
 
     /** The maximum length of a rejection message, which is sent in a gRPC trailer that is limited to 8 kB. */
-    private static final int LONGEST_REFUSAL = 5000;
+    private static final int MAX_REFUSAL_LENGTH = 5000;
 
     /**
      * Limits the time in which neither the programs nor their temporary servers make progress. {@link #CHECK} is the
      * same kind of limit.
      */
-    private static final Duration LONGEST_STALL = Duration.ofHours(2);
+    private static final Duration STALL_TIMEOUT = Duration.ofHours(2);
 
     private static final Duration CHECK = Duration.ofMinutes(30);
 
@@ -53,9 +53,9 @@ public final class ServerUpgrade implements AutoCloseable {
     private final ClusterLog log;
     private final MajorUpgrade server;
     private final Restart restart;
-    private final Replacing replacing;
+    private final ReplacementProposer proposer;
     private final ExecutorService thread;
-    private final AtomicBoolean isUnderWay = new AtomicBoolean();
+    private final AtomicBoolean isInProgress = new AtomicBoolean();
 
     /**
      * Restarts the node's server and runs an action while the server is down. The action receives a callback for
@@ -71,26 +71,26 @@ public final class ServerUpgrade implements AutoCloseable {
         this.log = log;
         this.server = server;
         this.restart = restart;
-        this.replacing = new Replacing(log, proposals);
+        this.proposer = new ReplacementProposer(log, proposals);
         this.thread = Executors.newSingleThreadExecutor(DaemonThreads.named("data-replacement"));
     }
 
     /**
      * Starts the data replacement. Never blocks, and the future never completes exceptionally.
      *
-     * @param isTrial true to only check for obstacles; on a standby, that is the only step
+     * @param isDryRun true to only check for obstacles; on a standby, that is the only step
      * @param phases receives a message for the operator at the start of each phase
      * @return the findings, or a failure that lists the obstacles or the error; after a failure, the old data is in use
      */
     public CompletableFuture<ActionResult<Findings>> run(
-            UpgradeOrder order, boolean isTrial, String requestedBy, Consumer<String> phases) {
-        if (!isUnderWay.compareAndSet(false, true)) {
+            UpgradeOrder order, boolean isDryRun, String requestedBy, Consumer<String> phases) {
+        if (!isInProgress.compareAndSet(false, true)) {
             return CompletableFuture.completedFuture(
                     ActionResult.failed("another data replacement, or a check for one, is already in progress"));
         }
-        return CompletableFuture.supplyAsync(() -> run(new Asked(order, requestedBy, phases), isTrial), thread)
+        return CompletableFuture.supplyAsync(() -> run(new Request(order, requestedBy, phases), isDryRun), thread)
                 .handle((result, bug) -> {
-                    isUnderWay.set(false);
+                    isInProgress.set(false);
                     if (bug != null) {
                         LOG.atError().setCause(bug).log("the {} failed with an unexpected exception", order.operation());
                         return ActionResult.failed("internal error: " + bug);
@@ -99,36 +99,36 @@ public final class ServerUpgrade implements AutoCloseable {
                 });
     }
 
-    private record Asked(UpgradeOrder order, String requestedBy, Consumer<String> phases) {}
+    private record Request(UpgradeOrder order, String requestedBy, Consumer<String> phases) {}
 
-    private ActionResult<Findings> run(Asked asked, boolean isTrial) {
-        asked.phases().accept("checking " + self);
-        boolean isLong = asked.order().restore().isPresent() && !isTrial;
+    private ActionResult<Findings> run(Request request, boolean isDryRun) {
+        request.phases().accept("checking " + self);
+        boolean isLong = request.order().restore().isPresent() && !isDryRun;
         ActionResult<Findings> prepared =
-                server.prepare(asked.order(), isTrial, asked.phases(), isLong ? LONGEST_STALL : CHECK);
+                server.prepare(request.order(), isDryRun, request.phases(), isLong ? STALL_TIMEOUT : CHECK);
         if (prepared instanceof ActionResult.Failed<Findings> failed) {
             return ActionResult.failed(failed.reason());
         }
         Findings findings = ((ActionResult.Done<Findings>) prepared).value();
-        List<String> obstacles = obstacles(findings, asked.order());
+        List<String> obstacles = obstacles(findings, request.order());
         if (!obstacles.isEmpty()) {
             return ActionResult.failed(refusal(obstacles));
         }
-        if (isTrial) {
+        if (isDryRun) {
             return prepared;
         }
-        if (!asked.order().showsWarnings()) {
+        if (!request.order().showsWarnings()) {
             // Older clients print only the phases, so send each warning as a phase.
-            findings.warnings().forEach(warning -> asked.phases().accept("warning: " + warning.text()));
+            findings.warnings().forEach(warning -> request.phases().accept("warning: " + warning.text()));
         }
         for (Findings.Warning warning : findings.warnings()) {
             LOG.atWarn()
                     .addKeyValue("node", self)
-                    .addKeyValue("operation", asked.order().operation())
+                    .addKeyValue("operation", request.order().operation())
                     .log(warning.text());
         }
         AtomicReference<Optional<RecoveryResult>> recovered = new AtomicReference<>(Optional.empty());
-        Asked planned = new Asked(asked.order().after(findings), asked.requestedBy(), asked.phases());
+        Request planned = new Request(request.order().after(findings), request.requestedBy(), request.phases());
         return change(planned, result -> recovered.set(Optional.of(result))) instanceof ActionResult.Failed<Void> failed
                 ? ActionResult.failed(failed.reason())
                 : ActionResult.done(Objects.requireNonNull(recovered.get())
@@ -152,27 +152,27 @@ public final class ServerUpgrade implements AutoCloseable {
     private static String refusal(List<String> obstacles) {
         StringBuilder text = new StringBuilder(obstacles.get(0));
         int shown = 1;
-        while (shown < obstacles.size() && text.length() + obstacles.get(shown).length() < LONGEST_REFUSAL) {
+        while (shown < obstacles.size() && text.length() + obstacles.get(shown).length() < MAX_REFUSAL_LENGTH) {
             text.append("; ").append(obstacles.get(shown));
             shown++;
         }
         return text + (shown < obstacles.size() ? "; and " + (obstacles.size() - shown) + " more obstacles" : "");
     }
 
-    private ActionResult<Void> change(Asked asked, Consumer<RecoveryResult> recovered) {
-        asked.phases().accept("stopping PostgreSQL");
+    private ActionResult<Void> change(Request request, Consumer<RecoveryResult> recovered) {
+        request.phases().accept("stopping PostgreSQL");
         CompletableFuture<Optional<String>> outcome = new CompletableFuture<>();
-        ActionResult<List<PendingRestart>> back = restart.around(
-                        phase -> outcome.complete(whileDown(asked, phase, recovered)))
+        ActionResult<List<PendingRestart>> restarted = restart.around(
+                        phase -> outcome.complete(whileDown(request, phase, recovered)))
                 .join();
         Optional<String> failure = outcome.getNow(Optional.of("PostgreSQL was not stopped"));
         if (failure.isPresent()) {
-            String end = back instanceof ActionResult.Failed<List<PendingRestart>> failed
+            String end = restarted instanceof ActionResult.Failed<List<PendingRestart>> failed
                     ? "; could not restart the server: " + failed.reason()
                     : "; PostgreSQL continues with the previous data";
             return ActionResult.failed(failure.get() + end);
         }
-        return back instanceof ActionResult.Failed<List<PendingRestart>> failed
+        return restarted instanceof ActionResult.Failed<List<PendingRestart>> failed
                 ? ActionResult.failed(
                         "the cluster has switched to the new data, but PostgreSQL does not accept connections yet: " + failed.reason())
                 : ActionResult.done();
@@ -182,46 +182,46 @@ public final class ServerUpgrade implements AutoCloseable {
      * Builds and records the new data while the server is down. Runs on the operation thread. Returns an error message,
      * or empty on success.
      */
-    private Optional<String> whileDown(Asked asked, Consumer<String> operation, Consumer<RecoveryResult> recovered) {
+    private Optional<String> whileDown(Request request, Consumer<String> operation, Consumer<RecoveryResult> recovered) {
         ClusterState state = log.applied().state();
         Epoch epoch = state.lastEpoch();
-        tell(asked, operation, work(asked.order()));
-        ActionResult<NewSystem> made = server.make(asked.order(), LONGEST_STALL);
+        reportPhase(request, operation, describeWork(request.order()));
+        ActionResult<NewSystem> made = server.execute(request.order(), STALL_TIMEOUT);
         if (made instanceof ActionResult.Failed<NewSystem> failed) {
             return Optional.of(failed.reason());
         }
         NewSystem system = ((ActionResult.Done<NewSystem>) made).value();
-        tell(asked, operation, "recording the new data in the Raft log");
-        Replacing.End end = replacing.record(new DatabaseReplacement(
-                self, epoch, system.before(), system.after(), system.release(), asked.requestedBy()));
-        if (end instanceof Replacing.End.Refused refused) {
-            if (server.giveUp() instanceof ActionResult.Failed<Void> failed) {
+        reportPhase(request, operation, "recording the new data in the Raft log");
+        ReplacementProposer.Outcome end = proposer.record(new DatabaseReplacement(
+                self, epoch, system.before(), system.after(), system.majorVersion(), request.requestedBy()));
+        if (end instanceof ReplacementProposer.Outcome.Refused refused) {
+            if (server.abandon() instanceof ActionResult.Failed<Void> failed) {
                 LOG.atWarn().addKeyValue("node", self).log("could not abandon the new data yet: {}", failed.reason());
             }
             return Optional.of("the cluster rejected the new data: " + refused.reason());
         }
-        if (end instanceof Replacing.End.NotKnown) {
+        if (end instanceof ReplacementProposer.Outcome.Unknown) {
             return Optional.of(
                     "could not determine whether the cluster has switched to the new data: check the outcome with 'clusterctl events'");
         }
-        system.recovered().ifPresent(recovered.andThen(result -> asked.phases().accept(result.summary())));
+        system.recovered().ifPresent(recovered.andThen(result -> request.phases().accept(result.summary())));
         system.extensions()
-                .ifPresent(script -> asked.phases()
+                .ifPresent(script -> request.phases()
                         .accept("newer versions of extensions are available: to update them, run psql -f " + script + " on " + self + " as a superuser"));
-        tell(asked, operation, "starting PostgreSQL");
+        reportPhase(request, operation, "starting PostgreSQL");
         return Optional.empty();
     }
 
-    private static String work(UpgradeOrder order) {
+    private static String describeWork(UpgradeOrder order) {
         if (order.restore().isPresent()) {
             return "replaying WAL up to " + order.restore().get();
         }
         return order.backTo().isPresent() ? "switching back to the retained data" : "running pg_upgrade";
     }
 
-    private static void tell(Asked asked, Consumer<String> operation, String phase) {
-        asked.phases().accept(phase);
-        operation.accept(asked.order().operation() + ": " + phase);
+    private static void reportPhase(Request request, Consumer<String> operation, String phase) {
+        request.phases().accept(phase);
+        operation.accept(request.order().operation() + ": " + phase);
     }
 
     /** Stops accepting requests. A replacement that is in progress continues until the control loop stops it. */

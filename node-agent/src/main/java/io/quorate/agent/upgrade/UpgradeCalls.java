@@ -8,7 +8,7 @@ import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.UpgradePreflight;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.rpc.Answers;
+import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
@@ -49,29 +49,29 @@ public final class UpgradeCalls {
             ClusterView view = views.now();
             List<String> refusals = UpgradePreflight.check(view, self, request.getDryRun());
             if (!refusals.isEmpty() && !request.getDryRun()) {
-                commands.noteRefusal(OperatorRule.UPGRADE, refusals, name);
+                commands.recordRejection(OperatorRule.UPGRADE, refusals, name);
             }
             Refusals.require(refusals);
             UpgradeOrder order = order(request, view);
             if (!request.getDryRun()) {
-                commands.noteOrder(words(order), name);
+                commands.recordRequest(describe(order), name);
             }
             CompletableFuture<Void> unused = upgrade.map(
-                            server -> server.run(order, request.getDryRun(), name, caller::tell))
+                            server -> server.run(order, request.getDryRun(), name, caller::sendPhase))
                     .orElseGet(() -> CompletableFuture.completedFuture(ActionResult.failed(Refusals.NO_SERVER)))
                     .thenAccept(result -> {
                         if (!request.getDryRun() && result instanceof ActionResult.Done<Findings> done) {
                             done.value().warnings().stream()
                                     .filter(Findings.Warning::isSevere)
-                                    .forEach(warning -> commands.noteOrder("warning: " + warning.text(), name));
+                                    .forEach(warning -> commands.recordRequest("warning: " + warning.text(), name));
                             done.value()
                                     .recovered()
-                                    .ifPresent(recovery -> commands.noteOrder(recovery.summary(), name));
+                                    .ifPresent(recovery -> commands.recordRequest(recovery.summary(), name));
                         }
                         caller.end(self, result, lastMessage(result));
                     });
         } catch (RuntimeException e) {
-            Answers.fail(caller.observer(), "UpgradeServer", e);
+            GrpcResponses.fail(caller.observer(), "UpgradeServer", e);
         }
     }
 
@@ -95,14 +95,14 @@ public final class UpgradeCalls {
         return last;
     }
 
-    private static String words(UpgradeOrder order) {
+    private static String describe(UpgradeOrder order) {
         if (order.restore().isPresent()) {
             return "restoring " + order.restore().get();
         }
         if (order.backTo().isPresent()) {
             return order.isUndo() ? "undoing a restore" : "returning to the data that was retained by the last upgrade or restore";
         }
-        return "upgrading PostgreSQL to major version " + order.release();
+        return "upgrading PostgreSQL to major version " + order.majorVersion();
     }
 
     private static UpgradeOrder restore(UpgradeServerRequest request, ClusterView view) {

@@ -6,20 +6,20 @@ import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ControlData;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.Staging;
-import io.quorate.agent.postgres.rejoin.DirectoryPlaces;
+import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
 import io.quorate.agent.postgres.session.ServerSession;
-import io.quorate.agent.upgrade.check.FormerConfiguration;
+import io.quorate.agent.upgrade.check.UserFileCopier;
 import io.quorate.agent.upgrade.model.MajorUpgrade.NewSystem;
 import io.quorate.agent.upgrade.model.UpgradeOrder;
-import io.quorate.agent.upgrade.staging.BareConfig;
-import io.quorate.agent.upgrade.staging.UpgradePlaces;
+import io.quorate.agent.upgrade.staging.UpgradeServerConfig;
+import io.quorate.agent.upgrade.staging.ReplacementDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,19 +35,19 @@ public final class UpgradeRun {
     private static final int MOST_JOBS = 8;
     private static final String EXTENSIONS = "update_extensions.sql";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final UpgradeOrder order;
-    private final UpgradePlaces places;
+    private final ReplacementDirectories directories;
     private final ServerFiles old;
     private final Path fresh;
 
-    public UpgradeRun(ServerContext on, UpgradeOrder order) {
-        this.on = on;
+    public UpgradeRun(ServerContext context, UpgradeOrder order) {
+        this.context = context;
         this.order = order;
         Staging staging = stagingOf(order);
-        this.places = new UpgradePlaces(on, staging);
-        this.old = new ServerFiles(staging.outgoing(on.files()), on.files().state());
-        this.fresh = staging.incoming(on.files());
+        this.directories = new ReplacementDirectories(context, staging);
+        this.old = new ServerFiles(staging.outgoing(context.files()), context.files().state());
+        this.fresh = staging.incoming(context.files());
     }
 
     /**
@@ -56,49 +56,49 @@ public final class UpgradeRun {
      */
     public List<String> prepare(Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        UpgradePlaces.clear(on);
+        ReplacementDirectories.clear(context);
         if (order.backTo().isPresent()) {
             return List.of();
         }
-        PostgresPrograms later = on.programs().ofRelease(order.release(), deadline);
-        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
-            new EmptySystem(on, order.release()).make(session, deadline);
-            new BareConfig(on).write(session, order.release());
+        PostgresPrograms later = context.programs().forMajorVersion(order.majorVersion(), deadline);
+        try (ServerSession session = context.sessions().open(deadline.atMost(CONNECT))) {
+            new EmptySystem(context, order.majorVersion()).create(session, deadline);
+            new UpgradeServerConfig(context).write(session, order.majorVersion());
         }
-        List<String> arguments = arguments(on.files().data(), deadline);
+        List<String> arguments = arguments(context.files().data(), deadline);
         arguments.add("--check");
-        return UpgradeComplaint.of(later.runIn(fresh, "pg_upgrade", arguments, deadline), fresh);
+        return PgUpgradeErrors.of(later.runIn(fresh, "pg_upgrade", arguments, deadline), fresh);
     }
 
     /** Removes everything that a dry run has created. */
     public void discard() throws IOException {
-        places.discardNew();
+        directories.discardNew();
     }
 
     /**
      * Creates the new data. The primary's server must be down. Until this method returns, the old data is unchanged
      * except for its path.
      */
-    public NewSystem make(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        new DirectoryPlaces(on).requireRenamable();
-        ControlData control = on.programs().controlData(on.files().data(), deadline);
+    public NewSystem createNewData(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        new DataDirectorySwap(context).requireRenamable();
+        ControlData control = context.programs().controlData(context.files().data(), deadline);
         if (!control.isShutDownAsPrimary()) {
-            throw new NotBegun(
+            throw new OperationNotStarted(
                     "PostgreSQL was not shut down cleanly (its state is '" + control.state() + "'); try again");
         }
         Optional<RestoredData.Recovered> restored = order.restore().isPresent()
-                ? Optional.of(new RestoreRun(on, order.restore().get())
+                ? Optional.of(new RestoreRun(context, order.restore().get())
                         .recover(order.recoveryPlan().orElseThrow(), deadline))
                 : Optional.empty();
         long after = order.backTo().isPresent()
-                ? bringBack(order.backTo().get())
+                ? useRetained(order.backTo().get())
                 : restored.isPresent() ? restored.get().system() : upgrade(deadline);
         new StandingFence(fresh).restore();
-        int release = DataDirectoryLook.majorVersion(fresh)
+        int majorVersion = DataDirectoryProbe.majorVersion(fresh)
                 .orElseThrow(() -> new OperationFailed("the new data in " + fresh + " has no PG_VERSION"));
         NewSystem made = new NewSystem(
-                control.systemIdentifier(), after, release, extensions(), restored.map(RestoredData.Recovered::result));
-        places.made();
+                control.systemIdentifier(), after, majorVersion, extensions(), restored.map(RestoredData.Recovered::result));
+        directories.markComplete();
         return made;
     }
 
@@ -107,63 +107,63 @@ public final class UpgradeRun {
      * scripts to its working directory; the one that would remove the old data is deleted.
      */
     private Optional<Path> extensions() throws IOException {
-        on.writer().delete(fresh.resolve("delete_old_cluster.sh"));
+        context.writer().delete(fresh.resolve("delete_old_cluster.sh"));
         Path written = fresh.resolve(EXTENSIONS);
         if (Files.notExists(written)) {
             return Optional.empty();
         }
-        Path kept = on.files().state().resolve(EXTENSIONS);
-        on.writer().write(kept, Files.readAllBytes(written));
-        on.writer().delete(written);
+        Path kept = context.files().state().resolve(EXTENSIONS);
+        context.writer().write(kept, Files.readAllBytes(written));
+        context.writer().delete(written);
         return Optional.of(kept);
     }
 
-    private long bringBack(long system) throws IOException, OperationFailed {
-        Path kept = UpgradePlaces.kept(on, system)
-                .orElseThrow(() -> new NotBegun("the data of database system " + Long.toUnsignedString(system) + " no longer exists next to " + on.files().data()));
-        places.begin(Optional.empty());
-        places.moveOld();
-        on.writer().rename(kept, fresh);
+    private long useRetained(long system) throws IOException, OperationFailed {
+        Path kept = ReplacementDirectories.retained(context, system)
+                .orElseThrow(() -> new OperationNotStarted("the data of database system " + Long.toUnsignedString(system) + " no longer exists next to " + context.files().data()));
+        directories.begin(Optional.empty());
+        directories.moveOld();
+        context.writer().rename(kept, fresh);
         return system;
     }
 
     private long upgrade(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        PostgresPrograms later = on.programs().ofRelease(order.release(), deadline);
+        PostgresPrograms later = context.programs().forMajorVersion(order.majorVersion(), deadline);
         List<String> arguments = arguments(old.data(), deadline);
-        places.begin(Optional.of(order.release()));
-        places.moveOld();
+        directories.begin(Optional.of(order.majorVersion()));
+        directories.moveOld();
         // pg_upgrade needs a server that has left recovery. That server listens only on a private socket, and nothing
         // else starts a server at this path.
         StandingFence fence = new StandingFence(old.data());
-        fence.removeForGood();
+        fence.removePermanently();
         try {
             ProgramRun run = later.runIn(fresh, "pg_upgrade", arguments, deadline);
-            List<String> complaints = UpgradeComplaint.of(run, fresh);
-            if (!complaints.isEmpty()) {
-                throw new OperationFailed(String.join("; ", complaints));
+            List<String> errors = PgUpgradeErrors.of(run, fresh);
+            if (!errors.isEmpty()) {
+                throw new OperationFailed(String.join("; ", errors));
             }
         } finally {
-            List<Long> unused = on.programs().endLeftOver(deadline);
+            List<Long> unused = context.programs().killLeftOver(deadline);
             fence.restore();
         }
-        new FormerConfiguration(on.writer()).copy(old.data(), fresh);
-        new BareConfig(on).keepOriginLimit(fresh);
-        return DataDirectoryLook.systemIdentifier(
-                        new ServerFiles(fresh, on.files().state()))
+        new UserFileCopier(context.writer()).copy(old.data(), fresh);
+        new UpgradeServerConfig(context).keepOriginLimit(fresh);
+        return DataDirectoryProbe.systemIdentifier(
+                        new ServerFiles(fresh, context.files().state()))
                 .orElseThrow(() -> new OperationFailed("pg_upgrade did not create pg_control in " + fresh));
     }
 
     private List<String> arguments(Path from, Deadline deadline) throws OperationFailed, InterruptedException {
         List<String> arguments = new ArrayList<>(List.of(
-                "--old-bindir=" + on.programs().directory(),
+                "--old-bindir=" + context.programs().directory(),
                 "--new-bindir="
-                        + on.programs().ofRelease(order.release(), deadline).directory(),
+                        + context.programs().forMajorVersion(order.majorVersion(), deadline).directory(),
                 "--old-datadir=" + from,
                 "--new-datadir=" + fresh,
-                "--username=" + on.settings().superuser(),
-                "--socketdir=" + on.files().socketDirectory(),
-                "--old-options=-c config_file='" + BareConfig.ofOld(on.files()) + "'",
-                "--new-options=-c config_file='" + BareConfig.ofNew(on.files()) + "'",
+                "--username=" + context.settings().superuser(),
+                "--socketdir=" + context.files().socketDirectory(),
+                "--old-options=-c config_file='" + UpgradeServerConfig.oldServerConfig(context.files()) + "'",
+                "--new-options=-c config_file='" + UpgradeServerConfig.newServerConfig(context.files()) + "'",
                 "--jobs=" + Math.min(MOST_JOBS, Runtime.getRuntime().availableProcessors())));
         if (order.isLinked()) {
             arguments.add("--link");

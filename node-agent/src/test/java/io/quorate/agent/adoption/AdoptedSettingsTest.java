@@ -24,8 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests reading the files of a server that predates Quorate, at Debian's paths. */
 class AdoptedSettingsTest {
-    private static final String REST = "host all all all reject";
-    private static final String REST_OF_REPLICATION = "host replication all all reject";
+    private static final String REJECT_OTHERS = "host all all all reject";
+    private static final String REJECT_OTHER_REPLICATION = "host replication all all reject";
 
     @TempDir
     Path root;
@@ -33,7 +33,7 @@ class AdoptedSettingsTest {
     private Path data;
     private Path etc;
     private Path ownHba;
-    private ServerContext on;
+    private ServerContext context;
 
     @BeforeEach
     void create() throws IOException {
@@ -63,11 +63,11 @@ class AdoptedSettingsTest {
                 "app",
                 1L << 30,
                 new ReservedSpace(root, 0));
-        on = ServerContext.of(settings, ServerAccount.ofAgent(), new DataDirectoryProcesses(data));
+        context = ServerContext.of(settings, ServerAccount.ofAgent(), new DataDirectoryProcesses(data));
     }
 
     @Test
-    void parameters_count_as_the_server_took_them_and_the_others_stay_with_their_reason() throws IOException {
+    void adopts_the_effective_parameters_and_lists_the_omitted_ones_with_a_reason() throws IOException {
         config("""
                 include_dir = 'conf.d'
                 port = 5433
@@ -83,7 +83,7 @@ class AdoptedSettingsTest {
         write(etc.resolve("conf.d/a.conf"), "work_mem 8MB\narchive_command = 'cp \"%p\" /a/''b\\\\'\n");
         write(data.resolve("postgresql.auto.conf"), "work_mem = '64MB'\n");
 
-        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+        AdoptedSettings adopted = AdoptedSettings.read(context, PostgresSettings.NONE);
 
         assertThat(adopted.settings().parameters())
                 .containsExactly(
@@ -91,8 +91,8 @@ class AdoptedSettingsTest {
                         Map.entry("max_wal_senders", "10"),
                         Map.entry("synchronous_commit", "on"),
                         Map.entry("work_mem", "64MB"));
-        assertThat(adopted.places()).containsEntry("work_mem", data.resolve("postgresql.auto.conf") + ":1");
-        assertThat(String.join("\n", adopted.left()))
+        assertThat(adopted.sources()).containsEntry("work_mem", data.resolve("postgresql.auto.conf") + ":1");
+        assertThat(String.join("\n", adopted.skipped()))
                 .contains("port (" + etc.resolve("postgresql.conf") + ":4): cannot be set")
                 .contains("external_pid_file", "place of this host")
                 .contains("search_path", "UTF-8")
@@ -102,7 +102,7 @@ class AdoptedSettingsTest {
     }
 
     @Test
-    void lines_for_clients_keep_their_order_and_nobody_else_gets_in_behind_them() throws IOException {
+    void hba_rules_keep_their_order_and_are_followed_by_reject_rules() throws IOException {
         hba("""
                 # B\u00fcro
                 local all all peer
@@ -113,22 +113,22 @@ class AdoptedSettingsTest {
         write(etc.resolve("pg_ident.conf"), "# MAP\nstaff  ann  app\nstaff ann @files\n");
         write(etc.resolve("files"), "x");
 
-        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+        AdoptedSettings adopted = AdoptedSettings.read(context, PostgresSettings.NONE);
 
         assertThat(adopted.settings().hbaLines())
                 .containsExactly(
                         "host all guest 10.0.0.0/8 reject",
                         "hostssl all all 10.0.0.0/8 cert map=staff",
-                        REST,
-                        REST_OF_REPLICATION);
+                        REJECT_OTHERS,
+                        REJECT_OTHER_REPLICATION);
         assertThat(adopted.settings().identLines()).containsExactly("staff ann app", "staff ann x");
-        assertThat(String.join("\n", adopted.left())).contains("1 lines for sockets", "pass for a standby");
+        assertThat(String.join("\n", adopted.skipped())).contains("1 lines for sockets", "pass for a standby");
     }
 
     @Test
-    void lines_that_cannot_be_the_same_everywhere_are_refused_unless_each_node_has_its_own_file() throws IOException {
+    void hba_rules_that_cannot_be_cluster_wide_are_refused_unless_each_node_has_its_own_file() throws IOException {
         hba("host all \u00fc all reject\nhost all all all md5\n");
-        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).obstacles())
+        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).obstacles())
                 .singleElement()
                 .asString()
                 .contains("pg_hba.conf:1", "UTF-8");
@@ -138,21 +138,21 @@ class AdoptedSettingsTest {
             different.append("host all role_").append(i).append(" 10.0.0.0/8 md5\n");
         }
         hba(many);
-        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).obstacles()).isEmpty();
+        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).obstacles()).isEmpty();
         hba(different.toString());
-        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).obstacles())
+        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).obstacles())
                 .singleElement()
                 .asString()
                 .contains("16000");
 
         write(ownHba, different.toString());
 
-        AdoptedSettings own = AdoptedSettings.read(on, PostgresSettings.NONE);
+        AdoptedSettings own = AdoptedSettings.read(context, PostgresSettings.NONE);
         assertThat(own.obstacles()).isEmpty();
         assertThat(own.settings().hbaLines())
                 .as("another node without such a file accepts no connections")
                 .containsExactly("host all all 255.255.255.255/32 reject");
-        assertThat(own.left()).anyMatch(text -> text.contains(ownHba + " holds on this node only"));
+        assertThat(own.skipped()).anyMatch(text -> text.contains(ownHba + " holds on this node only"));
     }
 
     /**
@@ -160,20 +160,20 @@ class AdoptedSettingsTest {
      * none.
      */
     @Test
-    void a_line_that_cannot_be_one_of_all_nodes_is_left_out_only_if_it_asks_for_nothing() throws IOException {
+    void a_rule_that_cannot_be_cluster_wide_is_omitted_only_if_it_uses_trust() throws IOException {
         write(etc.resolve("staff"), "somebody_with_a_long_name\n".repeat(1000));
         for (String line : List.of(
                 "hostssl all @staff 10.0.0.0/8 cert",
                 "host all \"a\u0001b\" 10.0.0.0/8 md5",
                 "host all ann,quorate_agent 10.0.0.0/8 scram-sha-256")) {
             hba(line + "\nhost all all 10.0.0.0/8 trust\n");
-            assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).obstacles())
+            assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).obstacles())
                     .singleElement()
                     .asString()
                     .contains("pg_hba.conf:1");
         }
         hba("host all ann,quorate_agent all trust\nhost all all all md5\n");
-        assertThat(clients()).containsExactly("host all all all md5", REST, REST_OF_REPLICATION);
+        assertThat(hbaRules()).containsExactly("host all all all md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
     }
 
     /** Every viewer can read the cluster-wide parameters. */
@@ -190,16 +190,16 @@ class AdoptedSettingsTest {
                 ssl_key_file = '/etc/db.key'
                 """);
 
-        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+        AdoptedSettings adopted = AdoptedSettings.read(context, PostgresSettings.NONE);
 
         assertThat(adopted.settings().parameters())
                 .containsOnlyKeys("password_encryption", "shared_preload_libraries", "ssl_key_file");
-        assertThat(String.join("\n", adopted.left()))
+        assertThat(String.join("\n", adopted.skipped()))
                 .contains("ssl_passphrase_command (", "app.jwt_secret (", "archive_command (", "app.upload (")
                 .contains("it looks like a secret", "primary_conninfo (" + etc + "/postgresql.conf:7): cannot be set")
                 .doesNotContain("hidden");
         hba("host all all 10.0.0.0/8 ldap ldapserver=l ldapbindpasswd=hidden\n");
-        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).obstacles())
+        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).obstacles())
                 .singleElement()
                 .asString()
                 .contains("pg_hba.conf:1 has a password", ownHba.toString())
@@ -207,23 +207,23 @@ class AdoptedSettingsTest {
     }
 
     @Test
-    void slots_get_the_room_that_they_need_beside_those_of_the_nodes() throws IOException {
+    void max_replication_slots_covers_the_existing_slots_and_those_of_the_nodes() throws IOException {
         for (int i = 0; i < 5; i++) {
             Files.createDirectories(data.resolve("pg_replslot/barman_" + i));
         }
         Files.createDirectories(data.resolve("pg_replslot/quorate_node_b"));
 
-        assertThat(AdoptedSettings.slots(on.files())).hasSize(5);
-        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).settings().parameters())
+        assertThat(AdoptedSettings.slots(context.files())).hasSize(5);
+        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).settings().parameters())
                 .containsEntry("max_replication_slots", "11");
         config("max_replication_slots = 20\n");
-        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).settings().parameters())
+        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).settings().parameters())
                 .containsEntry("max_replication_slots", "20");
     }
 
     /** This is a restored backup of a node whose cluster is lost, together with the Raft log that had its settings. */
     @Test
-    void a_cluster_that_is_founded_anew_begins_with_its_settings() throws IOException {
+    void a_recreated_cluster_starts_with_its_previous_settings() throws IOException {
         config("archive_mode = off\nwork_mem = 8MB\n");
         hba("host all all all md5\n");
         PostgresSettings before = new PostgresSettings(
@@ -232,34 +232,34 @@ class AdoptedSettingsTest {
         Files.writeString(data.resolve("quorate.settings"), SettingsCopy.text(before));
 
         PostgresSettings adopted =
-                AdoptedSettings.read(on, PostgresSettings.NONE).settings();
+                AdoptedSettings.read(context, PostgresSettings.NONE).settings();
 
         assertThat(adopted.parameters()).containsExactly(Map.entry("archive_mode", "on"), Map.entry("work_mem", "8MB"));
         assertThat(adopted.hbaLines())
-                .containsExactly("host all app all reject", "host all all all md5", REST, REST_OF_REPLICATION);
+                .containsExactly("host all app all reject", "host all all all md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
         assertThat(adopted.slots()).isEqualTo(before.slots());
         Files.writeString(data.resolve("quorate.settings"), SettingsCopy.text(adopted));
         hba("host all dismissed all md5\n");
-        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).settings())
+        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).settings())
                 .as("once more")
                 .isEqualTo(adopted);
     }
 
     /** The first start recorded the managed configuration file, which was lost with the state directory. */
     @Test
-    void a_founding_that_is_begun_anew_lets_in_whom_the_first_one_did() throws IOException {
+    void a_repeated_bootstrap_uses_the_hba_rules_of_the_first_one() throws IOException {
         startedWith("-c", "config_file=" + root.resolve("state/postgresql.conf"));
         assertThat(obstacle()).contains("there is no " + data.resolve("postgresql.conf"));
         Path copy = data.resolve("quorate.settings");
-        List<String> lines = List.of("host all ann all md5", REST, REST_OF_REPLICATION);
+        List<String> lines = List.of("host all ann all md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
         Files.writeString(copy, SettingsCopy.text(new PostgresSettings(Map.of(), lines, List.of())));
-        assertThat(clients()).isEqualTo(lines);
+        assertThat(hbaRules()).isEqualTo(lines);
 
         List<String> eachItsOwn = List.of("host all all 255.255.255.255/32 reject");
         Files.writeString(copy, SettingsCopy.text(new PostgresSettings(Map.of(), eachItsOwn, List.of())));
         write(data.resolve("postgresql.conf"), "");
         write(data.resolve("pg_hba.conf"), "host all all all trust\n");
-        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).obstacles())
+        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).obstacles())
                 .singleElement()
                 .asString()
                 .contains("each node had lines of its own in " + ownHba);
@@ -267,38 +267,38 @@ class AdoptedSettingsTest {
 
     /** The settings were changed while the cluster was waiting for its last node. */
     @Test
-    void what_somebody_has_set_for_all_nodes_already_wins_over_the_server() throws IOException {
+    void existing_cluster_wide_settings_override_those_of_the_server() throws IOException {
         config("work_mem = 8MB\nmaintenance_work_mem = 80MB\n");
         hba("host all all all md5\n");
         PostgresSettings set =
                 new PostgresSettings(Map.of("work_mem", "9MB"), List.of("host all guest all reject"), List.of());
 
-        PostgresSettings adopted = AdoptedSettings.read(on, set).settings();
+        PostgresSettings adopted = AdoptedSettings.read(context, set).settings();
 
         assertThat(adopted.parameters())
                 .containsExactly(Map.entry("maintenance_work_mem", "80MB"), Map.entry("work_mem", "9MB"));
         assertThat(adopted.hbaLines())
-                .containsExactly("host all guest all reject", "host all all all md5", REST, REST_OF_REPLICATION);
+                .containsExactly("host all guest all reject", "host all all all md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
     }
 
     /** PostgreSQL matches no connection with such a rule. Without the empty name, its other fields would shift. */
     @Test
-    void a_line_for_a_list_that_nobody_is_in_is_left_out_and_told() throws IOException {
+    void a_rule_for_an_empty_user_list_is_omitted_and_reported() throws IOException {
         write(etc.resolve("staff"), "# nobody yet\n");
         hba("host all @staff 10.0.0.0/8 md5\nhost all ann,@staff,bob 10.0.0.0/8 md5\n");
 
-        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+        AdoptedSettings adopted = AdoptedSettings.read(context, PostgresSettings.NONE);
 
         assertThat(adopted.settings().hbaLines())
-                .containsExactly("host all ann,bob 10.0.0.0/8 md5", REST, REST_OF_REPLICATION);
-        assertThat(adopted.left()).anyMatch(text -> text.contains("pg_hba.conf:1: it fits nobody"));
+                .containsExactly("host all ann,bob 10.0.0.0/8 md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
+        assertThat(adopted.skipped()).anyMatch(text -> text.contains("pg_hba.conf:1: it fits nobody"));
     }
 
     @Test
     void a_file_without_line_feeds_is_named_instead_of_taken_for_a_comment() throws IOException {
         hba("# all\rhost all all all md5\r");
 
-        assertThatThrownBy(() -> AdoptedSettings.read(on, PostgresSettings.NONE))
+        assertThatThrownBy(() -> AdoptedSettings.read(context, PostgresSettings.NONE))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(etc + "/pg_hba.conf is one line for PostgreSQL");
     }
@@ -315,24 +315,24 @@ class AdoptedSettingsTest {
         write(strict, "hostssl all all all cert\n");
 
         startedWith("--hba-file=" + strict);
-        assertThat(clients()).containsExactly("hostssl all all all cert", REST, REST_OF_REPLICATION);
+        assertThat(hbaRules()).containsExactly("hostssl all all all cert", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
         startedWith("-c", "hba_file=" + strict);
-        assertThat(clients()).containsExactly("hostssl all all all cert", REST, REST_OF_REPLICATION);
+        assertThat(hbaRules()).containsExactly("hostssl all all all cert", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
         startedWith();
         write(data.resolve("postgresql.auto.conf"), "hba_file = '" + strict + "'\n");
-        assertThat(clients()).containsExactly("hostssl all all all cert", REST, REST_OF_REPLICATION);
+        assertThat(hbaRules()).containsExactly("hostssl all all all cert", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
         Path other = Files.createDirectory(root.resolve("other"));
         write(other.resolve("postgresql.conf"), "data_directory = '" + data + "'\n");
         write(other.resolve("pg_hba.conf"), "host all ann all md5\n");
         write(data.resolve("postgresql.auto.conf"), "");
         write(data.resolve("postmaster.opts"), "/bin/postgres \"-D\" \"" + other + "\"\n");
-        assertThat(clients()).containsExactly("host all ann all md5", REST, REST_OF_REPLICATION);
+        assertThat(hbaRules()).containsExactly("host all ann all md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
         startedWith();
-        assertThat(clients()).containsExactly("host all all 0.0.0.0/0 trust", REST, REST_OF_REPLICATION);
+        assertThat(hbaRules()).containsExactly("host all all 0.0.0.0/0 trust", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
     }
 
     @Test
-    void a_server_whose_access_rules_are_not_known_is_not_adopted_without_lines_for_each_node() throws IOException {
+    void a_server_with_unknown_hba_rules_is_not_adopted_without_a_per_node_file() throws IOException {
         write(data.resolve("postgresql.conf"), "");
         write(data.resolve("pg_hba.conf"), "host all all 0.0.0.0/0 trust\n");
 
@@ -350,27 +350,27 @@ class AdoptedSettingsTest {
         assertThat(obstacle()).contains("there is no " + data.resolve("pg_hba.conf"));
 
         write(ownHba, "host all ann all md5\n");
-        assertThat(clients()).containsExactly("host all ann all md5", REST, REST_OF_REPLICATION);
+        assertThat(hbaRules()).containsExactly("host all ann all md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
         Files.delete(ownHba);
         startedWith("-c", "config_file=/no/such");
-        assertThatThrownBy(() -> AdoptedSettings.read(on, PostgresSettings.NONE))
+        assertThatThrownBy(() -> AdoptedSettings.read(context, PostgresSettings.NONE))
                 .hasMessageContaining("config_file = '/no/such', which cannot be read here")
                 .hasMessageContaining(root.resolve("own.conf").toString());
         write(data.resolve("postmaster.opts"), "/bin/postgres \"-D\" \"/no/such\"\n");
-        assertThatThrownBy(() -> AdoptedSettings.read(on, PostgresSettings.NONE))
+        assertThatThrownBy(() -> AdoptedSettings.read(context, PostgresSettings.NONE))
                 .hasMessageContaining(
                         "/no/such, which is not there; if the data were moved, start the server there once");
     }
 
     /** This is common in containers. */
     @Test
-    void what_the_command_line_sets_wins_and_is_for_all_nodes_as_well() throws IOException {
+    void command_line_parameters_take_precedence_and_become_cluster_wide() throws IOException {
         write(data.resolve("postgresql.conf"), "wal_level = replica\nwork_mem = 8MB\n");
         write(data.resolve("postgresql.auto.conf"), "wal_level = replica\n");
         write(data.resolve("pg_hba.conf"), "host all all all md5\n");
         startedWith("-c", "wal_level=logical", "-iN", "55", "--archive-command=cp \"%p\" /a b/", "-p5433");
 
-        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+        AdoptedSettings adopted = AdoptedSettings.read(context, PostgresSettings.NONE);
 
         assertThat(adopted.settings().parameters())
                 .containsExactly(
@@ -378,7 +378,7 @@ class AdoptedSettingsTest {
                         Map.entry("max_connections", "55"),
                         Map.entry("wal_level", "logical"),
                         Map.entry("work_mem", "8MB"));
-        assertThat(adopted.left())
+        assertThat(adopted.skipped())
                 .hasSize(2)
                 .anyMatch(text -> text.startsWith("listen_addresses"))
                 .anyMatch(text -> text.startsWith("port (" + data.resolve("postmaster.opts")));
@@ -389,14 +389,14 @@ class AdoptedSettingsTest {
         write(data.resolve("postmaster.opts"), "/bin/postgres \"-D\" \"" + data + "\"" + more + "\n");
     }
 
-    private List<String> clients() throws IOException {
-        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+    private List<String> hbaRules() throws IOException {
+        AdoptedSettings adopted = AdoptedSettings.read(context, PostgresSettings.NONE);
         assertThat(adopted.obstacles()).isEmpty();
         return adopted.settings().hbaLines();
     }
 
     private String obstacle() throws IOException {
-        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+        AdoptedSettings adopted = AdoptedSettings.read(context, PostgresSettings.NONE);
         assertThat(adopted.settings().hbaLines()).isEmpty();
         assertThat(adopted.obstacles()).hasSize(1);
         return adopted.obstacles().get(0);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
 import static org.assertj.core.api.Assertions.fail;
 
-import io.quorate.agent.detach.ReleaseData;
+import io.quorate.agent.detach.DataDetach;
 import io.quorate.agent.fencing.Guard;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.os.BootId;
@@ -83,7 +83,7 @@ class AdoptionIT {
                 .contains("quorate_replication");
         assertThat(stopped.shared())
                 .anyMatch(text -> text.startsWith("work_mem = '9MB' (" + a.dataFile("postgresql.conf") + ":3)"));
-        assertThat(stopped.left()).anyMatch(text -> text.startsWith("port ("));
+        assertThat(stopped.skipped()).anyMatch(text -> text.startsWith("port ("));
         assertThat(String.join("\n", stopped.warnings()))
                 .contains("checksums are off")
                 .contains("without a password");
@@ -96,7 +96,7 @@ class AdoptionIT {
         CompletableFuture<AdoptionReport> report = CompletableFuture.supplyAsync(this::preflight);
         assertThat(report).failsWithin(Duration.ofMillis(500)).withThrowableOfType(TimeoutException.class);
 
-        assertThat(a.processes().endAll(LIMIT)).isTrue();
+        assertThat(a.processes().killAll(LIMIT)).isTrue();
 
         assertThat(report.join().refusals()).isNotEmpty().noneMatch(text -> text.contains("a server runs"));
     }
@@ -113,21 +113,21 @@ class AdoptionIT {
     }
 
     @Test
-    void a_server_that_runs_is_left_alone_and_its_data_are_taken_over_after_its_end() {
+    void a_running_server_is_left_alone_and_its_data_is_adopted_after_it_stops() {
         assertThat(a.failed(a.server().startFenced(LIMIT)))
                 .contains("left alone, and so is the server that runs there");
-        assertThat(a.look().process()).as("its processes are not queried").isNotEqualTo(ServerProcess.PRIMARY);
+        assertThat(a.observe().process()).as("its processes are not queried").isNotEqualTo(ServerProcess.PRIMARY);
         bench("INSERT INTO pgbench_branches VALUES (76, 0)");
         stopByHand();
-        assertThat(a.look().process()).isEqualTo(ServerProcess.DOWN);
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.DOWN);
 
         a.done(a.server().startFenced(LIMIT));
 
-        assertThat(a.look().process()).isEqualTo(ServerProcess.IN_RECOVERY);
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.IN_RECOVERY);
     }
 
     @Test
-    void an_adopted_database_serves_gets_a_standby_and_starts_writable_again_once_it_is_released() throws IOException {
+    void an_adopted_database_serves_gets_a_standby_and_starts_writable_again_once_it_is_detached() throws IOException {
         stopByHand();
 
         a.done(a.server().startFenced(LIMIT));
@@ -138,11 +138,11 @@ class AdoptionIT {
         servers.makeStandby(b, a);
         a.done(a.server().stopFast(LIMIT));
 
-        assertThat(a.failed(release(b).release(LIMIT))).contains("a server runs");
-        List<String> told = a.done(release(a).release(LIMIT));
+        assertThat(a.failed(detacher(b).detach(LIMIT))).contains("a server runs");
+        List<String> messages = a.done(detacher(a).detach(LIMIT));
         startByHand();
 
-        assertThat(String.join("\n", told)).contains("standing fence");
+        assertThat(String.join("\n", messages)).contains("standing fence");
         assertThat(bench("INSERT INTO pgbench_branches VALUES (78, 0) RETURNING bid"))
                 .contains("78");
         assertThat(bench("SELECT count(*) FROM pgbench_branches WHERE bid IN (77, 78)"))
@@ -153,13 +153,13 @@ class AdoptionIT {
 
     /** The adoption may have to raise a value, or the settings of the data's previous cluster may take precedence. */
     @Test
-    void what_is_recorded_for_all_nodes_wins_over_what_alter_system_said_before() throws IOException {
+    void cluster_wide_parameters_override_earlier_alter_system_values() throws IOException {
         bench("ALTER SYSTEM SET max_replication_slots = 8");
         bench("ALTER SYSTEM SET temp_buffers = '9MB'");
         stopByHand();
-        PostgresSettings ofAll =
-                new PostgresSettings(Map.of("max_replication_slots", "14"), HbaText.CLOSING, List.of());
-        a.nodeSettings().recorded(new SettingsVersion(1, ofAll, "adoption of node-a", 1));
+        PostgresSettings clusterWide =
+                new PostgresSettings(Map.of("max_replication_slots", "14"), HbaText.REJECT_ALL_RULES, List.of());
+        a.nodeSettings().recorded(new SettingsVersion(1, clusterWide, "adoption of node-a", 1));
 
         a.done(a.server().startFenced(LIMIT));
 
@@ -169,14 +169,14 @@ class AdoptionIT {
 
     /** If the first start failed, nothing else would show a later bootstrap which connections the server accepted. */
     @Test
-    void the_settings_of_all_nodes_are_in_the_data_with_the_first_start() throws IOException {
+    void the_first_start_copies_the_cluster_wide_settings_into_the_data_directory() throws IOException {
         stopByHand();
-        PostgresSettings ofAll = new PostgresSettings(Map.of("work_mem", "11MB"), HbaText.CLOSING, List.of());
-        a.nodeSettings().recorded(new SettingsVersion(1, ofAll, "adoption of node-a", 1));
+        PostgresSettings clusterWide = new PostgresSettings(Map.of("work_mem", "11MB"), HbaText.REJECT_ALL_RULES, List.of());
+        a.nodeSettings().recorded(new SettingsVersion(1, clusterWide, "adoption of node-a", 1));
 
         a.done(a.server().startFenced(LIMIT));
 
-        assertThat(SettingsCopy.read(a.dataFile("quorate.settings"))).contains(ofAll);
+        assertThat(SettingsCopy.read(a.dataFile("quorate.settings"))).contains(clusterWide);
     }
 
     /** The owner may still decide against the adoption before the cluster is created. */
@@ -198,7 +198,7 @@ class AdoptionIT {
 
     /** Otherwise the error would show only at the first start under Quorate. */
     @Test
-    void a_mistake_in_the_files_is_told_before_an_adoption() throws IOException {
+    void a_configuration_error_is_reported_before_an_adoption() throws IOException {
         stopByHand();
         Files.writeString(a.dataFile("postgresql.conf"), "work_mem = 9XB\n");
 
@@ -209,28 +209,28 @@ class AdoptionIT {
     }
 
     @Test
-    void a_released_directory_comes_back_when_a_person_says_so() throws IOException {
+    void a_detached_directory_can_be_reattached_with_undo() throws IOException {
         stopByHand();
         a.done(a.server().startFenced(LIMIT));
-        a.done(a.server().promote(new Timeline(4), new Epoch(4), SyncSet.NOBODY, () -> true, LIMIT));
+        a.done(a.server().promote(new Timeline(4), new Epoch(4), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
         a.done(a.server().stopFast(LIMIT));
-        a.done(release(a).release(LIMIT));
+        a.done(detacher(a).detach(LIMIT));
 
         assertThat(a.failed(a.restartAgent().startFenced(LIMIT))).contains("detach-data --undo");
-        a.done(release(a).undo(LIMIT));
+        a.done(detacher(a).undo(LIMIT));
         a.done(a.server().startFenced(LIMIT));
         servers.promote(a, 5);
         assertThat(bench("SELECT count(*) FROM pgbench_accounts")).isEqualTo("100000");
     }
 
-    private static ReleaseData release(TestServer server) {
+    private static DataDetach detacher(TestServer server) {
         Guard none = new Guard(
                 Path.of("src/main/guard/guard.sh"),
                 server.settings().data(),
                 server.settings().state().resolveSibling("lease"),
                 new ProcUptimeClock(),
                 BootId.read());
-        return new ReleaseData(server.settings(), server.account(), server.processes(), none);
+        return new DataDetach(server.settings(), server.account(), server.processes(), none);
     }
 
     private AdoptionReport preflight() {
@@ -248,7 +248,7 @@ class AdoptionIT {
 
     private void startByHand() {
         Path log = Path.of(home(), "by-hand.log");
-        if (!a.byHand("pg_ctl", "start", "-w", "-D", data(), "-l", log.toString())
+        if (!a.runManually("pg_ctl", "start", "-w", "-D", data(), "-l", log.toString())
                 .isSuccess()) {
             fail("PostgreSQL does not start: " + contentOf(log.toFile()));
         }
@@ -259,7 +259,7 @@ class AdoptionIT {
     }
 
     private String run(String tool, String... arguments) {
-        ProgramRun run = a.byHand(tool, arguments);
+        ProgramRun run = a.runManually(tool, arguments);
         assertThat(run.isSuccess()).as(tool + ": " + run.summary()).isTrue();
         return run.output();
     }

@@ -31,7 +31,7 @@ class ConfigurationPreflightTest {
     }
 
     @Test
-    void a_role_that_has_the_name_of_the_applications_gets_another_password_and_that_is_said()
+    void warns_that_an_existing_application_role_gets_a_new_password()
             throws IOException, OperationFailed, InterruptedException {
         assertThat(check().warnings())
                 .anyMatch(text -> text.contains("role shop already")
@@ -41,7 +41,7 @@ class ConfigurationPreflightTest {
     }
 
     @Test
-    void what_other_nodes_need_for_a_setting_stands_behind_it()
+    void lists_what_other_nodes_need_after_each_setting()
             throws IOException, OperationFailed, InterruptedException {
         Files.writeString(data.resolve("postgresql.auto.conf"), """
                 shared_preload_libraries = 'pg_stat_statements'

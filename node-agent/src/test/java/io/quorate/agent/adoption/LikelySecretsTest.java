@@ -19,7 +19,7 @@ class LikelySecretsTest {
                 "s3://ann:x@backup/%f",
                 "host=db password = x"
             })
-    void commands_with_a_secret_are_known(String command) {
+    void commands_with_a_secret_are_detected(String command) {
         assertThat(LikelySecrets.isParameter("archive_command", command)).isTrue();
     }
 
@@ -34,13 +34,13 @@ class LikelySecretsTest {
                 "AWS_SHARED_CREDENTIALS_FILE=/etc/aws wal-g wal-push %p",
                 "gpg --passphrase-file /etc/phrase -c %p"
             })
-    void commands_without_one_are_for_all_nodes(String command) {
+    void commands_without_a_secret_become_cluster_wide(String command) {
         assertThat(LikelySecrets.isParameter("archive_command", command)).isFalse();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"credcheck.password_min_length", "tcp_keepalives_idle"})
-    void numbers_that_are_no_secrets_are_for_all_nodes(String name) {
+    void numbers_that_are_not_secrets_become_cluster_wide(String name) {
         assertThat(LikelySecrets.isParameter(name, "12")).isFalse();
     }
 }

@@ -9,13 +9,13 @@ import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.peer.ScriptedLog;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
-import io.quorate.agent.recovery.RecoveryWork;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
+import io.quorate.agent.recovery.RecoveryOrders;
 import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.ListenException;
 import io.quorate.agent.rpc.OperatorCommands;
-import io.quorate.agent.settings.SettingsTrials;
+import io.quorate.agent.settings.SettingsValidator;
 import io.quorate.agent.transport.AgentTransport;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.NodeId;
@@ -40,8 +40,8 @@ import java.util.function.Function;
 
 /** One agent's cluster service on a real gRPC server, with a scripted Raft log and a connected client. */
 public final class ApiFixture implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofSeconds(20);
-    static final Duration LOOK = Duration.ofMillis(5);
+    static final Duration TIMEOUT = Duration.ofSeconds(20);
+    static final Duration POLL = Duration.ofMillis(5);
 
     public final ScriptedLog log = new ScriptedLog();
     final StatusBoard board = new StatusBoard(System::nanoTime);
@@ -49,11 +49,11 @@ public final class ApiFixture implements AutoCloseable {
     public final List<Note> notes = new CopyOnWriteArrayList<>();
 
     /** The requests that were sent to the agent's PostgreSQL server. */
-    final List<ServerRequest> orders = new CopyOnWriteArrayList<>();
+    final List<ServerRequest> serverRequests = new CopyOnWriteArrayList<>();
     /** The result of those requests. */
-    volatile ActionResult<List<PendingRestart>> orderResult = ActionResult.done(List.of());
+    volatile ActionResult<List<PendingRestart>> serverResult = ActionResult.done(List.of());
     /** The problems that each node's server reports for proposed settings. A node without an entry does not respond. */
-    public final Map<NodeId, List<String>> objections = new ConcurrentHashMap<>();
+    public final Map<NodeId, List<String>> settingsProblems = new ConcurrentHashMap<>();
 
     private final ClusterService service;
     private final ApiServer server;
@@ -71,9 +71,9 @@ public final class ApiFixture implements AutoCloseable {
             NodeId self,
             StreamTiming timing,
             Function<ClusterLog, RecoveryCalls> recovery,
-            Newcomers newcomers,
+            JoinProvisioner newcomers,
             AgentTransport transport) {
-        SettingsTrials trials = new SettingsTrials(self, node -> Optional.empty(), request -> objections(self));
+        SettingsValidator validation = new SettingsValidator(self, node -> Optional.empty(), request -> settingsProblems(self));
         ClusterViews views = new ClusterViews(self, log, board, Duration.ofSeconds(10), System::nanoTime);
         service = new ClusterService(
                 new ApiIdentity("orders", self, "0.1.0"),
@@ -85,7 +85,7 @@ public final class ApiFixture implements AutoCloseable {
                 this::take,
                 Optional.empty(),
                 Optional.empty(),
-                trials,
+                validation,
                 newcomers,
                 System::nanoTime,
                 timing);
@@ -98,20 +98,20 @@ public final class ApiFixture implements AutoCloseable {
     /** Returns recovery calls without directories, for tests that request no recovery. */
     public static RecoveryCalls withoutRecovery(NodeId self, ClusterLog log) {
         Path nowhere = Path.of("/nonexistent");
-        RecoveryWork work = new RecoveryWork("orders", self, new Directories(nowhere, nowhere, nowhere, nowhere));
+        RecoveryOrders work = new RecoveryOrders("orders", self, new Directories(nowhere, nowhere, nowhere, nowhere));
         return new RecoveryCalls(self, log, work, 0, () -> true, reason -> {
             throw new AssertionError(reason);
         });
     }
 
     /** Returns join handling without secrets, for tests that create no join token. */
-    public static Newcomers withoutSecrets(NodeId self) {
-        return new Newcomers("orders", self, Path.of("/nonexistent"), Map.of(), "", InstantSource.system());
+    public static JoinProvisioner withoutSecrets(NodeId self) {
+        return new JoinProvisioner("orders", self, Path.of("/nonexistent"), Map.of(), "", InstantSource.system());
     }
 
     private CompletableFuture<ActionResult<List<PendingRestart>>> take(ServerRequest order) {
-        orders.add(order);
-        return CompletableFuture.completedFuture(orderResult);
+        serverRequests.add(order);
+        return CompletableFuture.completedFuture(serverResult);
     }
 
     /** Returns check calls without a server, for tests that request no node check. */
@@ -119,8 +119,8 @@ public final class ApiFixture implements AutoCloseable {
         return new CheckCalls(self, log, Optional.empty(), List::of);
     }
 
-    private CompletableFuture<TrySettingsReply> objections(NodeId node) {
-        List<String> problems = objections.get(node);
+    private CompletableFuture<TrySettingsReply> settingsProblems(NodeId node) {
+        List<String> problems = settingsProblems.get(node);
         return problems == null
                 ? CompletableFuture.failedFuture(new IOException("PostgreSQL does not answer"))
                 : CompletableFuture.completedFuture(
@@ -128,8 +128,8 @@ public final class ApiFixture implements AutoCloseable {
     }
 
     /** Returns settings validation that always fails, for tests that change no settings. */
-    public static SettingsTrials withoutTrials(NodeId self) {
-        return new SettingsTrials(
+    public static SettingsValidator withoutValidation(NodeId self) {
+        return new SettingsValidator(
                 self,
                 node -> Optional.empty(),
                 request -> CompletableFuture.failedFuture(new IOException("PostgreSQL does not answer")));
@@ -140,15 +140,15 @@ public final class ApiFixture implements AutoCloseable {
     }
 
     public ClusterServiceBlockingStub call() {
-        return ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        return ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     ClusterServiceStub callLater() {
-        return ClusterServiceGrpc.newStub(channel).withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        return ClusterServiceGrpc.newStub(channel).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     /** Sets the cluster state and the status reports of its nodes. */
-    public void see(TestCluster cluster) {
+    public void setCluster(TestCluster cluster) {
         long sequence = log.applied().index() + 1;
         cluster.statuses().values().forEach(seen -> board.put(seen.status().withSequence(sequence)));
         log.state(cluster.state());

@@ -27,7 +27,7 @@ final class ApiServerTest {
 
     /** The test is repeated because a socket that is closed slightly too late still passes most attempts. */
     @RepeatedTest(20)
-    void a_closed_server_gives_its_port_back() throws ListenException {
+    void a_closed_server_releases_its_port() throws ListenException {
         int port = FreePorts.next();
         ApiServer first = ApiServer.start(address(port), "api.listen", List.of(), AgentTransport.plaintext());
         first.close();

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.fencing.LoadReport;
 import io.quorate.agent.os.scheduling.ProtectionMethod;
 import io.quorate.agent.peer.ScriptedLog;
-import io.quorate.agent.postgres.ServerFigures;
+import io.quorate.agent.postgres.ServerStatistics;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.CheckNodeRequest;
 import io.quorate.proto.v1.DiskFigures;
@@ -24,18 +24,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 final class CheckCallsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final DiskFigures DISK =
             DiskFigures.newBuilder().setUse("data").setTotalBytes(100).build();
-    private static final ServerFigures FIGURES = new ServerFigures(
+    private static final ServerStatistics FIGURES = new ServerStatistics(
             List.of(
-                    new ServerFigures.Slot("quorate_b", true, Optional.of(77L), false),
-                    new ServerFigures.Slot("idle", false, Optional.empty(), true)),
-            new ServerFigures.Archiver(true, 3, true, "000000010000000000000007"),
-            new ServerFigures.Configuration(
+                    new ServerStatistics.Slot("quorate_b", true, Optional.of(77L), false),
+                    new ServerStatistics.Slot("idle", false, Optional.empty(), true)),
+            new ServerStatistics.Archiver(true, 3, true, "000000010000000000000007"),
+            new ServerStatistics.Configuration(
                     7,
                     Optional.of("it did not start"),
-                    List.of(new ServerFigures.PendingRestart("max_connections", "100", "200", false))));
+                    List.of(new ServerStatistics.PendingRestart("max_connections", "100", "200", false))));
 
     private final ScriptedLog log = new ScriptedLog().ledBy(B);
 
@@ -44,11 +44,11 @@ final class CheckCallsTest {
     }
 
     private static CheckNodeReply answer(CheckCalls calls) {
-        return calls.check().orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+        return calls.check().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     }
 
     @Test
-    void everything_that_was_found_is_told() {
+    void reports_everything_that_was_measured() {
         LoadReport load = new LoadReport(Optional.of(ProtectionMethod.CGROUP), 1000, Duration.ofMillis(20));
         CheckNodeReply reply = answer(
                 calls(new WatchedServer(() -> 2, limit -> FIGURES, () -> Optional.of(load)), () -> List.of(DISK)));
@@ -69,11 +69,11 @@ final class CheckCallsTest {
         assertThat(reply.getServer().getPendingRestarts(0).getConfigured()).isEqualTo("200");
         assertThat(reply.getUnknownList()).isEmpty();
         assertThat(reply.getWitness()).isFalse();
-        assertThat(Math.abs(System.currentTimeMillis() - reply.getClockMs())).isLessThan(PATIENCE.toMillis());
+        assertThat(Math.abs(System.currentTimeMillis() - reply.getClockMs())).isLessThan(TIMEOUT.toMillis());
     }
 
     @Test
-    void what_fails_is_absent_with_its_reason_and_the_rest_is_told() {
+    void reports_the_reason_for_a_failed_part_and_all_other_parts() {
         CheckNodeReply reply = answer(calls(
                 new WatchedServer(
                         () -> {
@@ -94,11 +94,11 @@ final class CheckCallsTest {
     }
 
     @Test
-    void a_disk_that_hangs_holds_up_one_thread_and_nobody_who_asks() throws InterruptedException {
+    void a_hung_disk_blocks_one_thread_and_no_caller() throws InterruptedException {
         CountDownLatch thaw = new CountDownLatch(1);
-        AtomicInteger looks = new AtomicInteger();
+        AtomicInteger checks = new AtomicInteger();
         CheckCalls calls = calls(new WatchedServer(() -> 2, limit -> FIGURES, Optional::empty), () -> {
-            looks.incrementAndGet();
+            checks.incrementAndGet();
             thaw.await();
             return List.of(DISK);
         });
@@ -106,19 +106,19 @@ final class CheckCallsTest {
 
         for (CompletableFuture<CheckNodeReply> each : asked) {
             CheckNodeReply reply =
-                    each.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+                    each.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
             assertThat(reply.getUnknownList()).containsExactly("disks: no answer within 2 s");
             assertThat(reply.getServer().getSlotsCount()).isEqualTo(2);
             assertThat(reply.getTookMs()).isGreaterThanOrEqualTo(2_000);
         }
-        assertThat(looks).hasValue(1);
+        assertThat(checks).hasValue(1);
 
         thaw.countDown();
         assertThat(answer(calls).getDisksList()).containsExactly(DISK);
     }
 
     @Test
-    void a_witness_tells_its_log_and_its_disks() {
+    void a_witness_reports_its_raft_log_and_its_disks() {
         CheckNodeReply reply = answer(new CheckCalls(A, log, Optional.empty(), () -> List.of(DISK)));
 
         assertThat(reply.getWitness()).isTrue();

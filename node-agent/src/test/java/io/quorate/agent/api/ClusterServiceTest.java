@@ -54,7 +54,7 @@ final class ClusterServiceTest {
 
     @BeforeEach
     void seeAHealthyCluster() {
-        agent.see(healthy());
+        agent.setCluster(healthy());
     }
 
     @AfterEach
@@ -94,17 +94,17 @@ final class ClusterServiceTest {
     }
 
     @Test
-    void decisions_are_told_with_their_numbers_from_where_the_caller_left_off() {
+    void returns_numbered_decisions_after_the_callers_last_one() {
         LoggedDecision decision = new LoggedDecision(C, EPOCH, "C09", "grants", List.of("because"), "", 1);
-        agent.see(healthy().decisions(new DecisionLog(7, List.of(decision, decision, decision))));
+        agent.setCluster(healthy().decisions(new DecisionLog(7, List.of(decision, decision, decision))));
 
-        io.quorate.proto.v1.DecisionLog told = agent.call()
+        io.quorate.proto.v1.DecisionLog reported = agent.call()
                 .getDecisions(GetDecisionsRequest.newBuilder().setAfter(5).build());
 
-        assertThat(told.getDecisionsList())
+        assertThat(reported.getDecisionsList())
                 .extracting(NumberedDecision::getNumber)
                 .containsExactly(6L, 7L);
-        assertThat(told.getDecisions(0).getDecision().getFactsList()).containsExactly("because");
+        assertThat(reported.getDecisions(0).getDecision().getFactsList()).containsExactly("because");
     }
 
     @Test
@@ -127,7 +127,7 @@ final class ClusterServiceTest {
     }
 
     @Test
-    void what_an_operator_has_done_and_what_is_refused_is_noted_with_who_asked() {
+    void records_accepted_and_refused_operator_requests_with_the_requester() {
         agent.log.leading(C).answering(command -> new ProposalOutcome.Applied(9));
         assertThat(agent.call().pause(PAUSE).hasPause()).isTrue();
         SwitchoverRequest toTheVoid = SwitchoverRequest.newBuilder()
@@ -162,10 +162,10 @@ final class ClusterServiceTest {
     }
 
     @Test
-    void lag_is_told_of_standbys_whose_position_is_known_on_the_primarys_line() {
-        agent.see(healthy()
-                .says(StatusBuilder.standby("node-b", "node-a").position(5, 9_400))
-                .says(StatusBuilder.standby("node-c", "node-a").noPosition()));
+    void reports_lag_only_for_standbys_with_a_known_position_in_the_primarys_history() {
+        agent.setCluster(healthy()
+                .reports(StatusBuilder.standby("node-b", "node-a").position(5, 9_400))
+                .reports(StatusBuilder.standby("node-c", "node-a").noPosition()));
 
         List<MemberStatus> members = status().getMembersList();
 
@@ -175,8 +175,8 @@ final class ClusterServiceTest {
     }
 
     @Test
-    void what_is_not_known_is_left_out() {
-        agent.see(healthy().vacant(false).member("node-d", io.quorate.consensus.model.MemberKind.DATA, 50));
+    void unknown_values_are_omitted() {
+        agent.setCluster(healthy().withoutHolder(false).member("node-d", io.quorate.consensus.model.MemberKind.DATA, 50));
 
         ClusterStatus status = status();
 
@@ -208,7 +208,7 @@ final class ClusterServiceTest {
     @Test
     void a_pause_is_proposed_and_answered_with_the_state_that_it_made() {
         agent.log.leading(C).answering(command -> {
-            agent.see(healthy().pause(PauseState.Kind.PAUSED));
+            agent.setCluster(healthy().pause(PauseState.Kind.PAUSED));
             return new ProposalOutcome.Applied(9);
         });
 
@@ -273,7 +273,7 @@ final class ClusterServiceTest {
     }
 
     @Test
-    void an_unknown_outcome_is_told_as_unknown() {
+    void an_unknown_outcome_is_reported_as_unknown() {
         agent.log.leading(C).answering(command -> new ProposalOutcome.Unknown("leadership lost"));
 
         assertFailed(
@@ -284,7 +284,7 @@ final class ClusterServiceTest {
     }
 
     @Test
-    void an_unexpected_failure_shows_nothing_of_the_inside() {
+    void an_unexpected_failure_reveals_no_internal_details() {
         agent.log.leading(C).answering(command -> {
             throw new IllegalStateException("secret inside");
         });
@@ -298,7 +298,7 @@ final class ClusterServiceTest {
     }
 
     @Test
-    void what_a_person_typed_wrong_is_named_with_what_is_allowed() {
+    void an_invalid_argument_is_reported_with_the_expected_values() {
         agent.log.leading(C);
 
         assertFailed(
@@ -318,13 +318,13 @@ final class ClusterServiceTest {
     }
 
     @Test
-    void a_dry_run_tells_what_it_found_and_proposes_nothing() {
+    void a_dry_run_reports_its_findings_and_proposes_nothing() {
         agent.log.leading(C);
 
-        List<SwitchoverProgress> told = switchover("node-b", true);
+        List<SwitchoverProgress> reported = switchover("node-b", true);
 
-        assertThat(told).extracting(SwitchoverProgress::getPhase).containsExactly("preflight", "preflight", "finished");
-        SwitchoverProgress last = told.get(2);
+        assertThat(reported).extracting(SwitchoverProgress::getPhase).containsExactly("preflight", "preflight", "finished");
+        SwitchoverProgress last = reported.get(2);
         assertThat(last.getFinished() && last.getSucceeded()).isTrue();
         assertThat(last.getPrimary()).isEqualTo("node-a");
         assertThat(last.getDetail()).contains("node-b would become primary");
@@ -334,7 +334,7 @@ final class ClusterServiceTest {
     @Test
     void a_refused_preflight_names_every_reason_and_proposes_nothing() {
         agent.log.leading(C);
-        agent.see(healthy().says(StatusBuilder.standby("node-b", "node-c").replayPaused()));
+        agent.setCluster(healthy().reports(StatusBuilder.standby("node-b", "node-c").replayPaused()));
 
         StatusRuntimeException failure = failure(() -> switchover("node-b", false));
 

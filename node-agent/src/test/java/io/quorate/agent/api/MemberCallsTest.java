@@ -46,7 +46,7 @@ final class MemberCallsTest {
 
     @BeforeEach
     void coordinateAHealthyCluster() {
-        agent.see(healthy());
+        agent.setCluster(healthy());
         agent.log.leading(C).answering(command -> new ProposalOutcome.Applied(9));
     }
 
@@ -62,18 +62,18 @@ final class MemberCallsTest {
     }
 
     @Test
-    void a_new_member_gets_the_next_raft_incarnation_and_who_asked_is_noted() {
+    void a_new_member_gets_the_next_raft_incarnation_and_the_requester_is_recorded() {
         assertThat(agent.call().addMember(D).getMember().getRaftIncarnation()).isEqualTo(2);
 
         assertThat(agent.log.proposed()).singleElement().isInstanceOfSatisfying(AddMember.class, add -> {
             assertThat(add.member().id()).isEqualTo(new NodeId("node-d"));
             assertThat(add.inPlaceOf()).isEmpty();
         });
-        assertThat(agent.notes).containsExactly(Note.asked(TestCluster.EPOCH, "adds member node-d", "anna"));
+        assertThat(agent.notes).containsExactly(Note.requested(TestCluster.EPOCH, "adds member node-d", "anna"));
     }
 
     @Test
-    void a_dry_run_says_what_the_log_would_and_changes_nothing() {
+    void a_dry_run_gives_the_real_result_and_changes_nothing() {
         assertThat(agent.call().addMember(D.toBuilder().setDryRun(true).build()).hasMember())
                 .isTrue();
         RemoveMemberRequest primary = RemoveMemberRequest.newBuilder()
@@ -87,7 +87,7 @@ final class MemberCallsTest {
     }
 
     @Test
-    void what_cannot_be_dialled_is_no_address() {
+    void a_wildcard_address_is_refused() {
         AddMemberRequest wrong = D.toBuilder()
                 .setMember(D.getMember().toBuilder().setApiAddress("0.0.0.0:7002"))
                 .build();
@@ -97,7 +97,7 @@ final class MemberCallsTest {
     }
 
     @Test
-    void an_address_is_recorded_as_everybody_writes_it() {
+    void an_address_is_recorded_in_canonical_form() {
         AddMemberRequest odd = D.toBuilder()
                 .setMember(D.getMember().toBuilder().setRaftAddress("d:07001"))
                 .build();
@@ -106,7 +106,7 @@ final class MemberCallsTest {
     }
 
     @Test
-    void a_node_that_answers_is_not_replaced_and_nobody_leaves_without_whom_there_is_no_majority() {
+    void refuses_to_replace_a_responding_node_or_to_remove_one_that_the_majority_needs() {
         AddMemberRequest alive = D.toBuilder()
                 .setMember(D.getMember().toBuilder().setName("node-b"))
                 .setInPlaceOf("node-b")
@@ -116,7 +116,7 @@ final class MemberCallsTest {
 
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().addMember(alive)))
                 .contains("node-b answers");
-        agent.see(healthy()
+        agent.setCluster(healthy()
                 .member("node-x", io.quorate.consensus.model.MemberKind.DATA, 50)
                 .member("node-y", io.quorate.consensus.model.MemberKind.DATA, 50));
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().removeMember(removal)))
@@ -132,38 +132,38 @@ final class MemberCallsTest {
     }
 
     @Test
-    void who_votes_already_does_not_join_once_more() {
+    void a_voter_cannot_join_again() {
         io.quorate.consensus.model.Member joined = new io.quorate.consensus.model.Member(
                 new NodeId("node-d"), io.quorate.consensus.model.MemberKind.DATA, "d:1", "d:2", "d:3", 50, 2);
         TestCluster cluster = healthy().with(joined);
-        agent.see(cluster);
+        agent.setCluster(cluster);
         JoinRequest join =
                 JoinRequest.newBuilder().setCluster("orders").setNode("node-d").build();
         assertThat(agent.call().join(join).getMember().getRaftIncarnation()).isEqualTo(2);
 
-        agent.log.votes(joined);
+        agent.log.addVoter(joined);
 
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().join(join)))
                 .contains("clusterctl member replace node-d");
     }
 
     @Test
-    void only_who_was_added_may_join() {
+    void only_an_added_member_may_join() {
         JoinRequest unknown =
                 JoinRequest.newBuilder().setCluster("orders").setNode("node-d").build();
-        JoinRequest founder = unknown.toBuilder().setNode(B.name()).build();
-        JoinRequest stranger = unknown.toBuilder().setCluster("bills").build();
+        JoinRequest initialMember = unknown.toBuilder().setNode(B.name()).build();
+        JoinRequest otherCluster = unknown.toBuilder().setCluster("bills").build();
 
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().join(unknown)))
                 .contains("clusterctl member add node-d");
-        assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().join(founder)))
+        assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().join(initialMember)))
                 .contains("clusterctl member replace node-b");
-        assertThat(refusal(Status.Code.INVALID_ARGUMENT, () -> agent.call().join(stranger)))
+        assertThat(refusal(Status.Code.INVALID_ARGUMENT, () -> agent.call().join(otherCluster)))
                 .contains("this is a node of 'orders'");
     }
 
     @Test
-    void others_say_who_coordinates() {
+    void other_agents_name_the_coordinator() {
         agent.log.ledBy(A);
 
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().addMember(D)))
@@ -175,7 +175,7 @@ final class MemberCallsTest {
     }
 
     @Test
-    void a_member_gets_another_part_to_play_and_who_asked_is_noted() {
+    void a_member_is_changed_and_the_requester_is_recorded() {
         agent.call()
                 .changeMember(
                         change("node-b").setPriority(0).setMaintenance(true).build());
@@ -183,12 +183,12 @@ final class MemberCallsTest {
         assertThat(agent.log.proposed())
                 .containsExactly(new ChangeMember(Change.of(B).withPriority(0).withMaintenance(true), "anna"));
         assertThat(agent.notes)
-                .containsExactly(Note.asked(
+                .containsExactly(Note.requested(
                         TestCluster.EPOCH, "takes node-b into maintenance, gives node-b priority 0", "anna"));
     }
 
     @Test
-    void a_change_that_is_none_or_out_of_range_or_not_possible_is_refused() {
+    void an_empty_out_of_range_or_impossible_change_is_refused() {
         assertThat(refusal(
                         Status.Code.INVALID_ARGUMENT,
                         () -> agent.call().changeMember(change("node-b").build())))
@@ -210,8 +210,8 @@ final class MemberCallsTest {
     }
 
     @Test
-    void who_would_leave_too_few_standbys_is_told_before() {
-        agent.see(healthy().says(StatusBuilder.standby("node-b", "node-c")));
+    void a_change_that_leaves_too_few_standbys_needs_confirmation() {
+        agent.setCluster(healthy().reports(StatusBuilder.standby("node-b", "node-c")));
 
         assertThat(refusal(
                         Status.Code.FAILED_PRECONDITION,

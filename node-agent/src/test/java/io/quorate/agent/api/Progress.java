@@ -10,7 +10,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Collects the progress messages that a caller received, and how the call ended. */
 final class Progress implements StreamObserver<SwitchoverProgress> {
-    final List<SwitchoverProgress> told = new CopyOnWriteArrayList<>();
+    final List<SwitchoverProgress> received = new CopyOnWriteArrayList<>();
     volatile boolean isCompleted;
     volatile Optional<Throwable> failure = Optional.empty();
 
@@ -21,12 +21,12 @@ final class Progress implements StreamObserver<SwitchoverProgress> {
     }
 
     List<String> phases() {
-        return told.stream().map(SwitchoverProgress::getPhase).toList();
+        return received.stream().map(SwitchoverProgress::getPhase).toList();
     }
 
     @Override
     public void onNext(SwitchoverProgress message) {
-        told.add(message);
+        received.add(message);
     }
 
     @Override

@@ -18,7 +18,7 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.recovery.RecoveryFiles;
 import io.quorate.agent.recovery.RecoveryOrder;
-import io.quorate.agent.recovery.RecoveryWork;
+import io.quorate.agent.recovery.RecoveryOrders;
 import io.quorate.consensus.command.ClusterCommand.RecoverCluster;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -47,7 +47,7 @@ class RecoveryServiceTest {
     private final List<String> fenced = new CopyOnWriteArrayList<>();
 
     /** Records, for each time that PostgreSQL was killed, whether a recovery order was already stored. */
-    private final List<Boolean> ended = new CopyOnWriteArrayList<>();
+    private final List<Boolean> killed = new CopyOnWriteArrayList<>();
 
     private ApiFixture agent = new ApiFixture(NODE_B, StreamTiming.DEFAULT);
 
@@ -67,18 +67,18 @@ class RecoveryServiceTest {
                 NODE_B,
                 StreamTiming.DEFAULT,
                 log -> new RecoveryCalls(
-                        NODE_B, log, work(), recovery, () -> ended.add(hasOrder()) && canBeEnded, fenced::add));
+                        NODE_B, log, work(), recovery, () -> killed.add(hasOrder()) && canBeKilled, fenced::add));
     }
 
-    private RecoveryWork work() {
-        return new RecoveryWork(
+    private RecoveryOrders work() {
+        return new RecoveryOrders(
                 "orders",
                 NODE_B,
                 new Directories(
                         root.resolve("state"), root.resolve("raft"), root.resolve("secrets"), root.resolve("lease")));
     }
 
-    private boolean canBeEnded = true;
+    private boolean canBeKilled = true;
 
     private boolean hasOrder() {
         return Files.exists(root.resolve("state/recovery-order"));
@@ -102,7 +102,7 @@ class RecoveryServiceTest {
                         .build());
     }
 
-    private TakeRecoveryOrderReply take(String order) {
+    private TakeRecoveryOrderReply sendOrder(String order) {
         return agent.call()
                 .takeRecoveryOrder(TakeRecoveryOrderRequest.newBuilder()
                         .setOrder(order)
@@ -112,16 +112,16 @@ class RecoveryServiceTest {
 
     private void awaitFenced(int times) {
         await().alias("times fenced: " + times)
-                .atMost(ApiFixture.PATIENCE)
-                .pollInterval(ApiFixture.LOOK)
+                .atMost(ApiFixture.TIMEOUT)
+                .pollInterval(ApiFixture.POLL)
                 .untilAsserted(() -> assertThat(fenced).hasSize(times));
     }
 
     @Test
-    void an_order_is_on_disk_before_the_answer_and_the_agent_leaves_after_it() throws IOException {
+    void an_order_is_stored_before_the_response_and_the_agent_exits_after_it() throws IOException {
         RecoveryOrder order = orderWithout(NODE_A, NODE_C);
 
-        take(order.text());
+        sendOrder(order.text());
 
         assertThat(files().readOrder()).contains(order);
         awaitFenced(1);
@@ -129,36 +129,36 @@ class RecoveryServiceTest {
     }
 
     @Test
-    void the_same_order_again_is_taken_again() {
+    void the_same_order_is_accepted_again() {
         String order = orderWithout(NODE_A, NODE_C).text();
 
-        take(order);
-        take(order);
+        sendOrder(order);
+        sendOrder(order);
 
         awaitFenced(2);
     }
 
     @Test
-    void an_agent_that_has_carried_the_order_out_stays() {
+    void an_agent_that_has_applied_the_order_keeps_running() {
         String order = orderWithout(NODE_A, NODE_C).text();
-        take(order);
+        sendOrder(order);
         awaitFenced(1);
         runInGroup(1);
 
-        take(order);
+        sendOrder(order);
         // This call follows the first response on the same connection, so the agent would have exited by now if it were
         // going to.
-        take(order);
+        sendOrder(order);
 
         assertThat(fenced).hasSize(1);
     }
 
     @Test
-    void while_somebody_leads_there_is_nothing_to_recover() throws IOException {
+    void recovery_is_refused_while_there_is_a_leader() throws IOException {
         agent.log.ledBy(NODE_C);
 
         assertRefused(() -> plan("node-a"), "this node still follows node-c: the quorum works, there is nothing to");
-        assertRefused(() -> take(orderWithout(NODE_A, NODE_C).text()), "this node still follows node-c");
+        assertRefused(() -> sendOrder(orderWithout(NODE_A, NODE_C).text()), "this node still follows node-c");
         agent.log.leading(NODE_B);
         assertRefused(() -> plan("node-a"), "this node leads: the quorum works");
         assertThat(files().readOrder()).isEmpty();
@@ -169,8 +169,8 @@ class RecoveryServiceTest {
     void what_cannot_be_recovered_is_refused_with_its_reason() throws IOException {
         assertRefused(() -> plan("node-a", "node-c"), "this node's log has never heard of a cluster");
         assertRefused(() -> plan("node-b"), "node-b is this node: it cannot be lost");
-        assertRefused(() -> take("half an order"), "it is not a whole order of recovery");
-        assertRefused(() -> take(orderWithout(NODE_A, NODE_B).text()), "node-b counts as lost");
+        assertRefused(() -> sendOrder("half an order"), "it is not a whole order of recovery");
+        assertRefused(() -> sendOrder(orderWithout(NODE_A, NODE_B).text()), "node-b counts as lost");
         assertThat(failure(() -> plan("Node A")).getStatus())
                 .matches(status -> status.getCode() == Status.Code.INVALID_ARGUMENT)
                 .asString()
@@ -180,9 +180,9 @@ class RecoveryServiceTest {
     }
 
     @Test
-    void a_plan_tells_what_was_taken_before_as_long_as_its_group_has_not_begun() {
+    void a_plan_returns_the_accepted_order_until_its_group_has_started() {
         RecoveryOrder order = orderWithout(NODE_A, NODE_C);
-        take(order.text());
+        sendOrder(order.text());
 
         PlanRecoveryReply reply = plan("node-a", "node-c");
 
@@ -201,7 +201,7 @@ class RecoveryServiceTest {
                 .change()
                 .members(List.of(data(NODE_A), data(NODE_B), data(NODE_C), witness(WITNESS)))
                 .build();
-        take(new RecoveryOrder(new RecoverCluster(
+        sendOrder(new RecoveryOrder(new RecoverCluster(
                         QuorumRecovery.recovered(four, Set.of(NODE_A, WITNESS), "ops"), "ops", 4, 1234))
                 .text());
 
@@ -223,33 +223,33 @@ class RecoveryServiceTest {
     }
 
     @Test
-    void the_server_has_ended_before_the_order_is_taken_and_is_left_alone_by_one_that_is_refused() {
+    void the_server_is_killed_before_an_order_is_accepted_but_not_for_a_refused_one() {
         RecoveryOrder order = orderWithout(NODE_A, NODE_C);
-        assertThatThrownBy(() -> take(orderWithout(NODE_A, NODE_B).text())).hasMessageContaining("counts as lost");
-        assertThat(ended).isEmpty();
+        assertThatThrownBy(() -> sendOrder(orderWithout(NODE_A, NODE_B).text())).hasMessageContaining("counts as lost");
+        assertThat(killed).isEmpty();
 
-        take(order.text());
+        sendOrder(order.text());
 
-        assertThat(ended).containsExactly(false);
+        assertThat(killed).containsExactly(false);
         assertThat(hasOrder()).isTrue();
     }
 
     @Test
-    void an_agent_whose_order_cannot_be_written_leaves_all_the_same_because_it_has_ended_its_server()
+    void an_agent_that_cannot_store_the_order_still_exits_because_it_has_killed_its_server()
             throws IOException {
         Files.createDirectories(root.resolve("state/recovery-order.next/in-the-way"));
 
-        assertThatThrownBy(() -> take(orderWithout(NODE_A, NODE_C).text())).isInstanceOf(StatusRuntimeException.class);
+        assertThatThrownBy(() -> sendOrder(orderWithout(NODE_A, NODE_C).text())).isInstanceOf(StatusRuntimeException.class);
 
-        assertThat(ended).containsExactly(false);
+        assertThat(killed).containsExactly(false);
         assertThat(fenced).hasSize(1);
     }
 
     @Test
-    void a_survivor_whose_server_cannot_be_ended_takes_no_order_and_leaves() {
-        canBeEnded = false;
+    void a_survivor_whose_server_cannot_be_killed_accepts_no_order_and_exits() {
+        canBeKilled = false;
 
-        assertThatThrownBy(() -> take(orderWithout(NODE_A, NODE_C).text())).hasMessageContaining("could not be ended");
+        assertThatThrownBy(() -> sendOrder(orderWithout(NODE_A, NODE_C).text())).hasMessageContaining("could not be ended");
 
         assertThat(hasOrder()).isFalse();
         assertThat(fenced).hasSize(1);

@@ -14,7 +14,7 @@ import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
@@ -40,7 +40,7 @@ final class ServerCallsTest {
     @BeforeEach
     void followAHealthyCluster() {
         agent.log.ledBy(C);
-        agent.see(healthy().sync(waitingFor(1, B, C)));
+        agent.setCluster(healthy().sync(waitingFor(1, B, C)));
     }
 
     @AfterEach
@@ -63,59 +63,59 @@ final class ServerCallsTest {
     }
 
     @Test
-    void a_standby_is_restarted_and_who_asked_is_noted() {
+    void a_standby_is_restarted_and_the_requester_is_recorded() {
         assertThat(agent.call().restartServer(RESTART)).isNotNull();
 
-        assertThat(agent.orders).containsExactly(ServerRequest.RESTART);
-        assertThat(agent.notes).containsExactly(Note.asked(TestCluster.EPOCH, "restarts PostgreSQL", "anna"));
+        assertThat(agent.serverRequests).containsExactly(ServerRequest.RESTART);
+        assertThat(agent.notes).containsExactly(Note.requested(TestCluster.EPOCH, "restarts PostgreSQL", "anna"));
     }
 
     @Test
     void a_dry_run_changes_nothing() {
         agent.call().restartServer(RESTART.toBuilder().setDryRun(true).build());
 
-        assertThat(agent.orders).isEmpty();
+        assertThat(agent.serverRequests).isEmpty();
     }
 
     @Test
-    void a_standby_that_writes_cannot_do_without_is_restarted_only_when_they_may_wait() {
-        agent.see(healthy().sync(waitingFor(2, B, C)));
+    void a_standby_that_commits_need_is_restarted_only_if_writes_may_wait() {
+        agent.setCluster(healthy().sync(waitingFor(2, B, C)));
         assertThat(refusal(RESTART))
                 .isEqualTo("writes would wait while node-b restarts: each needs 2 of node-b, node-c, and without it"
                         + " only node-c streams (--let-writes-wait accepts that)");
-        agent.see(healthy().sync(waitingFor(1, B, C)).silent(C));
-        agent.see(healthy().sync(waitingFor(1, B)));
+        agent.setCluster(healthy().sync(waitingFor(1, B, C)).silent(C));
+        agent.setCluster(healthy().sync(waitingFor(1, B)));
         assertThat(refusal(RESTART)).contains("and without it none streams");
 
         agent.call().restartServer(RESTART.toBuilder().setLetWritesWait(true).build());
 
-        assertThat(agent.orders).containsExactly(ServerRequest.RESTART);
+        assertThat(agent.serverRequests).containsExactly(ServerRequest.RESTART);
     }
 
     @Test
     void a_primary_is_restarted_in_place_only_when_that_is_asked_for() {
-        agent.see(healthy().lease(B, 7).promoted(B, 7, 6));
+        agent.setCluster(healthy().lease(B, 7).promoted(B, 7, 6));
         assertThat(refusal(RESTART)).startsWith("node-b is the primary: switch over");
 
         agent.call().restartServer(RESTART.toBuilder().setInPlace(true).build());
 
-        assertThat(agent.orders).containsExactly(ServerRequest.RESTART);
+        assertThat(agent.serverRequests).containsExactly(ServerRequest.RESTART);
     }
 
     @Test
     void nothing_is_restarted_in_a_pause_without_a_primary_or_on_a_witness() {
-        agent.see(healthy().pause(PauseState.Kind.PAUSED));
+        agent.setCluster(healthy().pause(PauseState.Kind.PAUSED));
         assertThat(refusal(RESTART)).isEqualTo("the cluster is paused: resume it first");
-        agent.see(healthy().vacant(false));
+        agent.setCluster(healthy().withoutHolder(false));
         assertThat(refusal(RESTART)).isEqualTo("there is no primary now: the choice of one may need node-b");
-        agent.see(healthy().member("node-b", MemberKind.WITNESS, 0));
+        agent.setCluster(healthy().member("node-b", MemberKind.WITNESS, 0));
         assertThat(refusal(RESTART)).isEqualTo("node-b is a witness: it has no PostgreSQL");
-        assertThat(agent.orders).isEmpty();
+        assertThat(agent.serverRequests).isEmpty();
     }
 
     @Test
     void a_server_that_does_not_come_back_is_a_refusal_with_its_reason() {
-        agent.orderResult = ActionResult.failed("it was stopped, and has not come back: starting: no space");
+        agent.serverResult = ActionResult.failed("it was stopped, and has not come back: starting: no space");
 
         assertThat(refusal(RESTART)).isEqualTo("node-b: it was stopped, and has not come back: starting: no space");
     }
@@ -129,40 +129,40 @@ final class ServerCallsTest {
     }
 
     @Test
-    void a_standby_gives_up_its_data_and_tells_which_life_of_it_ends() {
+    void reinit_returns_the_incarnation_that_is_replaced() {
         var reply = agent.call()
                 .reinitServer(
                         ReinitServerRequest.newBuilder().setRequestedBy("anna").build());
 
         assertThat(reply.getIncarnation()).hasSize(16);
-        assertThat(agent.orders).containsExactly(ServerRequest.REINIT);
+        assertThat(agent.serverRequests).containsExactly(ServerRequest.REINIT);
     }
 
     @Test
-    void data_that_may_be_needed_is_not_given_up() {
-        agent.see(healthy().sync(waitingFor(1, B)).without(C));
+    void reinit_is_refused_if_the_data_may_be_needed() {
+        agent.setCluster(healthy().sync(waitingFor(1, B)).without(C));
         assertThat(refusalToReinit(false))
                 .isEqualTo("until node-b is back only the primary would have a copy: --last-copy accepts that");
-        agent.see(healthy()
+        agent.setCluster(healthy()
                 .sync(waitingFor(1, B, C))
-                .says(StatusBuilder.standby("node-c", "node-a").leavesSync()));
+                .reports(StatusBuilder.standby("node-c", "node-a").leavesSync()));
         assertThat(refusalToReinit(false)).startsWith("until node-b is back only the primary");
-        agent.see(healthy().notEstablished());
+        agent.setCluster(healthy().notEstablished());
         assertThat(refusalToReinit(true)).startsWith("no primary is known to have every write");
-        agent.see(healthy().lease(B, 7).promoted(B, 7, 6).sync(waitingFor(1, B, C)));
+        agent.setCluster(healthy().lease(B, 7).promoted(B, 7, 6).sync(waitingFor(1, B, C)));
         assertThat(refusalToReinit(true)).startsWith("node-b is the primary");
-        assertThat(agent.orders).isEmpty();
+        assertThat(agent.serverRequests).isEmpty();
     }
 
     @Test
-    void a_reload_tells_what_waits_for_a_restart() {
-        agent.orderResult = ActionResult.done(List.of(new PendingRestart("max_connections", "100", "200", false)));
+    void a_reload_reports_pending_restarts() {
+        agent.serverResult = ActionResult.done(List.of(new PendingRestart("max_connections", "100", "200", false)));
 
         var reply = agent.call()
                 .reloadServer(
                         ReloadServerRequest.newBuilder().setRequestedBy("anna").build());
 
-        assertThat(agent.orders).containsExactly(ServerRequest.RELOAD);
+        assertThat(agent.serverRequests).containsExactly(ServerRequest.RELOAD);
         assertThat(reply.getPendingRestartsList()).singleElement().satisfies(setting -> {
             assertThat(setting.getParameter()).isEqualTo("max_connections");
             assertThat(setting.getConfigured()).isEqualTo("200");

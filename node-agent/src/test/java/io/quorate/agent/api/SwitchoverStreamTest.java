@@ -30,11 +30,11 @@ final class SwitchoverStreamTest {
 
     private final TestCluster cluster = healthy();
     private final Progress progress = new Progress();
-    private ApiFixture agent = new ApiFixture(C, new StreamTiming(ApiFixture.LOOK, LONG, LONG));
+    private ApiFixture agent = new ApiFixture(C, new StreamTiming(ApiFixture.POLL, LONG, LONG));
 
     @BeforeEach
     void coordinate() {
-        agent.see(cluster);
+        agent.setCluster(cluster);
         agent.log.leading(C).answering(this::accept);
     }
 
@@ -44,31 +44,31 @@ final class SwitchoverStreamTest {
     }
 
     @Test
-    void a_switchover_is_told_phase_by_phase_until_all_follow_that_did_before() {
+    void a_switchover_is_reported_phase_by_phase_until_all_previous_standbys_stream_again() {
         switchover();
         awaitPhase("accepted");
         assertThat(agent.log.proposed())
                 .containsExactly(
                         new ClusterCommand.BeginSwitchover(1, Switchover.Kind.SWITCHOVER, Optional.of(A), B, "anna"));
 
-        agent.see(cluster.says(StatusBuilder.primary("node-a").operation("fast stop")));
+        agent.setCluster(cluster.reports(StatusBuilder.primary("node-a").operation("fast stop")));
         awaitPhase("stopping");
-        agent.see(cluster.vacant(true));
+        agent.setCluster(cluster.withoutHolder(true));
         awaitPhase("released");
-        agent.see(cluster.lease(B, 8));
+        agent.setCluster(cluster.lease(B, 8));
         awaitPhase("granted");
-        agent.see(cluster.promoted(B, 8, 6).ended(REQUEST, true, "node-b is primary in epoch 8"));
+        agent.setCluster(cluster.promoted(B, 8, 6).ended(REQUEST, true, "node-b is primary in epoch 8"));
         awaitPhase("promoted");
         assertThat(progress.isCompleted).isFalse();
-        agent.see(cluster.says(StatusBuilder.primary("node-b")).says(StatusBuilder.standby("node-a", "node-b")));
+        agent.setCluster(cluster.reports(StatusBuilder.primary("node-b")).reports(StatusBuilder.standby("node-a", "node-b")));
         awaitPhase("following");
         assertThat(progress.isCompleted).isFalse();
-        agent.see(cluster.says(StatusBuilder.standby("node-c", "node-b")));
+        agent.setCluster(cluster.reports(StatusBuilder.standby("node-c", "node-b")));
         awaitCompleted();
 
         assertThat(progress.phases())
                 .containsExactly("accepted", "stopping", "released", "granted", "promoted", "following", "finished");
-        SwitchoverProgress last = progress.told.get(6);
+        SwitchoverProgress last = progress.received.get(6);
         assertThat(last.getFinished() && last.getSucceeded()).isTrue();
         assertThat(last.getPrimary()).isEqualTo("node-b");
         assertThat(last.getEpoch()).isEqualTo(8);
@@ -80,10 +80,10 @@ final class SwitchoverStreamTest {
         switchover();
         awaitPhase("accepted");
 
-        agent.see(cluster.ended(REQUEST, false, "node-b fell behind"));
+        agent.setCluster(cluster.ended(REQUEST, false, "node-b fell behind"));
         awaitCompleted();
 
-        SwitchoverProgress last = progress.told.get(progress.told.size() - 1);
+        SwitchoverProgress last = progress.received.get(progress.received.size() - 1);
         assertThat(last.getFinished()).isTrue();
         assertThat(last.getSucceeded()).isFalse();
         assertThat(last.getPrimary()).isEqualTo("node-a");
@@ -94,13 +94,13 @@ final class SwitchoverStreamTest {
     void a_lease_that_expires_during_a_switchover_is_named_in_the_result() {
         switchover();
         awaitPhase("accepted");
-        agent.see(cluster.vacant(false));
+        agent.setCluster(cluster.withoutHolder(false));
         awaitPhase("released");
 
-        agent.see(cluster.lease(C, 8).promoted(C, 8, 6).ended(REQUEST, false, "node-c was promoted instead"));
+        agent.setCluster(cluster.lease(C, 8).promoted(C, 8, 6).ended(REQUEST, false, "node-c was promoted instead"));
         awaitCompleted();
 
-        assertThat(progress.told.get(progress.told.size() - 1).getDetail())
+        assertThat(progress.received.get(progress.received.size() - 1).getDetail())
                 .isEqualTo("node-c was promoted instead; the lease of node-a expired during the switchover");
     }
 
@@ -109,15 +109,15 @@ final class SwitchoverStreamTest {
         switchover();
         awaitPhase("accepted");
 
-        agent.see(cluster.ended(REQUEST, false, "the lease of node-a expired during the switchover"));
+        agent.setCluster(cluster.ended(REQUEST, false, "the lease of node-a expired during the switchover"));
         awaitCompleted();
 
-        assertThat(progress.told.get(progress.told.size() - 1).getPrimary()).isEmpty();
+        assertThat(progress.received.get(progress.received.size() - 1).getPrimary()).isEmpty();
     }
 
     @Test
-    void a_failover_is_told_until_the_promotion() {
-        agent.see(cluster.vacant(false));
+    void a_failover_is_reported_until_the_promotion() {
+        agent.setCluster(cluster.withoutHolder(false));
         agent.callLater()
                 .failover(
                         FailoverRequest.newBuilder()
@@ -128,7 +128,7 @@ final class SwitchoverStreamTest {
         awaitPhase("accepted");
 
         Switchover failover = new Switchover(1, Switchover.Kind.FAILOVER, Optional.empty(), B, "anna");
-        agent.see(cluster.lease(B, 8).promoted(B, 8, 6).ended(failover, true, "node-b is primary in epoch 8"));
+        agent.setCluster(cluster.lease(B, 8).promoted(B, 8, 6).ended(failover, true, "node-b is primary in epoch 8"));
         awaitCompleted();
 
         assertThat(progress.phases()).contains("granted", "promoted").endsWith("finished");
@@ -136,17 +136,17 @@ final class SwitchoverStreamTest {
 
     @Test
     void an_old_primary_that_does_not_come_back_does_not_keep_the_caller_for_ever() {
-        restart(new StreamTiming(ApiFixture.LOOK, LONG, Duration.ofMillis(100)));
+        restart(new StreamTiming(ApiFixture.POLL, LONG, Duration.ofMillis(100)));
         switchover();
         awaitPhase("accepted");
 
-        agent.see(cluster.lease(B, 8)
+        agent.setCluster(cluster.lease(B, 8)
                 .promoted(B, 8, 6)
-                .says(StatusBuilder.primary("node-b"))
+                .reports(StatusBuilder.primary("node-b"))
                 .ended(REQUEST, true, "node-b is primary in epoch 8"));
         awaitCompleted();
 
-        SwitchoverProgress last = progress.told.get(progress.told.size() - 1);
+        SwitchoverProgress last = progress.received.get(progress.received.size() - 1);
         assertThat(last.getSucceeded()).isTrue();
         assertThat(last.getMissingList())
                 .containsExactly(
@@ -156,11 +156,11 @@ final class SwitchoverStreamTest {
     }
 
     @Test
-    void a_switchover_that_does_not_end_is_told_as_unknown() {
-        restart(new StreamTiming(ApiFixture.LOOK, Duration.ofMillis(200), LONG));
+    void a_switchover_that_does_not_finish_is_reported_as_unknown() {
+        restart(new StreamTiming(ApiFixture.POLL, Duration.ofMillis(200), LONG));
         switchover();
 
-        await().atMost(ApiFixture.PATIENCE).until(() -> progress.failure.isPresent());
+        await().atMost(ApiFixture.TIMEOUT).until(() -> progress.failure.isPresent());
 
         Status status = Status.fromThrowable(progress.failure.orElseThrow());
         assertThat(status.getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
@@ -174,9 +174,9 @@ final class SwitchoverStreamTest {
         caller.run(this::switchover);
         awaitPhase("accepted");
         caller.cancel(null);
-        await().atMost(ApiFixture.PATIENCE).until(() -> progress.failure.isPresent());
+        await().atMost(ApiFixture.TIMEOUT).until(() -> progress.failure.isPresent());
 
-        agent.see(cluster.ended(REQUEST, false, "given up"));
+        agent.setCluster(cluster.ended(REQUEST, false, "given up"));
         assertThat(Progress.of(agent.call()
                         .switchover(
                                 SwitchoverRequest.newBuilder().setDryRun(true).build())))
@@ -206,14 +206,14 @@ final class SwitchoverStreamTest {
     }
 
     private void awaitPhase(String name) {
-        await().atMost(ApiFixture.PATIENCE)
+        await().atMost(ApiFixture.TIMEOUT)
                 .untilAsserted(() -> assertThat(progress.phases())
                         .as("received so far: %s", progress)
                         .contains(name));
     }
 
     private void awaitCompleted() {
-        await().atMost(ApiFixture.PATIENCE)
+        await().atMost(ApiFixture.TIMEOUT)
                 .untilAsserted(() -> assertThat(progress.isCompleted)
                         .as("received so far: %s", progress)
                         .isTrue());

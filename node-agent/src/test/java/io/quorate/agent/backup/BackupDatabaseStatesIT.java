@@ -8,8 +8,8 @@ import io.quorate.agent.backup.engine.DamagedData;
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.DumpPlan;
 import io.quorate.agent.backup.model.RepositoryHealth;
-import io.quorate.agent.backup.schedule.Timetable;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.backup.schedule.CronSchedule;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import java.io.IOException;
@@ -57,7 +57,7 @@ class BackupDatabaseStatesIT {
         Files.writeString(
                 node.settings().userConfig(),
                 "max_locks_per_transaction = 10\nmax_logical_replication_workers = 0\nmax_prepared_transactions = 2\narchive_mode = on\narchive_command = 'pgbackrest "
-                        + String.join(" ", plan.whereabouts())
+                        + String.join(" ", plan.locationOptions())
                         + " --pg1-path=\"${PGDATA:-$(pwd -P)}\" archive-push \"%p\"'\n",
                 StandardOpenOption.CREATE,
                 StandardOpenOption.APPEND);
@@ -75,16 +75,16 @@ class BackupDatabaseStatesIT {
 
     private void backUp() throws IOException, InterruptedException {
         String unused = backups().createStanza(plan, LIMIT);
-        assertThat(backups().keep(plan, Set.of(), Optional.of("full"), phase -> {}, LIMIT))
+        assertThat(backups().runBackup(plan, Set.of(), Optional.of("full"), phase -> {}, LIMIT))
                 .isPresent();
     }
 
     private String verify() throws IOException, InterruptedException {
-        return backups().prove(plan, phase -> {}, LIMIT);
+        return backups().verify(plan, phase -> {}, LIMIT);
     }
 
     private int version() {
-        return DataDirectoryLook.majorVersion(node.settings().data()).orElseThrow();
+        return DataDirectoryProbe.majorVersion(node.settings().data()).orElseThrow();
     }
 
     @Test
@@ -97,10 +97,10 @@ class BackupDatabaseStatesIT {
 
         backUp();
         assertThat(verify()).contains("read every table of", version() >= 14 ? "pg_amcheck found no damage" : "");
-        backups().dump(new DumpPlan(dumps.toString(), Timetable.parse("0 2 * * *"), 1, 0, 0), Instant.EPOCH, LIMIT);
+        backups().dump(new DumpPlan(dumps.toString(), CronSchedule.parse("0 2 * * *"), 1, 0, 0), Instant.EPOCH, LIMIT);
 
         Path dump = dumps.resolve(node.settings().cluster()).resolve("1970-01-01T0000Z/postgres.dump");
-        assertThat(node.byHand("pg_restore", "--file=-", "--schema-only", dump.toString())
+        assertThat(node.runManually("pg_restore", "--file=-", "--schema-only", dump.toString())
                         .output())
                 .contains("SET client_encoding = 'UTF8'", "CREATE TABLE public.t");
     }

@@ -34,7 +34,7 @@ class DamagedBackupsIT {
     }
 
     @Test
-    void a_backup_with_a_damaged_page_fails_and_does_not_expire_the_sound_one() throws Exception {
+    void backup_with_a_damaged_page_fails_and_does_not_expire_the_intact_one() throws Exception {
         server.start("repo1-retention-full=1\nrepo1-bundle=y\n");
         assertThat(server.backUp("full")).startsWith("made the backup");
         String index = server.damageIndex();
@@ -52,7 +52,7 @@ class DamagedBackupsIT {
 
     @Test
     @Tag("slow")
-    void only_sound_backups_count_for_the_retention_of_backups_and_wal() throws Exception {
+    void only_intact_backups_count_for_the_retention_of_backups_and_wal() throws Exception {
         server.start("repo1-retention-full=2\n");
         assertThat(server.backUp("full")).isNotEmpty();
         String oldest = server.list().get(0).label();
@@ -103,7 +103,7 @@ class DamagedBackupsIT {
         assertThat(server.backups().ownFailedVerification()).isEmpty();
         assertThat(server.backUp("full")).endsWith("F");
         assertThat(server.list()).hasSize(1);
-        assertThat(server.backups().list(server.plan, BackedUpServer.LIMIT).proved())
+        assertThat(server.backups().list(server.plan, BackedUpServer.LIMIT).verified())
                 .as("the verified backup has expired")
                 .isEmpty();
     }
@@ -209,7 +209,7 @@ class DamagedBackupsIT {
         server.start("repo1-bundle=y\n");
         server.primary.done(server.primary.server().stopFast(BackedUpServer.LIMIT));
         assertThat(server.primary
-                        .byHand(
+                        .runManually(
                                 "pg_checksums",
                                 "--disable",
                                 "--no-sync",

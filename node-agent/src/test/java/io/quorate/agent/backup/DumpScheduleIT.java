@@ -3,7 +3,7 @@ package io.quorate.agent.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.backup.model.DumpPlan;
-import io.quorate.agent.backup.schedule.Timetable;
+import io.quorate.agent.backup.schedule.CronSchedule;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
@@ -27,7 +27,7 @@ class DumpScheduleIT {
             Path dumps =
                     Files.createDirectories(mountPoint.resolve(node.settings().cluster()));
             Optional<DumpPlan> plan =
-                    Optional.of(new DumpPlan(mountPoint.toString(), Timetable.parse("0 2 * * *"), 1, 0, 0));
+                    Optional.of(new DumpPlan(mountPoint.toString(), CronSchedule.parse("0 2 * * *"), 1, 0, 0));
             Instant now = Instant.now();
             Instant later = now.plus(Duration.ofHours(7));
             try (DumpSchedule schedule = new DumpSchedule(node.backups(), ended::release)) {

@@ -1,6 +1,6 @@
 package io.quorate.agent.backup;
 
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.local.TestServer;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +47,6 @@ public final class HostileSettings {
     }
 
     private static int version(TestServer node) {
-        return DataDirectoryLook.majorVersion(node.settings().data()).orElseThrow();
+        return DataDirectoryProbe.majorVersion(node.settings().data()).orElseThrow();
     }
 }

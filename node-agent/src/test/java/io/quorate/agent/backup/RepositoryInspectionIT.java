@@ -99,7 +99,7 @@ class RepositoryInspectionIT {
             assertThat(gap.from()).isPresent();
             assertThat(gap.until()).isEmpty();
         });
-        assertThatThrownBy(() -> server.backups().prove(server.plan, phase -> {}, Duration.ofSeconds(2)))
+        assertThatThrownBy(() -> server.backups().verify(server.plan, phase -> {}, Duration.ofSeconds(2)))
                 .hasMessageContaining("the archive ends with");
 
         server.dropWal(false);

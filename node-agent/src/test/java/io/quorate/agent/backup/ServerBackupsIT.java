@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.backup.model.BackupPlan;
-import io.quorate.agent.backup.model.KnownBackups.Proof;
+import io.quorate.agent.backup.model.KnownBackups.Verification;
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.backup.restore.FreshRestore;
@@ -12,7 +12,7 @@ import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.archive.ServerArchive;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -48,7 +48,7 @@ class ServerBackupsIT {
     private TestServer a;
     private TestServer b;
     private Path repository;
-    private Path ownFile;
+    private Path pgBackRestConfig;
     private BackupPlan plan;
     private final ServerBackups.Watcher watcher = phase -> {};
 
@@ -59,7 +59,7 @@ class ServerBackupsIT {
         b = servers.node(1);
         repository = servers.root().resolve("repository");
         TestServers.makeDirectory(repository);
-        ownFile = Files.writeString(
+        pgBackRestConfig = Files.writeString(
                 servers.root().resolve("pgbackrest.conf"),
                 "[global]\nrepo1-cipher-type=aes-256-cbc\nrepo1-cipher-pass=secret\ncompress-type=lz4\nrepo1-bundle=y\ndb-exclude=postgres\n"
                         + "log-level-file=off\nlock-path=" + repository + "/locks\n");
@@ -84,7 +84,7 @@ class ServerBackupsIT {
                 "backup.repository",
                 repository.toString(),
                 "backup.config",
-                ownFile.toString()));
+                pgBackRestConfig.toString()));
         all.putAll(more);
         return BackupPlan.of(all).orElseThrow();
     }
@@ -92,7 +92,7 @@ class ServerBackupsIT {
     private void archiving(TestServer server) throws IOException {
         Files.writeString(
                 server.settings().userConfig(),
-                "archive_mode = on\narchive_command = 'pgbackrest " + String.join(" ", plan.whereabouts())
+                "archive_mode = on\narchive_command = 'pgbackrest " + String.join(" ", plan.locationOptions())
                         + " --pg1-path=\"${PGDATA:-$(pwd -P)}\" archive-push \"%p\"'\n",
                 StandardOpenOption.CREATE,
                 StandardOpenOption.APPEND);
@@ -107,15 +107,15 @@ class ServerBackupsIT {
         return server.backups();
     }
 
-    private Optional<String> keep() throws IOException, InterruptedException {
-        return backups(a).keep(plan, Set.of(), Optional.empty(), watcher, LIMIT);
+    private Optional<String> backUpIfDue() throws IOException, InterruptedException {
+        return backups(a).runBackup(plan, Set.of(), Optional.empty(), watcher, LIMIT);
     }
 
-    private String prove() throws IOException, InterruptedException {
+    private String verify() throws IOException, InterruptedException {
         try {
-            return backups(a).prove(plan, phase -> {}, LIMIT);
+            return backups(a).verify(plan, phase -> {}, LIMIT);
         } finally {
-            assertThat(backups(a).isProofLeft()).isFalse();
+            assertThat(backups(a).hasLeftoverVerification()).isFalse();
         }
     }
 
@@ -137,34 +137,34 @@ class ServerBackupsIT {
         }
     }
 
-    private ActionResult<List<String>> restoreOnB(String wish) throws InterruptedException {
-        return new FreshRestore(b.settings(), b.account(), RestorePoint.of(plan, wish)).run(phase -> {});
+    private ActionResult<List<String>> restoreOnB(String target) throws InterruptedException {
+        return new FreshRestore(b.settings(), b.account(), RestorePoint.of(plan, target)).run(phase -> {});
     }
 
     @Test
-    void a_backup_is_proved_and_restored_on_a_new_host_and_neither_passes_over_a_gap() throws Exception {
+    void a_backup_is_verified_and_restored_on_a_new_host_and_both_fail_on_an_archive_gap() throws Exception {
         a.execute("CREATE EXTENSION amcheck");
-        assertThat(keep()).hasValueSatisfying(made -> assertThat(made).startsWith("made the backup 2"));
-        assertThat(keep()).as("nothing else is due").isEmpty();
+        assertThat(backUpIfDue()).hasValueSatisfying(made -> assertThat(made).startsWith("made the backup 2"));
+        assertThat(backUpIfDue()).as("nothing else is due").isEmpty();
         Path first = inRepository(archived("INSERT INTO t SELECT generate_series(1001, 1200)"));
         String last = archived("INSERT INTO t SELECT generate_series(1201, 1500)");
-        Path aside = Files.move(first, repository.resolve("aside"));
+        Path moved = Files.move(first, repository.resolve("aside"));
 
-        assertThatThrownBy(this::prove).hasMessageContaining("cannot be replayed up to " + last);
-        assertThat(backups(a).lastProof()).isEmpty();
+        assertThatThrownBy(this::verify).hasMessageContaining("cannot be replayed up to " + last);
+        assertThat(backups(a).lastVerification()).isEmpty();
         assertThat(b.failed(restoreOnB("latest"))).contains("the archive has a gap", last);
         Files.writeString(first, "damaged");
         assertThat(b.failed(restoreOnB("latest"))).contains("cannot be read from the archive");
 
-        Files.move(aside, first, StandardCopyOption.REPLACE_EXISTING);
+        Files.move(moved, first, StandardCopyOption.REPLACE_EXISTING);
         String label = backups(a).list(plan, LIMIT).all().get(0).label();
-        String proof = prove();
-        assertThat(proof).contains(label, "read every table of");
+        String verification = verify();
+        assertThat(verification).contains(label, "read every table of");
         // PostgreSQL 13 does not have pg_amcheck.
-        assertThat(proof.contains("pg_amcheck found no damage"))
-                .as(proof)
-                .isEqualTo(DataDirectoryLook.majorVersion(a.settings().data()).orElseThrow() >= 14);
-        assertThat(backups(a).lastProof().map(Proof::label)).contains(label);
+        assertThat(verification.contains("pg_amcheck found no damage"))
+                .as(verification)
+                .isEqualTo(DataDirectoryProbe.majorVersion(a.settings().data()).orElseThrow() >= 14);
+        assertThat(backups(a).lastVerification().map(Verification::label)).contains(label);
         b.done(restoreOnB("latest"));
         assertThat(b.dataFile("pg_wal/archive_status/00000003.history.ready"))
                 .as("otherwise the next restore would stop before this timeline")
@@ -176,90 +176,90 @@ class ServerBackupsIT {
     }
 
     @Test
-    void a_proof_never_writes_into_a_tablespace_that_was_made_after_the_backup() throws Exception {
-        assertThat(keep()).isPresent();
-        Path place = servers.root().resolve("fast");
-        TestServers.makeDirectory(place);
-        a.execute("CREATE TABLESPACE fast LOCATION '" + place + "'");
+    void a_verification_never_writes_into_a_tablespace_created_after_the_backup() throws Exception {
+        assertThat(backUpIfDue()).isPresent();
+        Path location = servers.root().resolve("fast");
+        TestServers.makeDirectory(location);
+        a.execute("CREATE TABLESPACE fast LOCATION '" + location + "'");
         String made = archived("CREATE TABLE f TABLESPACE fast AS SELECT generate_series(1, 10) AS id");
 
-        assertThatThrownBy(this::prove).hasMessageContaining(made + " makes a tablespace");
+        assertThatThrownBy(this::verify).hasMessageContaining(made + " makes a tablespace");
 
-        assertThat(keep()).as("a backup is due for it").isPresent();
-        assertThat(keep()).isEmpty();
-        assertThat(prove()).contains("read every table");
+        assertThat(backUpIfDue()).as("a backup is due for it").isPresent();
+        assertThat(backUpIfDue()).isEmpty();
+        assertThat(verify()).contains("read every table");
     }
 
     @Test
     @Tag("slow")
-    void a_proof_finds_a_page_that_cannot_be_read() throws Exception {
+    void a_verification_detects_an_unreadable_page() throws Exception {
         a.execute("CHECKPOINT");
         Path table = a.dataFile(a.query("SELECT pg_relation_filepath('t')").get(0));
         Files.writeString(table, "x".repeat(100), StandardOpenOption.WRITE);
-        Files.writeString(ownFile, "checksum-page=n\n", StandardOpenOption.APPEND);
-        assertThat(keep()).isPresent();
+        Files.writeString(pgBackRestConfig, "checksum-page=n\n", StandardOpenOption.APPEND);
+        assertThat(backUpIfDue()).isPresent();
 
-        assertThatThrownBy(this::prove).hasMessageContaining("cannot be read").hasMessageContaining("invalid page");
+        assertThatThrownBy(this::verify).hasMessageContaining("cannot be read").hasMessageContaining("invalid page");
     }
 
     @Test
     @Tag("slow")
     void a_backup_is_due_after_a_gap_in_the_archive_and_not_after_each_promotion() throws Exception {
-        assertThat(keep()).isPresent();
+        assertThat(backUpIfDue()).isPresent();
         a.done(a.server().stopFast(LIMIT));
         a.done(a.server().startFenced(LIMIT));
         servers.promote(a, 3);
-        assertThat(keep()).isEmpty();
+        assertThat(backUpIfDue()).isEmpty();
 
         ServerArchive fed = a.upkeep().archive();
-        fed.heard(new WalPosition(new Timeline(2), new Lsn(1)));
-        List<String> unused = fed.look(List.of(), LIMIT);
+        fed.recordPrimaryMark(new WalPosition(new Timeline(2), new Lsn(1)));
+        List<String> unused = fed.poll(List.of(), LIMIT);
 
-        assertThat(keep()).as("no node has the first segment").isPresent();
-        assertThat(keep()).isEmpty();
+        assertThat(backUpIfDue()).as("no node has the first segment").isPresent();
+        assertThat(backUpIfDue()).isEmpty();
     }
 
     /** Simulates a nightly load job that still holds its lock at the end of the last segment. */
     @Test
     @Tag("slow")
-    void a_proof_is_passed_while_a_table_is_locked() throws Exception {
-        assertThat(keep()).isPresent();
+    void a_verification_succeeds_while_a_table_is_locked() throws Exception {
+        assertThat(backUpIfDue()).isPresent();
         try (ServerSession load = a.openSession()) {
             load.execute("BEGIN; TRUNCATE public.t");
             assertThat(archived("CREATE TABLE other ()")).isNotEmpty();
 
-            assertThat(prove()).contains("read every table");
+            assertThat(verify()).contains("read every table");
         }
     }
 
     /** The stanza was created before Quorate. It is neither recreated nor are any of its backups removed. */
     @Test
     @Tag("slow")
-    void a_stanza_that_is_there_already_goes_on_with_all_its_backups() throws Exception {
+    void an_existing_stanza_is_reused_with_all_its_backups() throws Exception {
         for (int i = 0; i < 3; i++) {
-            byHand("backup", "--type=full", "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal");
+            runManually("backup", "--type=full", "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal");
         }
 
-        assertThat(keep()).isEmpty();
-        assertThat(backups(a).keep(plan, Set.of(), Optional.of("incr"), watcher, LIMIT))
+        assertThat(backUpIfDue()).isEmpty();
+        assertThat(backups(a).runBackup(plan, Set.of(), Optional.of("incr"), watcher, LIMIT))
                 .isPresent();
         assertThat(backups(a).list(plan, LIMIT).all())
                 .extracting(StoredBackup::type)
                 .containsExactly("full", "full", "full", "incr");
-        assertThat(prove()).contains("I: restored it");
+        assertThat(verify()).contains("I: restored it");
     }
 
-    private void byHand(String... command) throws IOException, InterruptedException {
+    private void runManually(String... command) throws IOException, InterruptedException {
         List<String> all = new ArrayList<>(a.account().commandPrefix());
         all.add("pgbackrest");
-        all.addAll(plan.whereabouts());
-        reaching("pg1", a).forEach(option -> all.add("--" + option));
+        all.addAll(plan.locationOptions());
+        connectionOptions("pg1", a).forEach(option -> all.add("--" + option));
         all.addAll(List.of(command));
         ProgramRun run = new Programs().run(all, Map.of(), LIMIT);
         assertThat(run.isSuccess()).as(run.summary()).isTrue();
     }
 
-    private static List<String> reaching(String name, TestServer server) {
+    private static List<String> connectionOptions(String name, TestServer server) {
         return List.of(
                 name + "-path=" + server.settings().data(),
                 name + "-port=" + server.settings().port(),
@@ -269,32 +269,32 @@ class ServerBackupsIT {
 
     @Test
     @Tag("slow")
-    void a_standby_is_copied_where_pgbackrest_reaches_one_and_else_the_primary() throws Exception {
+    void the_backup_is_taken_from_a_standby_if_pgbackrest_reaches_one_and_otherwise_from_the_primary() throws Exception {
         Files.writeString(
-                ownFile, "[test]\n" + String.join("\n", reaching("pg2", b)) + "\n", StandardOpenOption.APPEND);
+                pgBackRestConfig, "[test]\n" + String.join("\n", connectionOptions("pg2", b)) + "\n", StandardOpenOption.APPEND);
         plan = plan(Map.of("backup.from_standby", "on"));
-        assertThat(keep()).hasValueSatisfying(made -> assertThat(made).endsWith("F"));
+        assertThat(backUpIfDue()).hasValueSatisfying(made -> assertThat(made).endsWith("F"));
 
         servers.makeStandby(b, a);
-        assertThat(backups(a).keep(plan, Set.of(), Optional.of("full"), watcher, LIMIT))
+        assertThat(backups(a).runBackup(plan, Set.of(), Optional.of("full"), watcher, LIMIT))
                 .hasValueSatisfying(made -> assertThat(made).endsWith("F from a standby"));
-        assertThat(prove()).contains("read every table");
+        assertThat(verify()).contains("read every table");
     }
 
     @Test
     @Tag("slow")
     void backups_of_another_database_are_left_alone_unless_the_cluster_had_it_before() throws Exception {
-        assertThat(keep()).isPresent();
-        long systemOfA = a.look().systemIdentifier().orElseThrow();
+        assertThat(backUpIfDue()).isPresent();
+        long systemOfA = a.observe().systemIdentifier().orElseThrow();
         archiving(b);
         serve(b);
 
-        assertThatThrownBy(() -> backups(b).keep(plan, Set.of(), Optional.empty(), watcher, LIMIT))
+        assertThatThrownBy(() -> backups(b).runBackup(plan, Set.of(), Optional.empty(), watcher, LIMIT))
                 .hasMessageContaining("belongs to another database system")
                 .hasMessageContaining("--stanza");
 
         assertThat(backups(b)
-                        .keep(plan(Map.of("backup.keep", "1")), Set.of(systemOfA), Optional.empty(), watcher, LIMIT))
+                        .runBackup(plan(Map.of("backup.keep", "1")), Set.of(systemOfA), Optional.empty(), watcher, LIMIT))
                 .isPresent();
         assertThat(backups(b).list(plan, LIMIT).all())
                 .extracting(StoredBackup::isFormer)

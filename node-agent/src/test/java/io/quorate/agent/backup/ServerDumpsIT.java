@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.backup.model.DumpPlan;
-import io.quorate.agent.backup.schedule.Timetable;
+import io.quorate.agent.backup.schedule.CronSchedule;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
@@ -31,7 +31,7 @@ class ServerDumpsIT {
 
     private TestServers servers;
     private TestServer node;
-    private Path place;
+    private Path dumpDirectory;
 
     @BeforeEach
     void create() throws IOException {
@@ -40,8 +40,8 @@ class ServerDumpsIT {
         servers.initialise(node);
         node.done(node.server().startFenced(LIMIT));
         servers.promote(node, 2);
-        place = servers.root().resolve("dumps");
-        TestServers.makeDirectory(place);
+        dumpDirectory = servers.root().resolve("dumps");
+        TestServers.makeDirectory(dumpDirectory);
     }
 
     @AfterEach
@@ -62,18 +62,18 @@ class ServerDumpsIT {
     }
 
     @Test
-    void each_database_has_a_file_that_is_whole_and_the_last_good_dump_stays() throws Exception {
+    void each_database_gets_a_complete_file_and_the_last_good_dump_is_kept() throws Exception {
         node.execute("CREATE DATABASE \"it's 100%/\\x=\u00e4\"");
         node.execute("CREATE TABLE t AS SELECT 4711 AS id");
-        DumpPlan plan = new DumpPlan(place.toString(), Timetable.parse("* * * * *"), 0, 0, 0);
+        DumpPlan plan = new DumpPlan(dumpDirectory.toString(), CronSchedule.parse("* * * * *"), 0, 0, 0);
         Instant now = Instant.parse("2026-12-23T02:00:07Z");
-        Path cluster = place.resolve(node.settings().cluster());
+        Path cluster = dumpDirectory.resolve(node.settings().cluster());
 
         assertThat(dumps().dump(plan, now, LIMIT)).endsWith("2026-12-23T0200Z");
         assertThat(dumps().lastDump(plan, now)).contains(Instant.parse("2026-12-23T02:00:00Z"));
         Path first = cluster.resolve("2026-12-23T0200Z");
         assertThat(names(first)).contains("globals.sql", "postgres.dump", "it%27s%20100%25%2F%5Cx%3D%C3%A4.dump");
-        assertThat(node.byHand(
+        assertThat(node.runManually(
                                 "pg_restore",
                                 "--file=-",
                                 first.resolve("postgres.dump").toString())
@@ -125,13 +125,13 @@ class ServerDumpsIT {
     @Test
     void an_unmounted_directory_is_not_filled_again() throws Exception {
         dumps().dump(yearly(), NOW, LIMIT);
-        Files.move(place, servers.root().resolve("unmounted"));
-        TestServers.makeDirectory(place);
+        Files.move(dumpDirectory, servers.root().resolve("unmounted"));
+        TestServers.makeDirectory(dumpDirectory);
 
-        assertThatThrownBy(() -> dumps().dump(yearly(), NOW, LIMIT)).hasMessageContaining("Mount " + place);
-        assertThat(place).isEmptyDirectory();
+        assertThatThrownBy(() -> dumps().dump(yearly(), NOW, LIMIT)).hasMessageContaining("Mount " + dumpDirectory);
+        assertThat(dumpDirectory).isEmptyDirectory();
 
-        TestServers.makeDirectory(place.resolve(node.settings().cluster()));
+        TestServers.makeDirectory(dumpDirectory.resolve(node.settings().cluster()));
         assertThat(dumps().dump(yearly(), NOW, LIMIT)).endsWith("0200Z");
     }
 
@@ -170,13 +170,13 @@ class ServerDumpsIT {
     @Tag("slow")
     void a_full_disk_is_a_failure_although_pg_dump_reports_success() throws Exception {
         assumeTrue(
-                succeeds("mount", "-t", "tmpfs", "-o", "size=8k", "tmpfs", place.toString()),
+                succeeds("mount", "-t", "tmpfs", "-o", "size=8k", "tmpfs", dumpDirectory.toString()),
                 "needs the right to mount");
         try {
             assertThatThrownBy(() -> dumps().dump(yearly(), NOW, LIMIT)).hasMessageContaining("check the free space");
             assertThat(dumps().lastDump(yearly(), NOW)).isEmpty();
         } finally {
-            assertThat(succeeds("umount", place.toString())).isTrue();
+            assertThat(succeeds("umount", dumpDirectory.toString())).isTrue();
         }
     }
 
@@ -184,11 +184,11 @@ class ServerDumpsIT {
     @Tag("slow")
     void a_dump_does_not_fill_a_volume_that_the_node_needs() throws Exception {
         assumeTrue(
-                succeeds("mount", "-t", "tmpfs", "-o", "size=36m", "tmpfs", place.toString()),
+                succeeds("mount", "-t", "tmpfs", "-o", "size=36m", "tmpfs", dumpDirectory.toString()),
                 "needs the right to mount");
         try {
-            TestServers.makeDirectory(place.resolve("tablespace"));
-            node.execute("CREATE TABLESPACE shared LOCATION '" + place.resolve("tablespace") + "'");
+            TestServers.makeDirectory(dumpDirectory.resolve("tablespace"));
+            node.execute("CREATE TABLESPACE shared LOCATION '" + dumpDirectory.resolve("tablespace") + "'");
             node.execute("CREATE TABLE t AS SELECT md5(i::text) FROM generate_series(1, 1000000) i");
 
             assertThatThrownBy(() -> dumps().dump(yearly(), NOW, LIMIT))
@@ -199,7 +199,7 @@ class ServerDumpsIT {
             node.execute("DROP TABLESPACE shared");
             assertThat(dumps().dump(yearly(), NOW, LIMIT)).endsWith("0200Z");
         } finally {
-            assertThat(succeeds("umount", "-l", place.toString())).isTrue();
+            assertThat(succeeds("umount", "-l", dumpDirectory.toString())).isTrue();
         }
     }
 
@@ -208,10 +208,10 @@ class ServerDumpsIT {
     }
 
     private DumpPlan yearly() {
-        return new DumpPlan(place.toString(), Timetable.parse("0 0 1 7 *"), 0, 0, 0);
+        return new DumpPlan(dumpDirectory.toString(), CronSchedule.parse("0 0 1 7 *"), 0, 0, 0);
     }
 
     private Path firstDump(String suffix) {
-        return place.resolve(node.settings().cluster()).resolve("2026-12-23T0200Z" + suffix);
+        return dumpDirectory.resolve(node.settings().cluster()).resolve("2026-12-23T0200Z" + suffix);
     }
 }

@@ -34,43 +34,43 @@ class FoundingScheduleTest {
     private final class Waiting {
         private final NodeId node;
         private final boolean isOlder;
-        private final FoundingRecord word;
-        private final Claims claims = new Claims(Set.copyOf(NODES), MEMORY, () -> nanos);
+        private final BootstrapRecord token;
+        private final BootstrapClaims claims = new BootstrapClaims(Set.copyOf(NODES), MEMORY, () -> nanos);
         private final ProbeResponder responder;
         private final Map<NodeId, ProbeAnswer> answers = new HashMap<>();
-        private Optional<Set<String>> founded = Optional.empty();
+        private Optional<Set<String>> bootstrapped = Optional.empty();
 
-        Waiting(NodeId node, String word, boolean isOlder) {
+        Waiting(NodeId node, String token, boolean isOlder) {
             this.node = node;
             this.isOlder = isOlder;
-            this.word = new FoundingRecord("demo", node, word, new TreeSet<>());
+            this.token = new BootstrapRecord("demo", node, token, new TreeSet<>());
             this.responder = ProbeResponder.of(facts(), isOlder ? Optional.empty() : Optional.of(claims));
         }
 
-        private FoundingFacts facts() {
+        private BootstrapFacts facts() {
             Set<NodeId> others =
                     NODES.stream().filter(each -> !each.equals(node)).collect(Collectors.toSet());
-            return new FoundingFacts("demo", node, others, true, Optional.empty(), true, Optional.of(word));
+            return new BootstrapFacts("demo", node, others, true, Optional.empty(), true, Optional.of(token));
         }
 
         /** Probes the next node, or decides when all have answered. */
         void step(Map<NodeId, Waiting> addresses) {
-            if (founded.isPresent()) {
+            if (bootstrapped.isPresent()) {
                 return;
             }
             for (NodeId other : facts().others()) {
                 if (!answers.containsKey(other)) {
                     ProbeAnswer answer = ask(Optional.ofNullable(addresses.get(other)), other);
-                    claims.answered(other, answer, other + ":7401");
+                    claims.recordResponse(other, answer, other + ":7401");
                     answers.put(other, answer);
                     return;
                 }
             }
-            List<Claim> met = isOlder ? List.of() : claims.present();
-            if (Founding.decide(facts(), answers, isOlder ? "" : claims.own(), met)
-                    instanceof FoundingDecision.Found found) {
-                founded = Optional.of(found.words());
-                responder.tell(word.withAll(found.words()));
+            List<BootstrapClaim> seenClaims = isOlder ? List.of() : claims.recent();
+            if (BootstrapRules.decide(facts(), answers, isOlder ? "" : claims.ownId(), seenClaims)
+                    instanceof BootstrapDecision.Bootstrap found) {
+                bootstrapped = Optional.of(found.tokens());
+                responder.setRecord(token.withVoterTokens(found.tokens()));
             }
             answers.clear();
         }
@@ -79,25 +79,25 @@ class FoundingScheduleTest {
             if (listening.isEmpty()) {
                 return new ProbeAnswer.None("does not listen");
             }
-            ProbeRequest question = ProbeRequest.newBuilder()
+            ProbeRequest request = ProbeRequest.newBuilder()
                     .setFrom(node.name())
-                    .setClaimant(isOlder ? "" : claims.own())
+                    .setClaimant(isOlder ? "" : claims.ownId())
                     .build();
-            listening.get().responder.asked(question, "10.0.0.1");
-            ProbeReply reply = listening.get().responder.answer(question);
-            ProbeReply heard = isOlder || listening.get().isOlder
+            listening.get().responder.recordProbe(request, "10.0.0.1");
+            ProbeReply reply = listening.get().responder.answer(request);
+            ProbeReply received = isOlder || listening.get().isOlder
                     ? reply.toBuilder()
                             .clearClaimant()
                             .clearClaims()
                             .clearParticipation()
                             .build()
                     : reply;
-            return ProbeAnswer.of("demo", other, heard);
+            return ProbeAnswer.of("demo", other, received);
         }
     }
 
     @Test
-    void a_twin_never_founds_and_all_others_do_together_once_it_has_gone() {
+    void duplicate_never_bootstraps_and_the_others_do_once_it_has_stopped() {
         int waited = 0;
         for (int seed = 0; seed < SCHEDULES; seed++) {
             Random random = new Random(seed);
@@ -105,25 +105,25 @@ class FoundingScheduleTest {
             // n3 always runs the current version and detects the duplicate. The others may run an older version.
             NODES.forEach(node -> addresses.put(
                     node,
-                    new Waiting(node, FoundingRecord.newWord(), !node.equals(NODES.get(2)) && random.nextInt(3) == 0)));
+                    new Waiting(node, BootstrapRecord.newToken(), !node.equals(NODES.get(2)) && random.nextInt(3) == 0)));
             Waiting original = Objects.requireNonNull(addresses.get(NODES.get(1)));
             // A copied disk has the same bootstrap token.
-            String word = random.nextBoolean() ? original.word.word() : FoundingRecord.newWord();
-            Waiting twin = new Waiting(original.node, word, false);
+            String token = random.nextBoolean() ? original.token.token() : BootstrapRecord.newToken();
+            Waiting twin = new Waiting(original.node, token, false);
             List<Waiting> all = new ArrayList<>(addresses.values());
             all.add(twin);
 
             run(random, all, addresses);
-            waited += original.founded.isEmpty() ? 1 : 0;
-            assertThat(twin.founded).as("duplicate agent, seed " + seed).isEmpty();
+            waited += original.bootstrapped.isEmpty() ? 1 : 0;
+            assertThat(twin.bootstrapped).as("duplicate agent, seed " + seed).isEmpty();
             all.remove(twin);
             nanos += MEMORY.toNanos() + 1;
             run(random, all, addresses);
 
-            assertThat(all.stream().map(process -> process.founded).distinct())
+            assertThat(all.stream().map(process -> process.bootstrapped).distinct())
                     .as("bootstrap results, seed " + seed)
                     .singleElement()
-                    .satisfies(words -> assertThat(words).isPresent());
+                    .satisfies(tokens -> assertThat(tokens).isPresent());
         }
         assertThat(waited).as("bootstraps that waited for the duplicate to stop").isGreaterThan(SCHEDULES / 4);
     }

@@ -9,7 +9,7 @@ import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.recovery.RecoveryFiles;
 import io.quorate.agent.recovery.RecoveryOrder;
 import io.quorate.agent.recovery.RecoveryRefusal;
-import io.quorate.agent.recovery.RecoveryWork;
+import io.quorate.agent.recovery.RecoveryOrders;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.log.AppliedState;
@@ -52,11 +52,11 @@ class RecoveryStartIT {
     private static final NodeId D = new NodeId("node-d");
     private static final Epoch FIRST = new Epoch(1);
     private static final Duration DEADLINE = Duration.ofSeconds(10);
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** The files of three nodes whose cluster has had a primary. Each test gets a copy. */
     @TempDir
-    static Path made;
+    static Path template;
 
     private static AppliedState last = new AppliedState(0, ClusterState.EMPTY);
 
@@ -67,8 +67,8 @@ class RecoveryStartIT {
 
     @BeforeAll
     static void makeAClusterThatHasHadAPrimary() throws Exception {
-        ThreeNodes first = new ThreeNodes(made);
-        first.foundAll();
+        ThreeNodes first = new ThreeNodes(template);
+        first.bootstrapAll();
         first.close();
         AgentConfig config = first.config("node-a");
         try (RatisClusterLog log = open(config, "")) {
@@ -91,15 +91,15 @@ class RecoveryStartIT {
                     new ClusterCommand.ReportPromoted(
                             A, FIRST, new Timeline(2), new Timeline(1), Lsn.parse("0/2000000")));
             last = log.applied();
-            assertThat(new RecoveryWork(config).isAgentRunning()).isTrue();
+            assertThat(new RecoveryOrders(config).isAgentRunning()).isTrue();
         }
     }
 
     @BeforeEach
     void copyFiles() throws IOException {
-        try (Stream<Path> files = Files.walk(made)) {
-            for (Path file : files.filter(each -> !each.equals(made)).toList()) {
-                Files.copy(file, root.resolve(made.relativize(file)), StandardCopyOption.COPY_ATTRIBUTES);
+        try (Stream<Path> files = Files.walk(template)) {
+            for (Path file : files.filter(each -> !each.equals(template)).toList()) {
+                Files.copy(file, root.resolve(template.relativize(file)), StandardCopyOption.COPY_ATTRIBUTES);
             }
         }
         nodes = new ThreeNodes(root);
@@ -111,16 +111,16 @@ class RecoveryStartIT {
     }
 
     @Test
-    void a_survivor_moves_to_the_new_group_with_what_its_log_has_told() throws Exception {
-        RecoveryWork work = work();
+    void a_survivor_moves_to_the_new_group_with_the_state_from_its_log() throws Exception {
+        RecoveryOrders work = work();
         assertThat(work.isAgentRunning()).isFalse();
         assertThat(work.log().applied()).isEqualTo(last);
-        RecoveryOrder order = work.make(Set.of(B, C), "ops");
+        RecoveryOrder order = work.create(Set.of(B, C), "ops");
         assertThat(order.command().logIndex()).isGreaterThanOrEqualTo(last.index());
-        work.take(order);
-        work.take(order);
+        work.accept(order);
+        work.accept(order);
 
-        FoundingResult.Proceed first = proceed();
+        BootstrapResult.Proceed first = proceed();
         assertThat(first.recovery()).contains(order);
         try (RatisClusterLog log = open(config(), order.name())) {
             first.logOpened();
@@ -130,52 +130,52 @@ class RecoveryStartIT {
         assertThat(nodes.marker("node-a").recovery()).isEqualTo(1);
         assertThat(proceed().recovery()).contains(order);
 
-        RecoveryOrder again = work.make(Set.of(D), "ops");
+        RecoveryOrder again = work.create(Set.of(D), "ops");
         assertThat(again.number()).isEqualTo(2);
     }
 
     @Test
-    void a_start_that_is_broken_off_before_the_new_log_is_open_is_made_again() throws Exception {
-        RecoveryWork work = work();
-        RecoveryOrder order = work.make(Set.of(B, C), "ops");
-        work.take(order);
+    void a_start_that_is_aborted_before_the_new_log_is_open_is_repeated() throws Exception {
+        RecoveryOrders work = work();
+        RecoveryOrder order = work.create(Set.of(B, C), "ops");
+        work.accept(order);
 
         assertThat(proceed().recovery()).contains(order);
         assertThat(proceed().recovery()).contains(order);
         assertThat(nodes.marker("node-a").recovery()).isZero();
         // The first recovered group never started, so the next recovery starts from the same state.
-        assertThat(work.make(Set.of(D), "ops").number()).isEqualTo(2);
+        assertThat(work.create(Set.of(D), "ops").number()).isEqualTo(2);
     }
 
     @Test
-    void a_second_recovery_puts_aside_what_a_first_one_has_only_just_begun() throws Exception {
-        RecoveryWork work = work();
-        RecoveryOrder order = work.make(Set.of(B, C), "ops");
-        work.take(order);
-        assertThat(proceed().isMoving()).isTrue();
+    void a_second_recovery_retires_the_group_that_a_first_one_has_just_created() throws Exception {
+        RecoveryOrders work = work();
+        RecoveryOrder order = work.create(Set.of(B, C), "ops");
+        work.accept(order);
+        assertThat(proceed().isMovingToRecoveredGroup()).isTrue();
         open(config(), order.name()).close();
-        RecoveryOrder second = work.make(Set.of(D), "ops");
-        work.take(second);
+        RecoveryOrder second = work.create(Set.of(D), "ops");
+        work.accept(second);
 
-        FoundingResult.Proceed start = proceed();
+        BootstrapResult.Proceed start = proceed();
 
-        assertThat(start.isMoving()).isTrue();
+        assertThat(start.isMovingToRecoveredGroup()).isTrue();
         try (RatisClusterLog log = open(config(), second.name())) {
             start.logOpened();
             apply(log, second.command());
         }
-        assertThat(proceed().isMoving()).isFalse();
+        assertThat(proceed().isMovingToRecoveredGroup()).isFalse();
     }
 
     @Test
     void a_recovered_group_whose_log_is_lost_is_not_joined_with_an_empty_one() throws Exception {
-        RecoveryWork work = work();
-        work.take(work.make(Set.of(B, C), "ops"));
+        RecoveryOrders work = work();
+        work.accept(work.create(Set.of(B, C), "ops"));
         proceed().logOpened();
         Path raft = config().directories().raft();
         Files.move(raft, raft.resolveSibling("lost"));
 
-        FoundingResult.Refused refused = nodes.refused(nodes.start("node-a", false, DEADLINE));
+        BootstrapResult.Refused refused = nodes.refused(nodes.start("node-a", false, DEADLINE));
 
         assertThat(refused.exit()).isEqualTo(AgentExit.NOT_FOUNDED);
         assertThat(refused.message()).contains("its log is lost");
@@ -183,51 +183,51 @@ class RecoveryStartIT {
 
     @Test
     void orders_that_are_not_for_this_node_are_refused() throws Exception {
-        RecoveryWork work = work();
-        RecoveryOrder order = work.make(Set.of(B, C), "ops");
+        RecoveryOrders work = work();
+        RecoveryOrder order = work.create(Set.of(B, C), "ops");
 
-        assertThatThrownBy(() -> work.make(Set.of(A, B), "ops")).hasMessageContaining("is this node");
-        assertThatThrownBy(() -> new RecoveryWork(nodes.config("node-b")).take(order))
+        assertThatThrownBy(() -> work.create(Set.of(A, B), "ops")).hasMessageContaining("is this node");
+        assertThatThrownBy(() -> new RecoveryOrders(nodes.config("node-b")).accept(order))
                 .hasMessageContaining("counts as lost");
         ClusterCommand.RecoverCluster from = order.command();
         RecoveryOrder older = new RecoveryOrder(new ClusterCommand.RecoverCluster(
                 from.state(), from.requestedBy(), from.logTerm(), from.logIndex() - 1));
-        assertThatThrownBy(() -> work.take(older)).hasMessageContaining("log goes further");
-        work.take(order);
+        assertThatThrownBy(() -> work.accept(older)).hasMessageContaining("log goes further");
+        work.accept(order);
         RecoveryOrder other = new RecoveryOrder(
                 new ClusterCommand.RecoverCluster(from.state(), "somebody else", from.logTerm(), from.logIndex()));
-        assertThatThrownBy(() -> work.take(other))
+        assertThatThrownBy(() -> work.accept(other))
                 .isInstanceOf(RecoveryRefusal.class)
                 .hasMessageContaining("another one");
     }
 
     @Test
     void a_node_that_was_left_behind_does_not_start_until_it_is_given_the_order() throws Exception {
-        RecoveryWork work = work();
-        RecoveryOrder order = work.make(Set.of(B, C), "ops");
+        RecoveryOrders work = work();
+        RecoveryOrder order = work.create(Set.of(B, C), "ops");
         new RecoveryFiles(config().directories().state()).writeLeftBehindBy(1);
 
-        FoundingResult.Refused refused = nodes.refused(nodes.start("node-a", false, DEADLINE));
+        BootstrapResult.Refused refused = nodes.refused(nodes.start("node-a", false, DEADLINE));
         assertThat(refused.exit()).isEqualTo(AgentExit.NOT_FOUNDED);
         assertThat(refused.message()).contains("recovered without this node (recovery 1)");
         assertThat(refused.isLeftBehind()).isTrue();
 
-        work.take(order);
+        work.accept(order);
         assertThat(proceed().recovery()).contains(order);
     }
 
     @Test
-    void what_cannot_be_read_of_a_recovery_is_a_reason_to_fence() throws Exception {
+    void an_unreadable_recovery_file_is_a_reason_to_fence() throws Exception {
         Files.writeString(config().directories().state().resolve("left-behind-by"), "?");
 
-        FoundingResult.Refused refused = nodes.refused(nodes.start("node-a", false, DEADLINE));
+        BootstrapResult.Refused refused = nodes.refused(nodes.start("node-a", false, DEADLINE));
 
         assertThat(refused.message()).contains("left-behind-by was damaged");
         assertThat(refused.isLeftBehind()).isTrue();
     }
 
     @Test
-    void a_log_whose_beginning_is_missing_is_not_read_as_if_that_were_all() throws Exception {
+    void a_log_whose_first_segment_is_missing_is_refused() throws Exception {
         try (Stream<Path> files = Files.walk(config().directories().raft())) {
             Path segment = files.filter(
                             file -> String.valueOf(file.getFileName()).startsWith("log_"))
@@ -236,13 +236,13 @@ class RecoveryStartIT {
             Files.delete(segment);
         }
 
-        assertThatThrownBy(() -> work().make(Set.of(B, C), "ops")).isInstanceOf(RecoveryRefusal.class);
+        assertThatThrownBy(() -> work().create(Set.of(B, C), "ops")).isInstanceOf(RecoveryRefusal.class);
     }
 
     @Test
     void an_order_that_is_missing_or_older_than_the_group_is_a_reason_to_stop() throws Exception {
-        RecoveryWork work = work();
-        work.take(work.make(Set.of(B, C), "ops"));
+        RecoveryOrders work = work();
+        work.accept(work.create(Set.of(B, C), "ops"));
         proceed().logOpened();
         Files.delete(config().directories().state().resolve("recovery-order"));
 
@@ -251,24 +251,24 @@ class RecoveryStartIT {
                 .contains("is missing");
     }
 
-    private FoundingResult.Proceed proceed() throws Exception {
-        FoundingResult result = nodes.result(nodes.start("node-a", false, DEADLINE));
-        assertThat(result).as("%s", result).isInstanceOf(FoundingResult.Proceed.class);
-        return (FoundingResult.Proceed) result;
+    private BootstrapResult.Proceed proceed() throws Exception {
+        BootstrapResult result = nodes.result(nodes.start("node-a", false, DEADLINE));
+        assertThat(result).as("%s", result).isInstanceOf(BootstrapResult.Proceed.class);
+        return (BootstrapResult.Proceed) result;
     }
 
     private AgentConfig config() {
         return nodes.config("node-a");
     }
 
-    private RecoveryWork work() {
-        return new RecoveryWork(config());
+    private RecoveryOrders work() {
+        return new RecoveryOrders(config());
     }
 
     /** Opens the Raft log with this node as its only voter, so that it can commit alone. */
     private static RatisClusterLog open(AgentConfig config, String recovery) throws Exception {
         int port = FreePorts.next();
-        new RaftDirectory(config.directories().raft(), "demo", recovery).begin();
+        new RaftDirectory(config.directories().raft(), "demo", recovery).initialize();
         return RatisClusterLog.open(RatisSettings.of(
                         "demo",
                         A,
@@ -281,7 +281,7 @@ class RecoveryStartIT {
     }
 
     private static void apply(RatisClusterLog log, ClusterCommand command) throws Exception {
-        await().atMost(PATIENCE).until(() -> log.leadership().isSelfReady());
+        await().atMost(TIMEOUT).until(() -> log.leadership().isSelfReady());
         assertThat(log.propose(command, DEADLINE).get(DEADLINE.toSeconds() + 5, TimeUnit.SECONDS))
                 .matches(outcome -> outcome.isApplied(), "applied: " + command);
     }

@@ -53,8 +53,8 @@ final class ThreeNodes {
     private final Path root;
     private Duration laggards = Duration.ofSeconds(RESULT_TIMEOUT_SECONDS);
     private final Map<String, Integer> apiPorts = new TreeMap<>();
-    private final Set<FoundingResult.Proceed> answering = ConcurrentHashMap.newKeySet();
-    private final List<FoundingServer> servers = new ArrayList<>();
+    private final Set<BootstrapResult.Proceed> answering = ConcurrentHashMap.newKeySet();
+    private final List<BootstrapServer> servers = new ArrayList<>();
     private final List<ApiServer> agents = new ArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
@@ -67,12 +67,12 @@ final class ThreeNodes {
         return apiPorts.getOrDefault(name, 0);
     }
 
-    Future<FoundingResult> start(String name, boolean bootstrap, Duration deadline) {
+    Future<BootstrapResult> start(String name, boolean bootstrap, Duration deadline) {
         return start(config(name), bootstrap, deadline);
     }
 
     /** Starts a second machine that claims the same node name, but at an address that the other nodes do not know. */
-    Future<FoundingResult> startTwin(String name, Duration deadline) {
+    Future<BootstrapResult> startTwin(String name, Duration deadline) {
         return start(config(name, twin(name), FreePorts.next()), true, deadline);
     }
 
@@ -84,25 +84,25 @@ final class ThreeNodes {
      * Simulates an agent that takes part until all other nodes have bootstrapped, and is killed before it writes its
      * own marker.
      */
-    void vanishInTheFounding(String name) throws IOException, InterruptedException {
+    void crashDuringBootstrap(String name) throws IOException, InterruptedException {
         NodeId node = new NodeId(name);
-        FoundingRecord word = new FoundingRecord(CLUSTER, node, FoundingRecord.newWord(), new TreeSet<>());
-        files(name).writeWord(word);
+        BootstrapRecord tokenRecord = new BootstrapRecord(CLUSTER, node, BootstrapRecord.newToken(), new TreeSet<>());
+        files(name).writeToken(tokenRecord);
         Map<NodeId, Address> others = new TreeMap<>();
         NAMES.stream()
                 .filter(other -> !other.equals(name))
                 .forEach(other -> others.put(new NodeId(other), new Address("127.0.0.1", apiPort(other))));
-        Claims claims = new Claims(others.keySet(), Duration.ofMinutes(1), System::nanoTime);
+        BootstrapClaims claims = new BootstrapClaims(others.keySet(), Duration.ofMinutes(1), System::nanoTime);
         ProbeResponder responder = ProbeResponder.of(
-                new FoundingFacts(CLUSTER, node, others.keySet(), true, Optional.empty(), true, Optional.of(word)),
+                new BootstrapFacts(CLUSTER, node, others.keySet(), true, Optional.empty(), true, Optional.of(tokenRecord)),
                 Optional.of(claims));
-        FoundingServer server =
-                FoundingServer.start(config(name).listen().api(), responder, AgentTransport.plaintext());
+        BootstrapServer server =
+                BootstrapServer.start(config(name).listen().api(), responder, AgentTransport.plaintext());
         try (VoterProbes probes = new VoterProbes(
-                CLUSTER, node, claims.own(), others, Duration.ofSeconds(2), AgentTransport.plaintext())) {
+                CLUSTER, node, claims.ownId(), others, Duration.ofSeconds(2), AgentTransport.plaintext())) {
             Awaitility.await().atMost(RESULT_TIMEOUT_SECONDS, TimeUnit.SECONDS).until(() -> {
-                Map<NodeId, ProbeAnswer> answers = probes.askAll();
-                answers.forEach((other, answer) -> claims.answered(other, answer, "127.0.0.1"));
+                Map<NodeId, ProbeAnswer> answers = probes.probeAll();
+                answers.forEach((other, answer) -> claims.recordResponse(other, answer, "127.0.0.1"));
                 return answers.values().stream().allMatch(ProbeAnswer.Initialised.class::isInstance);
             });
         } finally {
@@ -111,14 +111,14 @@ final class ThreeNodes {
     }
 
     /** Waits until each of the other nodes has seen a process that claims this node name. */
-    void awaitMeeting(String name, List<String> others) {
+    void awaitClaimSeen(String name, List<String> others) {
         Map<NodeId, Address> addresses = new TreeMap<>();
         others.forEach(other -> addresses.put(new NodeId(other), new Address("127.0.0.1", apiPort(other))));
         try (VoterProbes probes = new VoterProbes(
                 CLUSTER, new NodeId(name), "", addresses, Duration.ofSeconds(2), AgentTransport.plaintext())) {
             Awaitility.await()
                     .atMost(RESULT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                    .until(() -> probes.askAll().values().stream()
+                    .until(() -> probes.probeAll().values().stream()
                             .allMatch(answer -> answer instanceof ProbeAnswer.NeverInitialised waiting
                                     && waiting.claims().stream()
                                             .anyMatch(
@@ -131,50 +131,50 @@ final class ThreeNodes {
     }
 
     boolean hasTwinsMarker(String name) throws IOException {
-        return new FoundingFiles(twin(name)).readMarker().isPresent();
+        return new BootstrapFiles(twin(name)).readMarker().isPresent();
     }
 
     /** Makes the twin's disk a copy of the node's from before the bootstrap. */
-    void copyWordToTwin(String name) throws IOException {
-        new FoundingFiles(twin(name)).writeWord(files(name).readWord().orElseThrow());
+    void copyTokenToTwin(String name) throws IOException {
+        new BootstrapFiles(twin(name)).writeToken(files(name).readToken().orElseThrow());
     }
 
-    private Future<FoundingResult> start(AgentConfig config, boolean bootstrap, Duration deadline) {
-        FoundingTiming timing =
-                new FoundingTiming(Optional.of(deadline), Duration.ofMillis(50), Duration.ofSeconds(2), laggards);
+    private Future<BootstrapResult> start(AgentConfig config, boolean bootstrap, Duration deadline) {
+        BootstrapTiming timing =
+                new BootstrapTiming(Optional.of(deadline), Duration.ofMillis(50), Duration.ofSeconds(2), laggards);
         return threads.submit(() -> {
-            FoundingResult result =
-                    new FoundingProcess(config, timing, Rest.SLEEP, AgentTransport.plaintext()).run(bootstrap);
-            if (result instanceof FoundingResult.Proceed proceed) {
+            BootstrapResult result =
+                    new BootstrapProcess(config, timing, BootstrapSleeper.SLEEP, AgentTransport.plaintext()).run(bootstrap);
+            if (result instanceof BootstrapResult.Proceed proceed) {
                 answering.add(proceed);
             }
             return result;
         });
     }
 
-    void foundAll() throws Exception {
-        List<Future<FoundingResult>> results = new ArrayList<>();
+    void bootstrapAll() throws Exception {
+        List<Future<BootstrapResult>> results = new ArrayList<>();
         NAMES.forEach(name -> results.add(start(name, true, Duration.ofSeconds(40))));
-        for (Future<FoundingResult> result : results) {
-            isFoundedNow(result);
+        for (Future<BootstrapResult> result : results) {
+            isNewlyBootstrapped(result);
         }
     }
 
-    FoundingResult result(Future<FoundingResult> future) throws Exception {
+    BootstrapResult result(Future<BootstrapResult> future) throws Exception {
         return future.get(RESULT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    boolean isFoundedNow(Future<FoundingResult> future) throws Exception {
-        FoundingResult result = result(future);
-        if (result instanceof FoundingResult.Proceed proceed) {
-            return proceed.isFoundedNow();
+    boolean isNewlyBootstrapped(Future<BootstrapResult> future) throws Exception {
+        BootstrapResult result = result(future);
+        if (result instanceof BootstrapResult.Proceed proceed) {
+            return proceed.isNewlyBootstrapped();
         }
         throw new AssertionError("expected to proceed, found " + result);
     }
 
-    FoundingResult.Refused refused(Future<FoundingResult> future) throws Exception {
-        FoundingResult result = result(future);
-        if (result instanceof FoundingResult.Refused refused) {
+    BootstrapResult.Refused refused(Future<BootstrapResult> future) throws Exception {
+        BootstrapResult result = result(future);
+        if (result instanceof BootstrapResult.Refused refused) {
             return refused;
         }
         throw new AssertionError("expected a refusal, found " + result);
@@ -182,10 +182,10 @@ final class ThreeNodes {
 
     /** Stops every node that has bootstrapped. */
     void stopAnswering() throws InterruptedException {
-        for (FoundingResult.Proceed proceed : answering) {
-            proceed.stopAnswering();
+        for (BootstrapResult.Proceed proceed : answering) {
+            proceed.stopBootstrapServer();
         }
-        for (FoundingServer server : servers) {
+        for (BootstrapServer server : servers) {
             server.stop();
         }
         agents.forEach(ApiServer::close);
@@ -210,7 +210,7 @@ final class ThreeNodes {
     }
 
     /** Simulates a restarted agent that reports the given participation to every caller. */
-    void runKnowing(String name, Participation participation) throws Exception {
+    void runReporting(String name, Participation participation) throws Exception {
         ProbeReply marker = ProbeResponder.of(running(name)).answer(ProbeRequest.getDefaultInstance());
         ProbeReply answer = marker.toBuilder().setParticipation(participation).build();
         run(name, new PeerServiceGrpc.PeerServiceImplBase() {
@@ -224,12 +224,12 @@ final class ThreeNodes {
 
     /** Simulates a restarted agent that responds to probes from its marker. */
     void answerAsRunning(String name) throws IOException {
-        servers.add(FoundingServer.start(
+        servers.add(BootstrapServer.start(
                 config(name).listen().api(), ProbeResponder.of(running(name)), AgentTransport.plaintext()));
     }
 
-    private FoundingFacts running(String name) throws IOException {
-        return new FoundingFacts(
+    private BootstrapFacts running(String name) throws IOException {
+        return new BootstrapFacts(
                 CLUSTER, new NodeId(name), Set.of(), false, files(name).readMarker(), false, Optional.empty());
     }
 
@@ -244,19 +244,19 @@ final class ThreeNodes {
         Files.delete(files(name).marker());
     }
 
-    void forgetMarkerButKeepWord(String name) throws IOException, InterruptedException {
-        FoundingRecord marker = marker(name);
+    void removeMarkerButKeepToken(String name) throws IOException, InterruptedException {
+        BootstrapRecord marker = marker(name);
         removeMarker(name);
-        files(name).writeWord(marker.withAll(new TreeSet<>()));
+        files(name).writeToken(marker.withVoterTokens(new TreeSet<>()));
     }
 
     private void stop(String name) throws InterruptedException {
-        for (FoundingResult.Proceed proceed : answering) {
+        for (BootstrapResult.Proceed proceed : answering) {
             if (proceed.responder()
                     .answer(ProbeRequest.getDefaultInstance())
                     .getNode()
                     .equals(name)) {
-                proceed.stopAnswering();
+                proceed.stopBootstrapServer();
             }
         }
     }
@@ -279,11 +279,11 @@ final class ThreeNodes {
         Files.writeString(current.resolve("raft-meta"), "term");
     }
 
-    FoundingFiles files(String name) {
-        return new FoundingFiles(config(name).directories().state());
+    BootstrapFiles files(String name) {
+        return new BootstrapFiles(config(name).directories().state());
     }
 
-    FoundingRecord marker(String name) throws IOException {
+    BootstrapRecord marker(String name) throws IOException {
         return files(name).readMarker().orElseThrow(() -> new AssertionError(name + " has no marker"));
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.api.ApiServer;
 import io.quorate.agent.config.Address;
-import io.quorate.agent.transport.TestAuthority;
+import io.quorate.agent.transport.TestCertificateAuthority;
 import io.quorate.consensus.model.NodeId;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -23,10 +23,10 @@ class VoterProbesTest {
 
     /** A common mistake is to create the secrets on two hosts instead of copying them. */
     @Test
-    void a_voter_with_another_authority_is_told_from_one_that_does_not_listen() throws Exception {
-        TestAuthority own = TestAuthority.in(directory.resolve("own"));
-        TestAuthority others = TestAuthority.in(directory.resolve("others"));
-        try (ApiServer stranger = ApiServer.start(
+    void a_voter_with_another_certificate_authority_is_distinguished_from_one_that_is_not_listening() throws Exception {
+        TestCertificateAuthority own = TestCertificateAuthority.in(directory.resolve("own"));
+        TestCertificateAuthority others = TestCertificateAuthority.in(directory.resolve("others"));
+        try (ApiServer foreignAgent = ApiServer.start(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         "listen.api",
                         List.of(),
@@ -35,10 +35,10 @@ class VoterProbesTest {
                         "demo",
                         new NodeId("n1"),
                         "",
-                        Map.of(N2, new Address("127.0.0.1", stranger.port())),
+                        Map.of(N2, new Address("127.0.0.1", foreignAgent.port())),
                         Duration.ofSeconds(20),
                         own.agent("n1"))) {
-            assertThat(probes.askAll())
+            assertThat(probes.probeAll())
                     .containsEntry(
                             N2,
                             new ProbeAnswer.None(

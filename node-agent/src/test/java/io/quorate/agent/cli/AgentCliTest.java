@@ -3,7 +3,7 @@ package io.quorate.agent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.backup.model.RestorePoint;
-import io.quorate.agent.cli.DataDirectoryWork.Report;
+import io.quorate.agent.cli.DataDirectoryOperations.Report;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.observation.StopLimit;
@@ -51,7 +51,7 @@ class AgentCliTest {
     }
 
     @Test
-    void run_starts_the_agent_and_ends_with_its_exit_code() {
+    void run_starts_the_agent_and_exits_with_its_exit_code() {
         assertThat(run("run", "--config", file.toString())).isEqualTo(42);
         assertThat(run("--config", file.toString(), "--bootstrap")).isEqualTo(42);
 
@@ -76,7 +76,7 @@ class AgentCliTest {
     }
 
     @Test
-    void a_wrong_file_ends_with_every_problem_and_no_stack_trace() throws IOException {
+    void invalid_file_reports_every_problem_without_a_stack_trace() throws IOException {
         Files.writeString(file, "clutser: demo\n");
 
         assertThat(run("run", "--config", file.toString())).isEqualTo(AgentExit.CONFIGURATION.code());
@@ -113,7 +113,7 @@ class AgentCliTest {
     }
 
     @Test
-    void check_prints_what_is_in_force_with_its_origin() {
+    void check_prints_the_effective_settings_with_their_source() {
         environment.put("QUORATE_LEASE_DURATION", "10s");
 
         assertThat(run("check", "--config", file.toString())).isZero();
@@ -154,7 +154,7 @@ class AgentCliTest {
     }
 
     @Test
-    void secrets_go_only_where_nobody_else_looks() throws IOException {
+    void secrets_are_written_only_to_a_private_directory() throws IOException {
         Path open = Files.createDirectory(root.resolve("open"));
         Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxr-xr-x"));
         assertThat(run("secrets", "--directory", open.toString())).isZero();
@@ -166,7 +166,7 @@ class AgentCliTest {
     }
 
     @Test
-    void the_key_of_an_authority_is_never_replaced() throws IOException {
+    void certificate_authority_key_is_never_replaced() throws IOException {
         Path directory = root.resolve("secrets");
         run("secrets", "--directory", directory.toString());
         String key = Files.readString(directory.resolve("authority.key"));
@@ -189,7 +189,7 @@ class AgentCliTest {
     }
 
     @Test
-    void adopt_check_hands_over_and_tells_the_outcome() {
+    void adopt_check_delegates_and_reports_the_outcome() {
         assertThat(run("adopt-check", "--config", file.toString())).isZero();
         assertThat(out.toString()).contains("would adopt /srv/quorate/data");
 
@@ -199,7 +199,7 @@ class AgentCliTest {
     }
 
     @Test
-    void stop_tells_what_happens_and_whether_the_node_is_down() throws IOException {
+    void stop_reports_progress_and_whether_the_node_is_down() throws IOException {
         Path data = Files.createDirectory(root.resolve("data"));
         Files.writeString(file, Files.readString(file).replace("/srv/quorate/data", data.toString()));
         assertThat(run("stop", "--config", file.toString(), "--timeout", "90")).isZero();
@@ -213,7 +213,7 @@ class AgentCliTest {
     }
 
     @Test
-    void release_data_takes_the_directory_that_the_file_names() throws IOException {
+    void detach_data_uses_the_configured_data_directory() throws IOException {
         Path data = Files.createDirectory(root.resolve("data"));
         Files.writeString(file, Files.readString(file).replace("/srv/quorate/data", data.toString()));
         assertThat(run("detach-data", "--config", file.toString())).isZero();
@@ -222,7 +222,7 @@ class AgentCliTest {
     }
 
     @Test
-    void release_copy_takes_the_directory_that_is_named_and_knows_the_nodes_own() {
+    void detach_copy_receives_the_given_directory_and_the_nodes_own() {
         assertThat(run("detach-copy", "--config", file.toString(), root.toString()))
                 .isZero();
         assertThat(out.toString())
@@ -249,9 +249,9 @@ class AgentCliTest {
     }
 
     private int run(String... arguments) {
-        AgentLauncher launcher = (config, isBootstrap, patience) -> {
+        AgentLauncher launcher = (config, isBootstrap, timeout) -> {
             launched.add(config.node() + " bootstrap=" + isBootstrap
-                    + patience.map(end -> " for " + end.toSeconds() + " s").orElse(""));
+                    + timeout.map(end -> " for " + end.toSeconds() + " s").orElse(""));
             return 42;
         };
         return new AgentCli(
@@ -264,11 +264,11 @@ class AgentCliTest {
                 .run(arguments);
     }
 
-    private static final class FakeDataDirectories implements DataDirectoryWork {
+    private static final class FakeDataDirectories implements DataDirectoryOperations {
         private boolean isDone = true;
 
         @Override
-        public Report restore(AgentConfig config, RestorePoint point, Consumer<String> news) {
+        public Report restore(AgentConfig config, RestorePoint point, Consumer<String> progress) {
             return new Report(true, List.of("restored " + point + " for " + config.node()));
         }
 
@@ -279,30 +279,30 @@ class AgentCliTest {
         }
 
         @Override
-        public boolean endServer(AgentConfig config) {
+        public boolean killServer(AgentConfig config) {
             return isDone;
         }
 
         @Override
-        public Report takeBack(AgentConfig config) {
+        public Report undoDetach(AgentConfig config) {
             return new Report(
                     isDone, List.of("taken " + config.toServerSettings().data()));
         }
 
         @Override
-        public Report release(AgentConfig config) {
+        public Report detach(AgentConfig config) {
             return new Report(
                     isDone, List.of("released " + config.toServerSettings().data()));
         }
 
         @Override
-        public Report releaseCopy(Optional<Path> own, Path copy) {
+        public Report detachCopy(Optional<Path> own, Path copy) {
             return new Report(isDone, List.of("released " + copy + ", not " + own.orElseThrow()));
         }
 
         @Override
-        public boolean stop(AgentConfig config, StopLimit limit, Consumer<String> news) {
-            news.accept("stopped " + config.node() + (limit.isFixed() ? " within " : " unless it stalls for ")
+        public boolean stop(AgentConfig config, StopLimit limit, Consumer<String> progress) {
+            progress.accept("stopped " + config.node() + (limit.isFixed() ? " within " : " unless it stalls for ")
                     + limit.time().toSeconds() + " s");
             return isDone;
         }

@@ -39,7 +39,7 @@ class ImportCommandTest {
     }
 
     @Test
-    void a_file_is_printed_with_the_commands_that_go_on_with_it() {
+    void prints_the_configuration_file_and_the_next_commands() {
         assertThat(run("import", patroni.toString(), "pg2=10.0.0.2", "pg3=10.0.0.3", "--witness=pg3"))
                 .isZero();
 
@@ -57,7 +57,7 @@ class ImportCommandTest {
 
     /** What is written is what 'init' goes on with, and what 'check' accepts as soon as there are secrets. */
     @Test
-    void the_founding_takes_the_file_that_was_written() throws IOException {
+    void init_uses_the_generated_file() throws IOException {
         assertThat(run("import", patroni.toString(), "pg2=10.0.0.2", "pg3=10.0.0.3", "--output", output.toString()))
                 .isZero();
         assertThat(out.toString())
@@ -68,13 +68,13 @@ class ImportCommandTest {
                 Files.readString(output)
                         .replace("/var/lib/quorate", root.resolve("lib").toString()));
 
-        String[] found = out.toString()
+        String[] initCommand = out.toString()
                 .lines()
                 .filter(line -> line.startsWith("quorate-agent init "))
                 .findFirst()
                 .orElseThrow()
                 .split(" ", -1);
-        assertThat(run(Arrays.copyOfRange(found, 1, found.length)))
+        assertThat(run(Arrays.copyOfRange(initCommand, 1, initCommand.length)))
                 .as(err.toString())
                 .isZero();
         assertThat(out.toString()).contains("kept " + output, "quorate-agent join 10.0.0.1:7401 ");
@@ -85,7 +85,7 @@ class ImportCommandTest {
     }
 
     @Test
-    void nothing_is_ever_replaced() throws IOException {
+    void never_overwrites_an_existing_file() throws IOException {
         Files.writeString(output, "mine");
 
         assertThat(run("import", patroni.toString(), "--output", output.toString()))
@@ -100,7 +100,7 @@ class ImportCommandTest {
     }
 
     @Test
-    void what_holds_for_all_nodes_makes_no_file() throws IOException {
+    void cluster_wide_configuration_produces_no_agent_file() throws IOException {
         Path shown = Files.writeString(root.resolve("shown"), "ttl: 30\npostgresql: {parameters: {work_mem: 1GB}}\n");
 
         assertThat(run("import", shown.toString())).isZero();
@@ -115,7 +115,7 @@ class ImportCommandTest {
     }
 
     @Test
-    void what_is_wrong_is_named() throws IOException {
+    void reports_invalid_input() throws IOException {
         assertThat(run("import", root.resolve("none").toString())).isEqualTo(AgentExit.CONFIGURATION.code());
         assertThat(err.toString()).contains("none: does not exist");
         assertThat(run("import", patroni.toString(), "pg2")).isEqualTo(AgentExit.USAGE.code());
@@ -137,8 +137,8 @@ class ImportCommandTest {
 
     private int run(String... arguments) {
         return new AgentCli(
-                        (config, isBootstrap, patience) -> 42,
-                        new LocalNothing(),
+                        (config, isBootstrap, timeout) -> 42,
+                        new UnusedDataDirectoryWork(),
                         Map.of(),
                         config -> List.of(),
                         new PrintWriter(out, true),

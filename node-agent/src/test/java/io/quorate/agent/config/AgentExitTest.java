@@ -19,7 +19,7 @@ class AgentExitTest {
             .collect(Collectors.toSet());
 
     @Test
-    void systemd_starts_an_agent_again_after_a_signal_and_not_after_a_stop_of_the_node() throws IOException {
+    void systemd_restarts_the_agent_after_a_signal_but_not_after_a_node_stop() throws IOException {
         try (Stream<String> unit = Files.lines(DEPLOY.resolve("systemd/quorate-agent.service"))) {
             assertThat(unit.filter(line -> line.startsWith("RestartPreventExitStatus="))
                             .flatMap(line -> Stream.of(
@@ -29,7 +29,7 @@ class AgentExitTest {
     }
 
     @Test
-    void so_do_containers_and_local_clusters() throws IOException {
+    void containers_and_local_clusters_use_the_same_final_exit_codes() throws IOException {
         assertThat(DEPLOY.resolve("libexec/restarts.sh"))
                 .content()
                 .contains("[[ $1 == " + AgentExit.STOPPED.code() + " ]]")

@@ -151,7 +151,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void others_find_the_http_interface_by_the_host_of_the_api_when_it_listens_everywhere() throws ConfigException {
+    void http_url_uses_the_api_host_when_listening_on_all_addresses() throws ConfigException {
         String peers = "[{name: node-a, raft: 'db1:7400', api: 'db1:7401', postgres: 'db1:5432'}]";
         text.with("transport: plaintext").withVariable("QUORATE_PEERS", peers);
 
@@ -166,7 +166,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void variables_of_the_launcher_are_no_settings() {
+    void launcher_variables_are_not_treated_as_settings() {
         assertThat(text.withVariable("QUORATE_AGENT_JAVA_OPTS", "-Xmx96m")
                         .withVariable("QUORATE_CONFIG", "/x")
                         .withVariable("QUORATE_AGENT_SOCKET_LINK_DIRECTORY", "/run/postgresql")
@@ -188,15 +188,15 @@ class ConfigFileTest {
     }
 
     @Test
-    void no_variable_means_two_settings() {
-        assertThat(Schema.OF_A_NODE.stream().map(Setting::variable)).doesNotHaveDuplicates();
-        assertThat(Schema.OF_A_NODE.stream().map(Setting::variable))
-                .doesNotContainAnyElementsOf(EnvironmentOverrides.NO_SETTINGS)
+    void each_environment_variable_maps_to_one_setting() {
+        assertThat(Schema.NODE_SETTINGS.stream().map(Setting::variable)).doesNotHaveDuplicates();
+        assertThat(Schema.NODE_SETTINGS.stream().map(Setting::variable))
+                .doesNotContainAnyElementsOf(EnvironmentOverrides.NON_SETTING_VARIABLES)
                 .doesNotContain(EnvironmentOverrides.PEERS_VARIABLE);
     }
 
     @Test
-    void a_file_that_is_not_there_is_named() {
+    void reports_a_missing_file() {
         Path missing = directory.resolve("nowhere.yaml");
 
         assertThatThrownBy(() -> ConfigFile.read(missing, Map.of()))

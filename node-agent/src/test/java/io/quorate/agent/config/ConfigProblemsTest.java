@@ -20,7 +20,7 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void every_problem_is_told_at_once() {
+    void reports_all_problems_at_once() {
         assertThat(text.replace("cluster: demo", "clutser: demo")
                         .replace("data: /srv/quorate/data", "data: data\n  port: 5432")
                         .with("lease: {duration: 6 parsecs, margin: [1s]}")
@@ -44,19 +44,19 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void a_key_at_the_wrong_depth_is_led_home() {
+    void suggests_the_right_section_for_a_misplaced_key() {
         assertThat(text.with("renewal_interval: 1s").problem())
                 .isEqualTo("FILE:10: renewal_interval: unknown setting: did you mean lease.renewal_interval?");
     }
 
     @Test
-    void a_key_that_stands_twice_is_refused() {
+    void rejects_a_duplicate_key() {
         assertThat(text.with("node: node-b").problem())
                 .isEqualTo("FILE:10: node: stands twice, first at line 2: allowed is once");
     }
 
     @Test
-    void a_variable_that_is_nearly_a_setting_is_led_home() {
+    void suggests_the_right_name_for_a_misspelled_variable() {
         assertThat(text.withVariable("QUORATE_LEASE_DURATON", "6s").problem())
                 .isEqualTo("environment: QUORATE_LEASE_DURATON: unknown setting: did you mean QUORATE_LEASE_DURATION?");
         assertThat(new ConfigText(directory).withVariable("QUORATE_NODE", "").problem())
@@ -64,7 +64,7 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void what_is_broken_is_not_called_missing_as_well() {
+    void invalid_setting_is_not_also_reported_as_missing() {
         assertThat(text.replace("cluster: demo", "cluster: [demo]")
                         .replace("state_directory: /srv/quorate/state", "state_directory: state")
                         .replace("data: /srv/quorate/data", "data: {}")
@@ -120,7 +120,7 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void a_guard_that_counts_as_too_slow_for_the_lease_is_refused() {
+    void rejects_a_guard_stop_time_that_is_too_long_for_the_lease() {
         assertThat(text.with("lease: {guard_stop_time_floor: 2s}").problem())
                 .isEqualTo(
                         "FILE:10: lease.guard_stop_time_floor: is 2s: a lease of 6s would have to last at least 6012ms"
@@ -132,7 +132,7 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void elections_that_the_lease_does_not_count_on_are_refused() {
+    void rejects_election_timeouts_that_do_not_fit_the_lease() {
         assertThat(text.with("raft: {election_timeout_max: 3s}").problem())
                 .contains("is '3s': allowed is a duration of");
         assertThat(new ConfigText(directory)
@@ -142,7 +142,7 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void an_address_that_others_reach_needs_the_word_plaintext() {
+    void non_loopback_address_needs_explicit_plaintext_transport() {
         ConfigText reachable = text.with("listen: {api: \"0.0.0.0:7401\"}");
 
         assertThat(reachable.problem())
@@ -196,7 +196,7 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void the_users_own_files_lie_outside_the_data_directory() {
+    void user_configuration_files_must_be_outside_the_data_directory() {
         assertThat(text.with("  config: /srv/quorate/data/postgresql.conf").problem())
                 .contains("postgres.config: is /srv/quorate/data/postgresql.conf, inside postgres.data");
     }
@@ -249,7 +249,7 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void eager_failover_is_refused_where_commits_wait_for_nobody() {
+    void rejects_eager_failover_with_async_durability() {
         assertThat(text.replace("cluster:", "durability: async\neager_failover: true\ncluster:")
                         .problems())
                 .singleElement()
@@ -285,7 +285,7 @@ class ConfigProblemsTest {
     }
 
     @Test
-    void a_peer_that_nobody_could_dial_is_refused() {
+    void rejects_a_wildcard_peer_address() {
         assertThat(text.replace("127.0.0.2:7400", "0.0.0.0:7400").problem())
                 .isEqualTo(
                         "FILE:6: peers[1].raft: is 0.0.0.0:7400: allowed is an address that the other nodes can connect to");

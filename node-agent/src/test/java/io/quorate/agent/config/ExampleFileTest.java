@@ -42,16 +42,16 @@ class ExampleFileTest {
     void the_example_has_every_setting_and_loads_with_all_of_them() throws ConfigException, IOException {
         LoadedConfig loaded = withEverySetting();
 
-        assertThat(loaded.values().stream().filter(value -> value.place().startsWith(directory.toString())))
+        assertThat(loaded.values().stream().filter(value -> value.source().startsWith(directory.toString())))
                 .extracting(EffectiveValue::path)
-                .containsAll(Schema.OF_A_NODE.stream().map(Setting::path).toList())
+                .containsAll(Schema.NODE_SETTINGS.stream().map(Setting::path).toList())
                 .containsAll(PeerSettings.ALL.stream()
                         .map(setting -> "peers[0]." + setting.path())
                         .toList());
     }
 
     @Test
-    void the_cluster_is_founded_with_all_that_is_said_of_a_peer() throws ConfigException, IOException {
+    void initial_members_include_every_peer_setting() throws ConfigException, IOException {
         LoadedConfig loaded = withEverySetting();
 
         assertThat(loaded.config().members().get(0).toString())

@@ -33,7 +33,7 @@ class FormatTest {
     }
 
     @Test
-    void a_size_that_no_number_holds_is_refused() {
+    void rejects_a_size_that_overflows() {
         assertThatThrownBy(() -> Format.size(0).read("999999999TB")).isInstanceOf(ArithmeticException.class);
     }
 
@@ -53,7 +53,7 @@ class FormatTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"localhost:1", "127.0.0.1:65535", "127.9.9.9:80", "[::1]:80"})
-    void loopback_is_known_as_such(String text) {
+    void recognizes_loopback_addresses(String text) {
         assertThat(Address.parse(text).isLoopback()).isTrue();
         assertThat(Address.parse(text)).hasToString(text);
     }
@@ -66,14 +66,14 @@ class FormatTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"localhost", "localhost:", ":80", "host:0", "host:65536", "::1:80", "a b:1", "host:-1"})
-    void what_is_no_address_is_refused(String text) {
+    void rejects_invalid_addresses(String text) {
         assertThatThrownBy(() -> Address.parse(text)).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void a_near_miss_is_a_slip_or_two() {
-        assertThat(NearMiss.slips("clutser", "cluster")).isEqualTo(1);
-        assertThat(NearMiss.slips("cluser", "cluster")).isEqualTo(1);
-        assertThat(NearMiss.slips("node", "cluster")).isGreaterThan(3);
+    void near_miss_has_a_small_edit_distance() {
+        assertThat(NearMiss.editDistance("clutser", "cluster")).isEqualTo(1);
+        assertThat(NearMiss.editDistance("cluser", "cluster")).isEqualTo(1);
+        assertThat(NearMiss.editDistance("node", "cluster")).isGreaterThan(3);
     }
 }

@@ -24,7 +24,7 @@ class PostgresBinariesTest {
     }
 
     @Test
-    void the_path_comes_before_versioned_directories_and_incomplete_installations_are_passed_over() throws IOException {
+    void prefers_the_path_and_skips_incomplete_installations() throws IOException {
         install(root.resolve("15/bin"));
         Path client = Files.createDirectories(root.resolve("client/bin"));
         Path inPath = install(root.resolve("own/bin"));
@@ -43,7 +43,7 @@ class PostgresBinariesTest {
     }
 
     @Test
-    void nothing_is_found_where_nothing_is() {
+    void finds_nothing_without_an_installation() {
         assertThat(binaries(List.of(root.resolve("nowhere"))).find(root.resolve("data")))
                 .isEmpty();
     }

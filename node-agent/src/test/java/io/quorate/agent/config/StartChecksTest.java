@@ -39,7 +39,7 @@ class StartChecksTest {
     }
 
     @Test
-    void nothing_stands_in_the_way_of_a_healthy_node() throws ConfigException {
+    void healthy_node_passes_all_checks() throws ConfigException {
         assertThat(failures()).isEmpty();
     }
 
@@ -99,7 +99,7 @@ class StartChecksTest {
     }
 
     @Test
-    void directories_that_cannot_be_made_or_filled_are_named() throws ConfigException {
+    void reports_directories_that_cannot_be_created_or_written() throws ConfigException {
         machine.readOnly.add(root.resolve("state"));
         machine.readOnly.add(root);
 
@@ -126,7 +126,7 @@ class StartChecksTest {
     }
 
     @Test
-    void a_link_into_the_data_directory_is_seen_through() throws ConfigException, IOException {
+    void detects_a_symbolic_link_into_the_data_directory() throws ConfigException, IOException {
         Files.createDirectory(data.resolve("raft"));
         Files.createSymbolicLink(root.resolve("state/raft"), data.resolve("raft"));
 
@@ -148,7 +148,7 @@ class StartChecksTest {
     }
 
     @Test
-    void secrets_in_a_place_that_nobody_writes_to_are_good_enough() throws ConfigException {
+    void accepts_a_read_only_secrets_directory() throws ConfigException {
         machine.readOnly.add(root.resolve("state/secrets"));
 
         assertThat(failures()).isEmpty();
@@ -187,7 +187,7 @@ class StartChecksTest {
     }
 
     @Test
-    void the_port_of_the_own_running_server_is_rightly_in_use() throws ConfigException, IOException {
+    void accepts_a_port_that_the_nodes_own_server_uses() throws ConfigException, IOException {
         machine.busy.add(5432);
         assertThat(failures()).containsExactly("postgres.listen: cannot listen on 127.0.0.1:5432: busy");
 
@@ -200,7 +200,7 @@ class StartChecksTest {
     }
 
     @Test
-    void a_broken_disk_does_not_keep_the_agent_from_its_vote() throws ConfigException, IOException {
+    void unreadable_data_directory_does_not_prevent_the_agent_from_starting() throws ConfigException, IOException {
         machine.busy.add(5432);
         // A directory in place of the file simulates a read error.
         Files.createDirectory(data.resolve("postmaster.pid"));
@@ -209,7 +209,7 @@ class StartChecksTest {
     }
 
     @Test
-    void the_port_is_rightly_in_use_while_the_last_server_runs_in_a_directory_that_was_renamed() throws Exception {
+    void accepts_a_port_that_the_last_server_uses_from_a_renamed_directory() throws Exception {
         machine.busy.add(text().load().postgres().orElseThrow().listen().port());
         assertThat(failures()).hasSize(1);
 
@@ -219,7 +219,7 @@ class StartChecksTest {
     }
 
     @Test
-    void the_real_machine_tells_a_busy_port_from_a_foreign_address() throws IOException {
+    void real_machine_distinguishes_a_busy_port_from_a_foreign_address() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Address busy = new Address("127.0.0.1", taken.getLocalPort());
 

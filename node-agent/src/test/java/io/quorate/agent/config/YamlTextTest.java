@@ -22,7 +22,7 @@ class YamlTextTest {
     }
 
     @Test
-    void what_would_be_misread_is_named_by_its_line() {
+    void reports_encoding_problems_with_their_line_number() {
         assertThatThrownBy(() -> read("node: a\ndata: /B\u00fcro\n")).hasMessageContaining(":2: is not text in UTF-8");
         assertThatThrownBy(() -> read("\nnode:" + RawText.of("\u00A0") + "a\n"))
                 .hasMessageContaining(":2: has a no-break space");

@@ -1,9 +1,9 @@
 package io.quorate.agent.decision;
 
 import static io.quorate.agent.observation.Observations.at;
-import static io.quorate.agent.observation.Observations.cut;
+import static io.quorate.agent.observation.Observations.promised;
 import static io.quorate.agent.observation.Observations.empty;
-import static io.quorate.agent.observation.Observations.heard;
+import static io.quorate.agent.observation.Observations.coordinatorView;
 import static io.quorate.agent.observation.Observations.leadingFor;
 import static io.quorate.agent.observation.Observations.refusing;
 import static io.quorate.agent.observation.Observations.seenFrom;
@@ -20,7 +20,7 @@ import io.quorate.agent.decision.ClusterAction.Propose;
 import io.quorate.agent.decision.ClusterAction.TransferLeadership;
 import io.quorate.agent.decision.ClusterAction.Wait;
 import io.quorate.agent.observation.CoordinatorView;
-import io.quorate.agent.observation.CutPosition;
+import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.consensus.command.ClusterCommand;
@@ -50,13 +50,13 @@ class ClusterRulesTest {
 
     @Test
     void a_healthy_cluster_is_left_alone() {
-        assertThat(decide(heard(ClusterStates.healthy(), standby(NODE_B), standby(NODE_C))))
+        assertThat(decide(coordinatorView(ClusterStates.healthy(), standby(NODE_B), standby(NODE_C))))
                 .isInstanceOf(Wait.class);
     }
 
     @Test
     void a_lease_is_expired_only_after_its_whole_duration_without_a_renewal() {
-        CoordinatorView view = heard(ClusterStates.healthy(), standby(NODE_B), standby(NODE_C));
+        CoordinatorView view = coordinatorView(ClusterStates.healthy(), standby(NODE_B), standby(NODE_C));
         assertThat(decide(silentFor(view, Duration.ofSeconds(6)))).isInstanceOf(Wait.class);
         assertThat(proposed(silentFor(view, Duration.ofMillis(6001)))).isEqualTo(new ExpireLease(EPOCH, 5));
     }
@@ -69,29 +69,29 @@ class ClusterRulesTest {
                 .lease(Optional.of(unused))
                 .lastEpoch(new Epoch(2))
                 .build();
-        assertThat(proposed(silentFor(heard(state, standby(NODE_B)), Duration.ofMillis(3001))))
+        assertThat(proposed(silentFor(coordinatorView(state, standby(NODE_B)), Duration.ofMillis(3001))))
                 .isEqualTo(new ExpireLease(new Epoch(2), 0));
     }
 
     @Test
     void a_paused_cluster_expires_and_grants_nothing() {
-        assertThat(decide(silentFor(heard(ClusterStates.paused(), standby(NODE_B)), Duration.ofHours(1))))
+        assertThat(decide(silentFor(coordinatorView(ClusterStates.paused(), standby(NODE_B)), Duration.ofHours(1))))
                 .isInstanceOf(Wait.class);
-        assertThat(decide(silentFor(heard(ClusterStates.resuming(), standby(NODE_B)), Duration.ofHours(1))))
+        assertThat(decide(silentFor(coordinatorView(ClusterStates.resuming(), standby(NODE_B)), Duration.ofHours(1))))
                 .isInstanceOf(Wait.class);
     }
 
     @Test
     void the_most_advanced_standby_is_chosen_after_an_expiry() {
-        CoordinatorView view = heard(
+        CoordinatorView view = coordinatorView(
                 ClusterStates.expired(),
-                cut(NODE_B, EPOCH, at(2, "0/3000000")),
-                cut(NODE_C, EPOCH, at(2, "0/3000200")));
+                promised(NODE_B, EPOCH, at(2, "0/3000000")),
+                promised(NODE_C, EPOCH, at(2, "0/3000200")));
         assertThat(granted(view).holder()).isEqualTo(NODE_C);
     }
 
     @Test
-    void of_two_that_hold_equally_much_the_one_with_the_higher_priority_is_chosen() {
+    void with_equal_wal_the_standby_with_the_higher_priority_is_elected() {
         ClusterState state = ClusterStates.expired();
         ClusterState preferred = state.change()
                 .members(state.members().values().stream()
@@ -99,113 +99,113 @@ class ClusterRulesTest {
                         .toList())
                 .build();
         CoordinatorView view =
-                heard(preferred, cut(NODE_B, EPOCH, at(2, "0/3000000")), cut(NODE_C, EPOCH, at(2, "0/3000000")));
+                coordinatorView(preferred, promised(NODE_B, EPOCH, at(2, "0/3000000")), promised(NODE_C, EPOCH, at(2, "0/3000000")));
         assertThat(granted(view).holder()).isEqualTo(NODE_C);
     }
 
     @Test
-    void of_two_that_hold_equally_much_the_one_that_has_replayed_it_is_chosen() {
+    void with_equal_wal_the_standby_that_has_replayed_it_is_elected() {
         NodeStatus busy = StatusBuilder.standby("node-b", "node-a")
                 .system(ClusterStates.SYSTEM_IDENTIFIER)
                 .position(2, 64L << 20)
                 .replayed(32L << 20)
-                .cut(new CutPosition(EPOCH, at(2, "0/4000000"), ClusterStates.incarnation(NODE_B)))
+                .cut(new ElectionPromise(EPOCH, at(2, "0/4000000"), ClusterStates.incarnation(NODE_B)))
                 .build();
-        CoordinatorView view = heard(ClusterStates.expired(), busy, cut(NODE_C, EPOCH, at(2, "0/4000000")));
+        CoordinatorView view = coordinatorView(ClusterStates.expired(), busy, promised(NODE_C, EPOCH, at(2, "0/4000000")));
         assertThat(granted(view).holder()).isEqualTo(NODE_C);
     }
 
     @Test
-    void a_standby_that_replays_late_on_purpose_is_not_chosen_unless_it_was_primary() {
-        assertThat(reason(heard(ClusterStates.expired(), Duration.ofSeconds(6), late(NODE_B))))
+    void a_delayed_standby_is_not_elected_unless_it_was_primary() {
+        assertThat(reason(coordinatorView(ClusterStates.expired(), Duration.ofSeconds(6), delayed(NODE_B))))
                 .contains("node-b replays with a delay");
-        CoordinatorView view = heard(ClusterStates.expired(), late(NODE_B), cut(NODE_C, EPOCH, at(2, "0/4000000")));
+        CoordinatorView view = coordinatorView(ClusterStates.expired(), delayed(NODE_B), promised(NODE_C, EPOCH, at(2, "0/4000000")));
         assertThat(granted(view).holder()).isEqualTo(NODE_C);
         NodeStatus silent = StatusBuilder.standby("node-b", "node-a")
                 .system(ClusterStates.SYSTEM_IDENTIFIER)
                 .replayDelay("1h")
                 .build();
-        assertThat(granted(heard(ClusterStates.expired(), silent, cut(NODE_C, EPOCH, at(2, "0/4000000"))))
+        assertThat(granted(coordinatorView(ClusterStates.expired(), silent, promised(NODE_C, EPOCH, at(2, "0/4000000"))))
                         .holder())
                 .as("when the delayed standby has not promised")
                 .isEqualTo(NODE_C);
-        assertThat(granted(heard(ClusterStates.expired(), Duration.ofSeconds(6), late(NODE_A)))
+        assertThat(granted(coordinatorView(ClusterStates.expired(), Duration.ofSeconds(6), delayed(NODE_A)))
                         .holder())
                 .isEqualTo(NODE_A);
     }
 
     @Test
-    void the_last_holder_is_waited_for_also_where_it_replays_late_from_now_on() {
+    void the_last_holder_is_awaited_even_if_it_now_has_a_replay_delay() {
         NodeStatus back = StatusBuilder.standby("node-a", "node-b")
                 .system(ClusterStates.SYSTEM_IDENTIFIER)
                 .replayDelay("1h")
                 .build();
-        CoordinatorView view = heard(ClusterStates.expired(), back, cut(NODE_C, EPOCH, at(2, "0/4000000")));
+        CoordinatorView view = coordinatorView(ClusterStates.expired(), back, promised(NODE_C, EPOCH, at(2, "0/4000000")));
         assertThat(reason(view)).contains("awaited").contains("node-a");
     }
 
-    private static NodeStatus late(NodeId node) {
+    private static NodeStatus delayed(NodeId node) {
         return StatusBuilder.standby(node.name(), "node-a")
                 .system(ClusterStates.SYSTEM_IDENTIFIER)
                 .replayDelay("1h")
-                .cut(new CutPosition(EPOCH, at(2, "0/4000000"), ClusterStates.incarnation(node)))
+                .cut(new ElectionPromise(EPOCH, at(2, "0/4000000"), ClusterStates.incarnation(node)))
                 .build();
     }
 
     @Test
     void a_newer_epoch_beats_a_greater_lsn() {
-        CoordinatorView view = heard(
+        CoordinatorView view = coordinatorView(
                 ClusterStates.expired(),
-                cut(NODE_B, EPOCH, at(1, "0/9000000")),
-                cut(NODE_C, EPOCH, at(2, "0/3000000")));
+                promised(NODE_B, EPOCH, at(1, "0/9000000")),
+                promised(NODE_C, EPOCH, at(2, "0/3000000")));
         assertThat(granted(view).holder()).isEqualTo(NODE_C);
     }
 
     @Test
     void a_standby_that_has_not_stopped_receiving_is_waited_for() {
-        CoordinatorView view = heard(ClusterStates.expired(), cut(NODE_B, EPOCH, at(2, "0/3000000")), standby(NODE_C));
+        CoordinatorView view = coordinatorView(ClusterStates.expired(), promised(NODE_B, EPOCH, at(2, "0/3000000")), standby(NODE_C));
         assertThat(reason(view)).contains("awaited").contains("node-c");
     }
 
     @Test
-    void a_position_of_an_earlier_vacancy_counts_for_nothing() {
-        CoordinatorView view = heard(
+    void a_position_from_an_earlier_election_is_ignored() {
+        CoordinatorView view = coordinatorView(
                 ClusterStates.expired(),
-                cut(NODE_B, EPOCH, at(2, "0/3000000")),
-                cut(NODE_C, Epoch.NONE, at(2, "0/9000000")));
+                promised(NODE_B, EPOCH, at(2, "0/3000000")),
+                promised(NODE_C, Epoch.NONE, at(2, "0/9000000")));
         assertThat(reason(view)).contains("node-c");
     }
 
     @Test
     void the_wait_for_positions_is_bounded() {
-        CoordinatorView view = heard(
+        CoordinatorView view = coordinatorView(
                 ClusterStates.expired(),
                 Duration.ofSeconds(6),
-                cut(NODE_B, EPOCH, at(2, "0/3000000")),
+                promised(NODE_B, EPOCH, at(2, "0/3000000")),
                 standby(NODE_C));
         assertThat(granted(view).holder()).isEqualTo(NODE_B);
     }
 
     @Test
-    void a_new_coordinator_gives_nodes_that_it_never_heard_time_to_introduce_themselves() {
-        CoordinatorView view = heard(ClusterStates.expired(), cut(NODE_B, EPOCH, at(2, "0/3000000")));
+    void a_new_coordinator_waits_briefly_for_nodes_that_have_never_reported() {
+        CoordinatorView view = coordinatorView(ClusterStates.expired(), promised(NODE_B, EPOCH, at(2, "0/3000000")));
         assertThat(reason(leadingFor(view, Duration.ofSeconds(1)))).contains("awaited");
         assertThat(granted(leadingFor(view, Duration.ofSeconds(4))).holder()).isEqualTo(NODE_B);
     }
 
     @Test
-    void a_node_that_says_why_it_must_not_be_chosen_is_not() {
-        CoordinatorView view = heard(
+    void a_node_that_reports_itself_as_not_electable_is_not_elected() {
+        CoordinatorView view = coordinatorView(
                 ClusterStates.expired(),
-                cut(NODE_B, EPOCH, at(2, "0/3000000")),
-                refusing(cut(NODE_C, EPOCH, at(2, "0/3000100")), "has its replay paused"));
+                promised(NODE_B, EPOCH, at(2, "0/3000000")),
+                refusing(promised(NODE_C, EPOCH, at(2, "0/3000100")), "has its replay paused"));
         assertThat(granted(view).holder()).isEqualTo(NODE_B);
     }
 
     @Test
-    void more_loss_than_allowed_is_refused_with_the_way_to_accept_it() {
+    void excessive_data_loss_blocks_the_election_with_a_hint_to_fail_over() {
         CoordinatorView view =
-                heard(ClusterStates.expired(), Duration.ofSeconds(10), cut(NODE_B, EPOCH, at(2, "0/1000000")));
+                coordinatorView(ClusterStates.expired(), Duration.ofSeconds(10), promised(NODE_B, EPOCH, at(2, "0/1000000")));
         assertThat(reason(view)).contains("lacks at least").contains("clusterctl failover --to node-b");
     }
 
@@ -220,17 +220,17 @@ class ClusterRulesTest {
                 "its server has died",
                 Optional.empty(),
                 Optional.empty());
-        CoordinatorView view = heard(
+        CoordinatorView view = coordinatorView(
                 ClusterStates.vacant(died),
                 Duration.ofMillis(50),
                 standby(NODE_A),
-                cut(NODE_B, EPOCH, at(2, "0/3000000")),
-                cut(NODE_C, EPOCH, at(2, "0/3000000")));
+                promised(NODE_B, EPOCH, at(2, "0/3000000")),
+                promised(NODE_C, EPOCH, at(2, "0/3000000")));
         assertThat(granted(view).holder()).isEqualTo(NODE_B);
     }
 
     @Test
-    void a_last_holder_that_speaks_and_is_not_in_recovery_is_not_waited_for() {
+    void a_last_holder_that_reports_and_is_not_in_recovery_is_not_awaited() {
         NodeStatus hangs = StatusBuilder.primary(NODE_A.name()).build();
         assertThat(reason(afterExpiry(ClusterSettings.DEFAULT, hangs))).doesNotContain("awaited");
     }
@@ -242,38 +242,38 @@ class ClusterRulesTest {
     }
 
     @Test
-    void with_async_a_last_holder_that_speaks_is_waited_for_because_it_may_have_what_nobody_else_has() {
+    void with_async_a_reporting_last_holder_is_awaited_because_it_may_have_more_wal() {
         NodeStatus hangs = StatusBuilder.primary(NODE_A.name()).build();
         assertThat(reason(afterExpiry(ClusterStates.ASYNC, hangs))).contains("awaited");
     }
 
     private static CoordinatorView afterExpiry(ClusterSettings settings, NodeStatus lastHolder) {
-        return heard(
+        return coordinatorView(
                 ClusterStates.expired().change().settings(settings).build(),
                 Duration.ofMillis(50),
                 lastHolder,
-                cut(NODE_B, EPOCH, at(2, "0/3000000")),
-                cut(NODE_C, EPOCH, at(2, "0/3000000")));
+                promised(NODE_B, EPOCH, at(2, "0/3000000")),
+                promised(NODE_C, EPOCH, at(2, "0/3000000")));
     }
 
     @Test
     void a_successor_that_holds_everything_is_granted_without_waiting_for_others() {
-        CoordinatorView view = heard(
+        CoordinatorView view = coordinatorView(
                 ClusterStates.released(),
                 Duration.ofMillis(20),
                 standby(NODE_A),
-                cut(NODE_B, EPOCH, at(2, "0/3000100")),
+                promised(NODE_B, EPOCH, at(2, "0/3000100")),
                 standby(NODE_C));
         assertThat(granted(view).holder()).isEqualTo(NODE_B);
     }
 
     @Test
-    void a_successor_that_lacks_the_end_is_passed_over_once_its_time_is_up() {
-        CoordinatorView view = heard(
+    void a_successor_that_lacks_the_final_wal_is_skipped_after_its_timeout() {
+        CoordinatorView view = coordinatorView(
                 ClusterStates.released(),
                 Duration.ofSeconds(6),
-                cut(NODE_B, EPOCH, at(2, "0/3000000")),
-                cut(NODE_C, EPOCH, at(2, "0/3000100")));
+                promised(NODE_B, EPOCH, at(2, "0/3000000")),
+                promised(NODE_C, EPOCH, at(2, "0/3000100")));
         assertThat(granted(view).holder()).isEqualTo(NODE_C);
     }
 
@@ -285,7 +285,7 @@ class ClusterRulesTest {
                         .map(member -> member.id().equals(NODE_B) ? withPriority(member, 0) : member)
                         .toList())
                 .build();
-        assertThat(granted(heard(never, cut(NODE_B, EPOCH, at(2, "0/3000000")))).holder())
+        assertThat(granted(coordinatorView(never, promised(NODE_B, EPOCH, at(2, "0/3000000")))).holder())
                 .isEqualTo(NODE_B);
     }
 
@@ -302,36 +302,36 @@ class ClusterRulesTest {
     void an_operators_choice_is_granted_whatever_it_lacks() {
         ClusterState state = failoverToB();
         CoordinatorView view =
-                heard(state, cut(NODE_B, EPOCH, at(2, "0/1000000")), cut(NODE_C, EPOCH, at(2, "0/3000000")));
+                coordinatorView(state, promised(NODE_B, EPOCH, at(2, "0/1000000")), promised(NODE_C, EPOCH, at(2, "0/3000000")));
         assertThat(granted(view).holder()).isEqualTo(NODE_B);
         assertThat(granted(view).reason()).contains("ops@desk");
     }
 
     @Test
-    void the_first_primary_is_chosen_when_every_data_member_has_spoken() {
-        assertThat(reason(heard(ClusterStates.founded(), empty(NODE_A), empty(NODE_B))))
+    void the_first_primary_is_chosen_when_every_data_member_has_reported() {
+        assertThat(reason(coordinatorView(ClusterStates.bootstrapped(), empty(NODE_A), empty(NODE_B))))
                 .contains("node-c");
-        assertThat(granted(heard(ClusterStates.founded(), empty(NODE_A), empty(NODE_B), empty(NODE_C)))
+        assertThat(granted(coordinatorView(ClusterStates.bootstrapped(), empty(NODE_A), empty(NODE_B), empty(NODE_C)))
                         .holder())
                 .isEqualTo(NODE_A);
     }
 
     @Test
-    void the_only_node_that_brings_data_is_the_first_primary() {
-        assertThat(granted(heard(ClusterStates.founded(), empty(NODE_A), empty(NODE_B), standby(NODE_C)))
+    void the_only_node_with_existing_data_is_the_first_primary() {
+        assertThat(granted(coordinatorView(ClusterStates.bootstrapped(), empty(NODE_A), empty(NODE_B), standby(NODE_C)))
                         .holder())
                 .isEqualTo(NODE_C);
     }
 
     @Test
-    void two_nodes_that_bring_data_are_refused_by_name() {
-        assertThat(reason(heard(ClusterStates.founded(), empty(NODE_A), standby(NODE_B), standby(NODE_C))))
+    void two_nodes_with_existing_data_block_the_choice_and_are_named() {
+        assertThat(reason(coordinatorView(ClusterStates.bootstrapped(), empty(NODE_A), standby(NODE_B), standby(NODE_C))))
                 .contains("node-b", "node-c", "more than one node brings data");
     }
 
     @Test
     void leadership_is_moved_off_the_primarys_node() {
-        CoordinatorView view = heard(ClusterStates.healthy(), standby(NODE_B), standby(NODE_C));
+        CoordinatorView view = coordinatorView(ClusterStates.healthy(), standby(NODE_B), standby(NODE_C));
         assertThat(decide(seenFrom(view, NODE_A))).isEqualTo(new TransferLeadership(NODE_B));
         assertThat(decide(view)).isInstanceOf(Wait.class);
     }
@@ -340,23 +340,23 @@ class ClusterRulesTest {
     void leadership_stays_where_it_is_until_the_primarys_epoch_is_established() {
         ClusterState promoted =
                 ClusterStates.healthy().change().sync(Optional.empty()).build();
-        assertThat(decide(seenFrom(heard(promoted, standby(NODE_B), standby(NODE_C)), NODE_A)))
+        assertThat(decide(seenFrom(coordinatorView(promoted, standby(NODE_B), standby(NODE_C)), NODE_A)))
                 .isInstanceOf(Wait.class);
     }
 
     @Test
-    void leadership_is_moved_to_a_witness_that_speaks_rather_than_to_a_standby() {
+    void leadership_is_moved_to_a_reachable_witness_rather_than_to_a_standby() {
         ClusterState state = withWitness(ClusterStates.healthy());
-        assertThat(decide(seenFrom(heard(state, standby(NODE_B), witness()), NODE_A)))
+        assertThat(decide(seenFrom(coordinatorView(state, standby(NODE_B), witness()), NODE_A)))
                 .isEqualTo(new TransferLeadership(WITNESS));
 
         NodeId fourth = new NodeId("node-d");
         List<Member> five = new ArrayList<>(ClusterStates.healthy().members().values());
         five.addAll(List.of(ClusterStates.data(fourth), ClusterStates.witness(WITNESS)));
         ClusterState larger = state.change().members(five).build();
-        assertThat(decide(seenFrom(heard(larger, standby(NODE_B), standby(NODE_C), standby(fourth)), NODE_A)))
+        assertThat(decide(seenFrom(coordinatorView(larger, standby(NODE_B), standby(NODE_C), standby(fourth)), NODE_A)))
                 .isEqualTo(new TransferLeadership(NODE_B));
-        assertThat(decide(seenFrom(heard(larger, standby(NODE_B), witness()), NODE_A)))
+        assertThat(decide(seenFrom(coordinatorView(larger, standby(NODE_B), witness()), NODE_A)))
                 .as("two of five")
                 .isInstanceOf(Wait.class);
     }
@@ -364,27 +364,27 @@ class ClusterRulesTest {
     @Test
     void leadership_is_moved_to_a_standby_that_streams_rather_than_to_one_that_has_just_come_back() {
         NodeStatus primary = StatusBuilder.primary(NODE_A.name()).build();
-        CoordinatorView view = heard(ClusterStates.healthy(), primary, empty(NODE_B), standby(NODE_C));
+        CoordinatorView view = coordinatorView(ClusterStates.healthy(), primary, empty(NODE_B), standby(NODE_C));
         assertThat(decide(seenFrom(view, NODE_A))).isEqualTo(new TransferLeadership(NODE_C));
     }
 
     @Test
     void leadership_stays_where_it_is_while_the_others_are_no_majority_without_the_primary() {
-        assertThat(decide(seenFrom(heard(ClusterStates.healthy(), standby(NODE_B)), NODE_A)))
+        assertThat(decide(seenFrom(coordinatorView(ClusterStates.healthy(), standby(NODE_B)), NODE_A)))
                 .isInstanceOf(Wait.class);
     }
 
     @Test
     void a_witness_is_neither_chosen_nor_waited_for() {
-        ClusterState founded = withWitness(ClusterStates.founded());
-        assertThat(granted(heard(founded, empty(NODE_A), empty(NODE_B))).holder())
+        ClusterState bootstrapped = withWitness(ClusterStates.bootstrapped());
+        assertThat(granted(coordinatorView(bootstrapped, empty(NODE_A), empty(NODE_B))).holder())
                 .isEqualTo(NODE_A);
         ClusterState expired = withWitness(ClusterStates.expired());
-        assertThat(granted(heard(expired, cut(NODE_B, EPOCH, at(2, "0/3000000")), witness()))
+        assertThat(granted(coordinatorView(expired, promised(NODE_B, EPOCH, at(2, "0/3000000")), witness()))
                         .holder())
                 .isEqualTo(NODE_B);
         CoordinatorView bothData =
-                heard(expired, cut(NODE_A, EPOCH, at(2, "0/3000000")), cut(NODE_B, EPOCH, at(2, "0/3000200")));
+                coordinatorView(expired, promised(NODE_A, EPOCH, at(2, "0/3000000")), promised(NODE_B, EPOCH, at(2, "0/3000200")));
         assertThat(granted(leadingFor(bothData, Duration.ZERO)).holder()).isEqualTo(NODE_B);
     }
 
@@ -408,10 +408,10 @@ class ClusterRulesTest {
                         .map(member -> member.id().equals(NODE_C) ? ClusterStates.inMaintenance(NODE_C) : member)
                         .toList())
                 .build();
-        CoordinatorView view = heard(without, cut(NODE_B, EPOCH, at(2, "0/3000000")), standby(NODE_C));
+        CoordinatorView view = coordinatorView(without, promised(NODE_B, EPOCH, at(2, "0/3000000")), standby(NODE_C));
 
         assertThat(granted(view).holder()).isEqualTo(NODE_B);
-        assertThat(reason(heard(without, standby(NODE_C)))).contains("node-c is in maintenance");
+        assertThat(reason(coordinatorView(without, standby(NODE_C)))).contains("node-c is in maintenance");
     }
 
     private static Member withPriority(Member member, int priority) {

@@ -30,8 +30,8 @@ final class FactSpace {
                 for (Guard guard : Guard.values()) {
                     for (Work work : Work.values()) {
                         for (Identity identity : Identity.values()) {
-                            for (ServerRequest order : orders(server, work)) {
-                                new Corner(standing, server, guard, work, identity, order).visit(others, visitor);
+                            for (ServerRequest request : requests(server, work)) {
+                                new BaseCase(standing, server, guard, work, identity, request).visit(others, visitor);
                             }
                         }
                     }
@@ -71,7 +71,7 @@ final class FactSpace {
      * Returns the operator requests to try. No request starts during an operation, and only a rebuild applies to a
      * server that is not running.
      */
-    private static List<ServerRequest> orders(Server server, Work work) {
+    private static List<ServerRequest> requests(Server server, Work work) {
         if (work != Work.IDLE) {
             return List.of(ServerRequest.NONE);
         }
@@ -82,8 +82,8 @@ final class FactSpace {
         return runs ? List.of(ServerRequest.values()) : List.of(ServerRequest.NONE, ServerRequest.REINIT);
     }
 
-    private record Corner(
-            Standing standing, Server server, Guard guard, Work work, Identity identity, ServerRequest order) {
+    private record BaseCase(
+            Standing standing, Server server, Guard guard, Work work, Identity identity, ServerRequest request) {
 
         void visit(List<FactSet> others, Consumer<NodeFacts> visitor) {
             List<Renewal> renewals = standing.isMine() ? List.of(Renewal.values()) : List.of(Renewal.NOT_DUE);
@@ -99,10 +99,10 @@ final class FactSpace {
                 }
             }
             if (!standing.isMine()) {
-                visitOperators(visitor);
+                visitMaintenance(visitor);
             }
             visitStopping(renewals, visitor);
-            visitEnding(renewals, visitor);
+            visitDetaching(renewals, visitor);
             visitEager(visitor);
             visitCrashed(renewals, visitor);
         }
@@ -170,7 +170,7 @@ final class FactSpace {
         }
 
         /** Visits a cluster that is being detached, or has been detached and therefore has no lease holder. */
-        private void visitEnding(List<Renewal> renewals, Consumer<NodeFacts> visitor) {
+        private void visitDetaching(List<Renewal> renewals, Consumer<NodeFacts> visitor) {
             if (standing.isMine() && !standing.renews()) {
                 return;
             }
@@ -182,7 +182,7 @@ final class FactSpace {
         }
 
         /** Visits a node in maintenance mode. */
-        private void visitOperators(Consumer<NodeFacts> visitor) {
+        private void visitMaintenance(Consumer<NodeFacts> visitor) {
             FactSet operators = FactSet.of(Fact.IN_MAINTENANCE);
             for (boolean isPaused : new boolean[] {false, true}) {
                 for (boolean fenceStands : new boolean[] {false, true}) {
@@ -193,12 +193,12 @@ final class FactSpace {
         }
 
         private NodeFacts with(Renewal renewal, Receiver receiver, Lineage lineage, FactSet facts) {
-            return new NodeFacts(standing, server, guard, renewal, work, identity, receiver, lineage, order, facts);
+            return new NodeFacts(standing, server, guard, renewal, work, identity, receiver, lineage, request, facts);
         }
     }
 
     private static NodeFacts deadLog() {
-        return new Corner(Standing.MINE_SAFE, Server.PRIMARY, Guard.ARMED, Work.IDLE, Identity.SAME, ServerRequest.NONE)
+        return new BaseCase(Standing.MINE_SAFE, Server.PRIMARY, Guard.ARMED, Work.IDLE, Identity.SAME, ServerRequest.NONE)
                 .with(
                         Renewal.NOT_DUE,
                         Receiver.CUT,

@@ -26,12 +26,12 @@ class FormatPlanTest {
     private final Map<NodeId, SeenStatus> statuses = new TreeMap<>();
 
     @BeforeEach
-    void everybodyIsNew() {
+    void allAgentsAreNew() {
         assertThat(state.members()).containsOnlyKeys(NODE_A, NODE_B, NODE_C);
-        state.members().keySet().forEach(node -> says(node, LATEST, FIRST, JUST_NOW));
+        state.members().keySet().forEach(node -> reports(node, LATEST, FIRST, JUST_NOW));
     }
 
-    private void says(NodeId node, int known, int stored, Duration age) {
+    private void reports(NodeId node, int known, int stored, Duration age) {
         StatusBuilder status = StatusBuilder.standby(node.name(), NODE_A.name()).formats(known, stored);
         statuses.put(node, new SeenStatus(status.build(), age));
     }
@@ -44,47 +44,47 @@ class FormatPlanTest {
     void a_later_format_is_stored_before_it_is_used() {
         assertThat(plan()).isEqualTo(new FormatPlan(LATEST, FIRST));
 
-        says(NODE_A, LATEST, LATEST, JUST_NOW);
-        says(NODE_B, LATEST, LATEST, JUST_NOW);
+        reports(NODE_A, LATEST, LATEST, JUST_NOW);
+        reports(NODE_B, LATEST, LATEST, JUST_NOW);
         assertThat(plan()).isEqualTo(new FormatPlan(LATEST, FIRST));
 
-        says(NODE_C, LATEST, LATEST, JUST_NOW);
+        reports(NODE_C, LATEST, LATEST, JUST_NOW);
         assertThat(plan()).isEqualTo(new FormatPlan(LATEST, LATEST));
-        assertThat(FormatPlan.waitsFor(state, statuses)).isEmpty();
+        assertThat(FormatPlan.blockingMembers(state, statuses)).isEmpty();
     }
 
     @Test
-    void one_old_agent_keeps_everybody_at_the_present_format_and_is_named() {
-        says(NODE_C, FIRST, FIRST, JUST_NOW);
+    void one_old_agent_keeps_the_cluster_at_the_current_format_and_is_named() {
+        reports(NODE_C, FIRST, FIRST, JUST_NOW);
 
         assertThat(plan()).isEqualTo(new FormatPlan(FIRST, FIRST));
-        assertThat(FormatPlan.waitsFor(state, statuses)).containsExactly(NODE_C);
+        assertThat(FormatPlan.blockingMembers(state, statuses)).containsExactly(NODE_C);
     }
 
     @Test
     void a_member_that_is_out_of_reach_may_come_back_with_an_old_agent() {
-        says(NODE_C, LATEST, LATEST, Duration.ofMinutes(1));
+        reports(NODE_C, LATEST, LATEST, Duration.ofMinutes(1));
         assertThat(plan()).isEqualTo(new FormatPlan(FIRST, FIRST));
-        assertThat(FormatPlan.waitsFor(state, statuses)).isEmpty();
+        assertThat(FormatPlan.blockingMembers(state, statuses)).isEmpty();
 
         statuses.remove(NODE_C);
         assertThat(plan()).isEqualTo(new FormatPlan(FIRST, FIRST));
-        assertThat(FormatPlan.waitsFor(state, statuses)).isEmpty();
+        assertThat(FormatPlan.blockingMembers(state, statuses)).isEmpty();
     }
 
     @Test
-    void what_the_cluster_uses_is_never_taken_back() {
+    void the_format_in_use_never_decreases() {
         ClusterState later = state.change().formatVersion(LATEST).build();
-        says(NODE_C, FIRST, FIRST, JUST_NOW);
+        reports(NODE_C, FIRST, FIRST, JUST_NOW);
 
         assertThat(FormatPlan.of(later, statuses)).isEqualTo(new FormatPlan(LATEST, LATEST));
-        assertThat(FormatPlan.waitsFor(later, statuses)).isEmpty();
+        assertThat(FormatPlan.blockingMembers(later, statuses)).isEmpty();
     }
 
     @Test
-    void a_cluster_of_old_agents_waits_for_nobody() {
-        state.members().keySet().forEach(node -> says(node, FIRST, FIRST, JUST_NOW));
+    void a_cluster_of_only_old_agents_has_no_blocking_member() {
+        state.members().keySet().forEach(node -> reports(node, FIRST, FIRST, JUST_NOW));
 
-        assertThat(FormatPlan.waitsFor(state, statuses)).isEmpty();
+        assertThat(FormatPlan.blockingMembers(state, statuses)).isEmpty();
     }
 }

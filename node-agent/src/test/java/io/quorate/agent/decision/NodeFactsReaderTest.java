@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.decision.NodeFacts.Server;
 import io.quorate.agent.decision.NodeFacts.Standing;
 import io.quorate.agent.decision.sync.SyncWork;
-import io.quorate.agent.loop.LoopPast;
+import io.quorate.agent.loop.LoopMemoryBuilder;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.LeaseView;
 import io.quorate.agent.observation.NodeMemory;
@@ -51,7 +51,7 @@ class NodeFactsReaderTest {
     private static final Epoch EPOCH = new Epoch(3);
     private static final Epoch NEXT = ClusterStates.EPOCH.next();
     private static final Timeline RECORDED = new Timeline(5);
-    private static final Duration LIMIT = NodeFactsReader.LONGEST_SILENCE;
+    private static final Duration LIMIT = NodeFactsReader.MAX_SILENCE;
     /** A state in which node-b is the only synchronous standby of node-a. */
     private static final ClusterState ONLY_B = with(
             ClusterStates.quorum(ClusterStates.healthy()),
@@ -62,7 +62,7 @@ class NodeFactsReaderTest {
     private static final LeaseView PASSED = new LeaseView(true, false);
 
     @Test
-    void an_agent_that_starts_in_a_pause_leaves_the_primary_that_its_resting_guard_stands_for() {
+    void an_agent_that_starts_with_a_suspended_guard_keeps_the_primary_running() {
         NodeFacts facts = NodeFactsReader.read(
                 view(state(PauseState.Kind.PAUSED), false, LeaseView.NONE, GuardView.PAUSED, RECORDED), SyncWork.NONE);
 
@@ -71,7 +71,7 @@ class NodeFactsReaderTest {
     }
 
     @Test
-    void an_agent_that_starts_without_a_deadline_and_without_a_pause_ends_a_primary() {
+    void an_agent_that_starts_without_a_deadline_and_without_a_pause_kills_a_primary() {
         NodeFacts facts = NodeFactsReader.read(
                 view(state(PauseState.Kind.RUNNING), false, LeaseView.NONE, GuardView.ARMED, RECORDED), SyncWork.NONE);
 
@@ -109,7 +109,7 @@ class NodeFactsReaderTest {
     }
 
     @Test
-    void a_primary_whose_writes_hang_stalls_and_after_a_silence_of_its_own_length_it_is_hung() {
+    void a_primary_whose_writes_hang_is_stalled_and_becomes_hung_after_the_timeout() {
         assertThat(server(ServerProcess.PRIMARY, true, LIMIT)).isEqualTo(Server.STALLED);
         assertThat(server(ServerProcess.PRIMARY, true, LIMIT.plusMillis(1))).isEqualTo(Server.HUNG);
         assertThat(server(ServerProcess.PRIMARY, false, LIMIT.plusMillis(1))).isEqualTo(Server.PRIMARY);
@@ -148,8 +148,8 @@ class NodeFactsReaderTest {
     }
 
     @Test
-    void a_holder_whose_server_starts_without_an_end_is_hung_and_a_standby_has_as_long_as_it_needs() {
-        Duration bound = NodeFactsReader.LONGEST_START;
+    void the_start_timeout_applies_to_the_lease_holder_but_not_to_a_standby() {
+        Duration bound = NodeFactsReader.MAX_START_TIME;
         ClusterState vacant =
                 state(PauseState.Kind.RUNNING).change().lease(Optional.empty()).build();
 
@@ -160,7 +160,7 @@ class NodeFactsReaderTest {
     }
 
     @Test
-    void a_holder_is_hopeless_in_another_life_of_its_data_directory_than_the_one_that_established_its_epoch() {
+    void a_holder_has_failed_if_its_incarnation_differs_from_the_one_that_established_its_epoch() {
         ClusterState state = ClusterStates.quorum(ClusterStates.healthy());
 
         assertThat(hasFailed(state, Optional.of(ClusterStates.incarnation(SELF))))
@@ -174,7 +174,7 @@ class NodeFactsReaderTest {
     }
 
     @Test
-    void before_its_epoch_is_established_a_holder_is_hopeless_in_another_life_than_it_was_chosen_for() {
+    void before_establishment_a_holder_has_failed_if_its_incarnation_differs_from_the_elected_one() {
         ClusterState established = ClusterStates.quorum(ClusterStates.healthy());
         ClusterState chosen = established
                 .change()
@@ -189,7 +189,7 @@ class NodeFactsReaderTest {
     }
 
     @Test
-    void in_an_established_epoch_those_who_are_recorded_are_counted() {
+    void in_an_established_epoch_the_recorded_standbys_are_counted() {
         ClusterState both = ClusterStates.quorum(ClusterStates.healthy());
 
         assertThat(isCounted(both, ClusterStates.NODE_C)).isTrue();
@@ -200,7 +200,7 @@ class NodeFactsReaderTest {
     }
 
     @Test
-    void until_the_next_epoch_is_established_its_last_holder_is_counted_too_but_under_strict_nobody_is() {
+    void until_the_next_epoch_is_established_the_last_holder_is_counted_too_except_in_strict_mode() {
         ClusterState next = promoted(ClusterStates.quorum(ClusterStates.healthy()), ClusterStates.NODE_C);
 
         assertThat(isCounted(next, ClusterStates.NODE_A)).isTrue();
@@ -238,22 +238,22 @@ class NodeFactsReaderTest {
     }
 
     @Test
-    void a_primary_can_hand_over_while_as_many_of_those_who_are_recorded_are_there_as_an_election_needs() {
+    void a_primary_can_hand_over_while_enough_recorded_standbys_are_available_for_an_election() {
         ClusterState both = ClusterStates.quorum(ClusterStates.healthy());
         NodeStatus b = Observations.standby(ClusterStates.NODE_B);
         NodeStatus c = Observations.standby(ClusterStates.NODE_C);
-        NodeStatus otherLifeOfC = StatusBuilder.standby("node-c", "node-a").build();
+        NodeStatus otherIncarnationOfC = StatusBuilder.standby("node-c", "node-a").build();
 
         assertThat(canHandOver(both, fresh(b), fresh(c))).isTrue();
         assertThat(canHandOver(both, fresh(b))).isFalse();
-        assertThat(canHandOver(both, fresh(b), fresh(otherLifeOfC))).isFalse();
+        assertThat(canHandOver(both, fresh(b), fresh(otherIncarnationOfC))).isFalse();
         assertThat(canHandOver(both, fresh(b), new SeenStatus(c, SeenStatus.FRESH.plusMillis(1))))
                 .isFalse();
         assertThat(canHandOver(ClusterStates.healthy(), fresh(b))).isTrue();
     }
 
     @Test
-    void who_could_take_over_is_asked_only_when_the_server_is_down() {
+    void a_successor_is_evaluated_only_when_the_server_is_down() {
         SeenStatus standby = fresh(Observations.standby(ClusterStates.NODE_B));
 
         assertThat(ServerProcess.values())
@@ -262,7 +262,7 @@ class NodeFactsReaderTest {
     }
 
     @Test
-    void a_primary_whose_server_died_comes_back_rather_than_hand_over_to_a_node_that_is_to_leave() {
+    void a_crashed_primary_restarts_rather_than_hand_over_to_a_node_entering_maintenance() {
         ClusterState leaving = ClusterStateMachine.apply(
                         ONLY_B,
                         new ClusterCommand.ChangeMember(
@@ -309,12 +309,12 @@ class NodeFactsReaderTest {
                 .isFalse();
     }
 
-    private static boolean hasFailed(ClusterState state, Optional<Incarnation> life) {
-        return read(SELF, state, life, new LoopPast().remembered()).is(Fact.FAILED);
+    private static boolean hasFailed(ClusterState state, Optional<Incarnation> incarnation) {
+        return read(SELF, state, incarnation, new LoopMemoryBuilder().remembered()).is(Fact.FAILED);
     }
 
     private static boolean isCounted(ClusterState state, NodeId self) {
-        return read(self, state, Optional.of(ClusterStates.incarnation(self)), new LoopPast().remembered())
+        return read(self, state, Optional.of(ClusterStates.incarnation(self)), new LoopMemoryBuilder().remembered())
                 .is(Fact.COUNTED);
     }
 
@@ -323,7 +323,7 @@ class NodeFactsReaderTest {
     }
 
     private static boolean canHandOver(ServerProcess process, ClusterState state, SeenStatus... others) {
-        NodeMemory served = new LoopPast().served(ClusterStates.EPOCH).remembered();
+        NodeMemory served = new LoopMemoryBuilder().served(ClusterStates.EPOCH).remembered();
         ServerObservation seen =
                 seen(process, ClusterStates.TIMELINE, false, Optional.of(ClusterStates.incarnation(SELF)));
         return read(SELF, state, seen, served, others).is(Fact.CAN_HAND_OVER);
@@ -378,18 +378,18 @@ class NodeFactsReaderTest {
     }
 
     private static NodeFacts read(
-            NodeId self, ClusterState state, Optional<Incarnation> life, NodeMemory memory, SeenStatus... others) {
-        return read(self, state, ClusterStates.TIMELINE, life, memory, others);
+            NodeId self, ClusterState state, Optional<Incarnation> incarnation, NodeMemory memory, SeenStatus... others) {
+        return read(self, state, ClusterStates.TIMELINE, incarnation, memory, others);
     }
 
     private static NodeFacts read(
             NodeId self,
             ClusterState state,
             Timeline timeline,
-            Optional<Incarnation> life,
+            Optional<Incarnation> incarnation,
             NodeMemory memory,
             SeenStatus... others) {
-        return read(self, state, seen(ServerProcess.IN_RECOVERY, timeline, false, life), memory, others);
+        return read(self, state, seen(ServerProcess.IN_RECOVERY, timeline, false, incarnation), memory, others);
     }
 
     private static NodeFacts read(
@@ -415,7 +415,7 @@ class NodeFactsReaderTest {
     /** Returns the server state that results when this observation has lasted for the given time. */
     private static Server server(ClusterState state, ServerProcess process, boolean writesHang, Duration time) {
         ServerObservation seen = seen(process, RECORDED, writesHang);
-        NodeMemory memory = new LoopPast().saw(seen, time).remembered();
+        NodeMemory memory = new LoopMemoryBuilder().saw(seen, time).remembered();
         return NodeFactsReader.read(view(state, true, SAFE, GuardView.ARMED, seen, memory), SyncWork.NONE)
                 .server();
     }
@@ -443,7 +443,7 @@ class NodeFactsReaderTest {
                 lease,
                 guard,
                 seen(ServerProcess.PRIMARY, timeline, false),
-                new LoopPast().remembered());
+                new LoopMemoryBuilder().remembered());
     }
 
     private static ServerObservation seen(ServerProcess process, Timeline timeline, boolean writesHang) {
@@ -451,10 +451,10 @@ class NodeFactsReaderTest {
     }
 
     private static ServerObservation seen(
-            ServerProcess process, Timeline timeline, boolean writesHang, Optional<Incarnation> life) {
+            ServerProcess process, Timeline timeline, boolean writesHang, Optional<Incarnation> incarnation) {
         return Observations.server(process)
                 .systemIdentifier(77)
-                .incarnation(life)
+                .incarnation(incarnation)
                 .position(new WalPosition(timeline, new Lsn(200)))
                 .admitsClients(true)
                 .writesHang(writesHang)

@@ -33,31 +33,31 @@ class NodeRulesExhaustiveTest {
     private final List<NodeDecision> decisions = decideEverywhere();
 
     @Test
-    void without_a_safe_lease_it_never_promotes_and_always_ends_a_primary() {
+    void without_a_valid_lease_a_node_never_promotes_and_always_kills_a_primary() {
         everywhere((facts, action) -> {
             boolean promotes = action == NodeAction.PROMOTE || action == NodeAction.INITIALISE;
-            boolean mustEnd = facts.isWritable() && !facts.standing().mayWrite();
+            boolean mustKill = facts.isWritable() && !facts.standing().mayWrite();
             return !(promotes && facts.standing() != Standing.MINE_SAFE)
-                    && (!mustEnd || action == NodeAction.END_AT_ONCE || action == NodeAction.FENCE_AND_EXIT);
+                    && (!mustKill || action == NodeAction.END_AT_ONCE || action == NodeAction.FENCE_AND_EXIT);
         });
     }
 
     @Test
-    void no_second_long_operation_begins_and_none_while_it_backs_off() {
+    void no_long_operation_starts_during_another_one_or_during_backoff() {
         everywhere((facts, action) -> !action.isLong() || facts.work() == Work.IDLE);
     }
 
     @Test
-    void it_promotes_and_renews_only_behind_a_living_guard() {
+    void a_node_promotes_and_renews_only_with_a_running_guard() {
         everywhere((facts, action) -> switch (action) {
             case PROMOTE -> facts.guard() == Guard.ARMED && facts.receiver() == Receiver.CUT;
-            case RENEW, RENEW_TO_RESUME -> facts.guard() != Guard.DEAD && facts.answers();
+            case RENEW, RENEW_TO_RESUME -> facts.guard() != Guard.DEAD && facts.allowsRenewal();
             default -> true;
         });
     }
 
     @Test
-    void the_guard_is_told_to_rest_only_when_nothing_can_write_or_nobody_can_take_the_lease() {
+    void the_guard_is_disarmed_only_when_nothing_can_write_or_the_lease_cannot_expire() {
         everywhere((facts, action) -> switch (action) {
             case GUARD_NO_LEASE -> !facts.standing().isMine() && facts.isReadOnly();
             case GUARD_PAUSED -> facts.standing() == Standing.MINE_PAUSED;
@@ -78,20 +78,20 @@ class NodeRulesExhaustiveTest {
                         && (facts.identity() == Identity.SAME || facts.identity() == Identity.FORMER)
                         && !facts.is(Fact.COUNTED)
                         && !facts.standing().isMine();
-            case INITIALISE -> facts.isBare() && facts.identity() == Identity.NONE_RECORDED;
+            case INITIALISE -> facts.hasNoUsableData() && facts.identity() == Identity.NONE_RECORDED;
             default -> true;
         });
     }
 
     @Test
-    void a_standby_is_rewound_or_cloned_only_when_it_is_known_that_its_data_cannot_be_gone_on_with() {
+    void a_standby_is_rewound_or_cloned_only_when_its_data_is_known_to_be_unusable() {
         everywhere((facts, action) -> switch (action) {
             case REWIND -> facts.lineage() == Lineage.DIVERGED || facts.is(Fact.REWIND_RESUMABLE);
             case CLONE ->
-                facts.isBare()
+                facts.hasNoUsableData()
                         || facts.identity() == Identity.FORMER
                         || facts.is(Fact.DATA_UNUSABLE)
-                        || facts.order() == ServerRequest.REINIT
+                        || facts.request() == ServerRequest.REINIT
                         || facts.lineage() == Lineage.WAL_GONE
                         || (facts.lineage() == Lineage.DIVERGED && facts.is(Fact.REWIND_TRIED));
             default -> true;
@@ -112,17 +112,17 @@ class NodeRulesExhaustiveTest {
                     case KEEP_SYNC, ADMIT_CLIENTS -> facts.server() == Server.PRIMARY;
                     case RESTORE_FENCE -> facts.isPrimary() && !facts.is(Fact.FENCE_STANDS);
                     case FOLLOW -> facts.is(Fact.PROMISE_VOID);
-                    case RELOAD -> facts.order() == ServerRequest.RELOAD;
+                    case RELOAD -> facts.request() == ServerRequest.RELOAD;
                     default -> !action.isLong();
                 });
     }
 
     @Test
-    void a_paused_cluster_ends_no_server_but_one_that_writes_what_it_must_not() {
+    void a_paused_cluster_kills_only_a_server_that_must_not_write() {
         everywhere((facts, action) -> action != NodeAction.END_AT_ONCE
                 || facts.standing() == Standing.NO_MEMBER
                 || !facts.is(Fact.PAUSED)
-                || (facts.isWritable() && (!facts.standing().mayWrite() || facts.isOfOtherSystem())));
+                || (facts.isWritable() && (!facts.standing().mayWrite() || facts.hasOtherSystemIdentifier())));
     }
 
     @Test
@@ -130,17 +130,17 @@ class NodeRulesExhaustiveTest {
         everywhere((facts, action) -> !facts.is(Fact.IN_MAINTENANCE)
                 || switch (action) {
                     case END_AT_ONCE ->
-                        facts.isWritable() || facts.isOfOtherSystem() || facts.standing() == Standing.NO_MEMBER;
+                        facts.isWritable() || facts.hasOtherSystemIdentifier() || facts.standing() == Standing.NO_MEMBER;
                     case RESTORE_FENCE -> !facts.is(Fact.FENCE_STANDS);
-                    case RELOAD -> facts.order() == ServerRequest.RELOAD;
+                    case RELOAD -> facts.request() == ServerRequest.RELOAD;
                     default -> !action.isLong();
                 });
     }
 
     @Test
-    void a_server_that_hangs_is_ended_or_left_to_an_operation_or_to_a_pause() {
+    void a_hung_server_is_killed_except_during_an_operation_a_pause_or_maintenance() {
         everywhere((facts, action) -> facts.server() != Server.HUNG
-                || facts.isLeftAlone()
+                || facts.isKnownPaused()
                 || facts.is(Fact.IN_MAINTENANCE)
                 || facts.work() == Work.BUSY
                 || action == NodeAction.END_AT_ONCE
@@ -148,7 +148,7 @@ class NodeRulesExhaustiveTest {
     }
 
     @Test
-    void a_server_that_refuses_the_agent_is_ended_only_for_what_would_end_any_other_and_never_counted_on() {
+    void a_server_that_refuses_the_agent_is_killed_only_for_the_usual_reasons_and_never_relied_on() {
         everywhere((facts, action) -> switch (facts.server()) {
             case REFUSING ->
                 switch (action) {
@@ -160,7 +160,7 @@ class NodeRulesExhaustiveTest {
             case REFUSING_PRIMARY ->
                 switch (action) {
                     case END_AT_ONCE, KEEP_SYNC, ADMIT_CLIENTS, KEEP_SLOTS ->
-                        action == NodeRules.decide(asSeen(facts)).action() && action == NodeAction.END_AT_ONCE;
+                        action == NodeRules.decide(asResponsivePrimary(facts)).action() && action == NodeAction.END_AT_ONCE;
                     case RENEW, RENEW_TO_RESUME -> facts.standing().isMine();
                     default -> true;
                 };
@@ -169,7 +169,7 @@ class NodeRulesExhaustiveTest {
     }
 
     /** Returns the same facts for a primary that responds normally to the agent. */
-    private static NodeFacts asSeen(NodeFacts facts) {
+    private static NodeFacts asResponsivePrimary(NodeFacts facts) {
         return changed(facts, Server.PRIMARY, facts.others());
     }
 
@@ -183,7 +183,7 @@ class NodeRulesExhaustiveTest {
                 facts.identity(),
                 facts.receiver(),
                 facts.lineage(),
-                facts.order(),
+                facts.request(),
                 others);
     }
 
@@ -194,7 +194,7 @@ class NodeRulesExhaustiveTest {
                 || facts.renewal() != Renewal.DUE
                 || facts.guard() == Guard.DEAD
                 || action == NodeAction.RENEW
-                || action == NodeRules.decide(asSeen(facts)).action());
+                || action == NodeRules.decide(asResponsivePrimary(facts)).action());
     }
 
     @Test
@@ -210,7 +210,7 @@ class NodeRulesExhaustiveTest {
                         || NodeRules.decide(facts)
                                 .equals(NodeRules.decide(changed(facts, Server.STANDBY, facts.others())));
             }
-            NodeAction prompt = NodeRules.decide(asSeen(facts)).action();
+            NodeAction prompt = NodeRules.decide(asResponsivePrimary(facts)).action();
             return (action == NodeAction.END_AT_ONCE) == (prompt == NodeAction.END_AT_ONCE)
                     && (action == NodeAction.RENEW) == (prompt == NodeAction.RENEW);
         });
@@ -226,14 +226,14 @@ class NodeRulesExhaustiveTest {
     }
 
     @Test
-    void a_primary_that_gets_nothing_onto_its_disk_is_not_renewed_whatever_goes_on() {
+    void the_lease_of_a_primary_that_cannot_write_to_disk_is_never_renewed() {
         everywhere((facts, action) -> facts.server() != Server.STALLED
                 || (action != NodeAction.RENEW && action != NodeAction.RENEW_TO_RESUME));
     }
 
     /** The fact is evaluated only when the server is down. */
     @Test
-    void that_a_standby_could_take_over_decides_nothing_unless_the_server_is_down() {
+    void an_available_successor_affects_no_decision_unless_the_server_is_down() {
         everywhere((facts, action) -> {
             if (facts.server() == Server.DOWN || !facts.is(Fact.CAN_HAND_OVER)) {
                 return true;
@@ -260,7 +260,7 @@ class NodeRulesExhaustiveTest {
     void a_primary_with_a_reason_to_restart_in_place_keeps_a_safe_lease_unless_it_cannot_be_primary() {
         everywhere((facts, action) -> !hasReasonToRestart(facts)
                 || facts.standing() != Standing.MINE_SAFE
-                || facts.isHopeless()
+                || facts.cannotBePrimary()
                 || action != NodeAction.RELEASE);
     }
 
@@ -270,7 +270,7 @@ class NodeRulesExhaustiveTest {
                 || (facts.standing() != Standing.MINE_SAFE && facts.standing() != Standing.MINE_PASSED)
                 || facts.is(Fact.RETURNING)
                 || facts.isPrimary()
-                || facts.isBare()
+                || facts.hasNoUsableData()
                 || (facts.server() == Server.REFUSING && facts.work() == Work.BUSY)
                 || (action != NodeAction.RENEW && action != NodeAction.START_FENCED && action != NodeAction.PROMOTE));
     }
@@ -282,16 +282,16 @@ class NodeRulesExhaustiveTest {
     @Test
     void a_server_is_restarted_only_when_an_operator_asks_and_never_one_that_an_election_waits_for() {
         everywhere((facts, action) -> action != NodeAction.RESTART
-                || (facts.order() == ServerRequest.RESTART
+                || (facts.request() == ServerRequest.RESTART
                         && (facts.standing() == Standing.MINE_SAFE || facts.standing() == Standing.OTHERS)));
     }
 
     @Test
-    void a_node_that_was_taken_out_of_the_cluster_ends_its_server_and_begins_nothing() {
+    void a_removed_node_kills_its_server_and_starts_no_operation() {
         everywhere((facts, action) -> facts.standing() != Standing.NO_MEMBER
                 || facts.is(Fact.STOPPING)
                 || action
-                        == (facts.isBare() || facts.server() == Server.DOWN || facts.server() == Server.FOREIGN
+                        == (facts.hasNoUsableData() || facts.server() == Server.DOWN || facts.server() == Server.FOREIGN
                                 ? NodeAction.WAIT
                                 : NodeAction.END_AT_ONCE)
                 || (facts.server() == Server.FOREIGN && action == NodeAction.DISMISS_GUARD)
@@ -303,7 +303,7 @@ class NodeRulesExhaustiveTest {
      * foreign server when they kill PostgreSQL.
      */
     @Test
-    void what_is_not_the_clusters_is_neither_ended_started_fenced_changed_nor_replaced() {
+    void a_foreign_server_is_never_killed_started_fenced_changed_or_replaced() {
         everywhere((facts, action) -> facts.server() != Server.FOREIGN
                 || switch (action) {
                     case WAIT, RELEASE, STOP, FENCE_AND_EXIT -> true;
@@ -314,7 +314,7 @@ class NodeRulesExhaustiveTest {
 
     /** This also applies while a resume is waiting for the holder, because nothing else could complete the resume. */
     @Test
-    void a_holder_without_the_clusters_data_gives_the_lease_back() {
+    void a_holder_without_the_clusters_data_releases_the_lease() {
         everywhere((facts, action) -> facts.server() != Server.FOREIGN
                 || !facts.standing().isMine()
                 || facts.standing() == Standing.MINE_PAUSED
@@ -340,35 +340,35 @@ class NodeRulesExhaustiveTest {
      * Until the Raft log records the detach as finished, the data stays fenced and no other node may hold the lease.
      */
     @Test
-    void a_holder_whose_data_are_given_back_keeps_the_lease_and_begins_nothing_else() {
+    void a_holder_that_is_being_detached_keeps_the_lease_and_starts_no_other_operation() {
         everywhere((facts, action) -> !facts.is(Fact.GIVEN_BACK)
                 || switch (action) {
-                    case GIVE_BACK -> facts.work() == Work.IDLE && !facts.isBare() && !facts.isForeign();
+                    case GIVE_BACK -> facts.work() == Work.IDLE && !facts.hasNoUsableData() && !facts.isForeign();
                     case RELEASE -> false;
-                    case RELOAD -> facts.order() == ServerRequest.RELOAD;
+                    case RELOAD -> facts.request() == ServerRequest.RELOAD;
                     default -> !action.isLong();
                 });
     }
 
     @Test
-    void in_a_released_cluster_nothing_begins_and_nobody_writes() {
+    void in_a_detached_cluster_no_operation_starts_and_no_node_writes() {
         everywhere((facts, action) -> !facts.is(Fact.RELEASED)
                 || switch (action) {
-                    case RESTORE_FENCE -> facts.isLeftAlone() && !facts.is(Fact.FENCE_STANDS);
-                    case RELOAD -> facts.order() == ServerRequest.RELOAD;
+                    case RESTORE_FENCE -> facts.isKnownPaused() && !facts.is(Fact.FENCE_STANDS);
+                    case RELOAD -> facts.request() == ServerRequest.RELOAD;
                     default -> !action.isLong();
                 });
     }
 
     @Test
-    void a_server_is_stopped_for_good_only_when_somebody_asks_and_nothing_that_must_end_is_left_to_it() {
+    void a_clean_stop_happens_only_on_request_and_never_replaces_a_required_kill() {
         everywhere((facts, action) -> action != NodeAction.STOP
                 || (facts.is(Fact.STOPPING)
                         && (!facts.isWritable() || facts.standing().mayWrite())));
     }
 
     @Test
-    void in_a_doubt_a_standby_follows_nobody_and_promises_only_if_it_misses_the_primary() {
+    void during_a_suspicion_a_standby_follows_no_node_and_promises_only_if_it_cannot_reach_the_primary() {
         everywhere((facts, action) -> !facts.is(Fact.DOUBTED)
                 || switch (action) {
                     case CUT_RECEIVER -> facts.is(Fact.MISSES_PRIMARY);
@@ -378,7 +378,7 @@ class NodeRulesExhaustiveTest {
     }
 
     @Test
-    void clients_are_kept_out_only_of_a_primary_that_nobody_answers_and_not_let_in_there() {
+    void clients_are_rejected_only_on_an_isolated_primary_and_never_admitted_there() {
         everywhere((facts, action) ->
                 action != (facts.is(Fact.UNHEARD) ? NodeAction.ADMIT_CLIENTS : NodeAction.REFUSE_CLIENTS));
     }

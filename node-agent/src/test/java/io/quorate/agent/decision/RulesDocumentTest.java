@@ -15,12 +15,12 @@ class RulesDocumentTest {
     private static final Path DOCUMENT = Path.of("rules.md");
 
     @Test
-    void the_printed_books_are_the_ones_that_decide() throws IOException {
-        String books = print();
+    void the_document_matches_the_rule_tables() throws IOException {
+        String tables = print();
         if (Boolean.getBoolean("rules.rewrite")) {
-            Files.writeString(DOCUMENT, books);
+            Files.writeString(DOCUMENT, tables);
         }
-        assertThat(DOCUMENT).content().isEqualTo(books);
+        assertThat(DOCUMENT).content().isEqualTo(tables);
     }
 
     private static String print() {

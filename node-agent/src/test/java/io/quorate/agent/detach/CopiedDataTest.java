@@ -34,15 +34,15 @@ class CopiedDataTest {
         new StandingFence(copy).restore();
     }
 
-    private ActionResult<List<String>> release(Path own) {
-        return new CopiedData(Optional.of(own), copy).release();
+    private ActionResult<List<String>> detach(Path own) {
+        return new CopiedData(Optional.of(own), copy).detach();
     }
 
     @Test
     void a_copy_becomes_a_directory_that_postgresql_can_recover_and_a_second_time_changes_nothing() throws IOException {
         Files.createFile(copy.resolve("pg_wal/00000002.history"));
 
-        assertThat(release(directory.resolve("own")))
+        assertThat(detach(directory.resolve("own")))
                 .isInstanceOfSatisfying(
                         ActionResult.Done.class,
                         done -> assertThat(done.value())
@@ -52,30 +52,30 @@ class CopiedDataTest {
                                         "took the standing fence off",
                                         "recovery.signal"));
 
-        assertThat(new StandingFence(copy).isPlaceFree()).isTrue();
-        assertThat(release(directory.resolve("own")))
+        assertThat(new StandingFence(copy).hasNoSignalFiles()).isTrue();
+        assertThat(detach(directory.resolve("own")))
                 .isInstanceOfSatisfying(
                         ActionResult.Done.class,
                         done -> assertThat(done.value()).asString().contains("nothing was changed"));
     }
 
     @Test
-    void the_data_of_a_node_are_no_copy_whatever_they_are_called() throws IOException {
+    void refuses_a_nodes_own_data_under_any_path() throws IOException {
         Path own = Files.createSymbolicLink(directory.resolve("own"), copy);
 
-        assertThat(release(own))
+        assertThat(detach(own))
                 .isInstanceOfSatisfying(
                         ActionResult.Failed.class,
                         refused -> assertThat(refused.reason()).contains("is no copy", "detach-data"));
 
-        assertThat(new StandingFence(copy).stands()).isTrue();
+        assertThat(new StandingFence(copy).isRaised()).isTrue();
     }
 
     @Test
-    void what_holds_no_data_is_refused() throws IOException {
+    void refuses_a_directory_that_is_not_a_data_directory() throws IOException {
         Files.delete(copy.resolve("PG_VERSION"));
 
-        assertThat(release(directory.resolve("own")))
+        assertThat(detach(directory.resolve("own")))
                 .isInstanceOfSatisfying(
                         ActionResult.Failed.class,
                         refused -> assertThat(refused.reason()).contains("it has no PG_VERSION"));
@@ -91,16 +91,16 @@ class CopiedDataTest {
         Files.createSymbolicLink(copy.resolve("pg_wal"), wal);
         Path placeholder = Files.createFile(wal.resolve("00000003.history"));
 
-        ActionResult<List<String>> released = release(own);
+        ActionResult<List<String>> detached = detach(own);
 
         assertThat(placeholder).as("a file that belongs to the node").exists();
-        assertThat(released).isInstanceOf(ActionResult.Failed.class);
-        assertThat(new StandingFence(copy).stands()).isTrue();
+        assertThat(detached).isInstanceOf(ActionResult.Failed.class);
+        assertThat(new StandingFence(copy).isRaised()).isTrue();
     }
 
     /** The node's agent is stopped, and uses a different configuration file than the one that was read. */
     @Test
-    void the_data_of_a_node_are_no_copy_when_its_configuration_is_not_known() throws Exception {
+    void refuses_a_nodes_own_data_without_knowing_its_configuration() throws Exception {
         Path state = Files.createDirectories(directory.resolve("state"));
         Files.write(
                 Files.createDirectories(copy.resolve("global")).resolve("pg_control"),
@@ -115,8 +115,8 @@ class CopiedDataTest {
                         files, writer, new UnfinishedRejoin(files, writer, UnfinishedRejoin.Hook.NONE), new Problems())
                 .renew();
 
-        assertThat(new CopiedData(Optional.empty(), copy).release()).isInstanceOf(ActionResult.Failed.class);
-        assertThat(new StandingFence(copy).stands()).isTrue();
+        assertThat(new CopiedData(Optional.empty(), copy).detach()).isInstanceOf(ActionResult.Failed.class);
+        assertThat(new StandingFence(copy).isRaised()).isTrue();
     }
 
     /**
@@ -124,12 +124,12 @@ class CopiedDataTest {
      * refuse to start.
      */
     @Test
-    void a_snapshot_of_a_running_server_does_not_name_its_process_any_more() throws IOException {
+    void removes_the_pid_file_from_a_snapshot_of_a_running_server() throws IOException {
         Files.writeString(
                 copy.resolve("postmaster.pid"), ProcessHandle.current().pid() + "\n");
         Files.writeString(copy.resolve("postmaster.opts"), "postgres \"-D\" \"/var/lib/quorate/data\"\n");
 
-        assertThat(release(directory.resolve("own"))).isInstanceOf(ActionResult.Done.class);
+        assertThat(detach(directory.resolve("own"))).isInstanceOf(ActionResult.Done.class);
 
         assertThat(copy.resolve("postmaster.pid")).doesNotExist();
         assertThat(copy.resolve("postmaster.opts")).doesNotExist();

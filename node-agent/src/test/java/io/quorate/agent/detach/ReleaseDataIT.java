@@ -14,7 +14,7 @@ import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
-import io.quorate.agent.postgres.monitor.OwnData;
+import io.quorate.agent.postgres.monitor.DataDirectoryOwnership;
 import io.quorate.consensus.model.ClusterState;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,7 +55,7 @@ class ReleaseDataIT {
 
     @AfterEach
     void remove() throws IOException {
-        GuardProcesses.end(lease);
+        GuardProcesses.killAll(lease);
         servers.close();
     }
 
@@ -64,11 +64,11 @@ class ReleaseDataIT {
         Duration deadline = clock.now().plusSeconds(8);
         guard.arm(deadline);
 
-        assertThat(String.join("\n", a.done(release().release(LIMIT))))
+        assertThat(String.join("\n", a.done(detachOperation().detach(LIMIT))))
                 .contains("ended the guards", "quorate_node_b, quorate_node_c")
                 .contains("pg_drop_replication_slot('barman')");
 
-        startByHand();
+        startManually();
         assertThat(sql("SELECT slot_name FROM pg_replication_slots")).isEqualTo("barman");
         servers.await(() -> clock.now().compareTo(deadline.plusMillis(500)) > 0, () -> "the deadline passes");
         assertThat(sql("INSERT INTO kept DEFAULT VALUES")).isEqualTo("INSERT 0 1");
@@ -77,59 +77,59 @@ class ReleaseDataIT {
 
     @Test
     void a_server_that_its_owner_started_too_early_goes_on_and_is_writable_after_a_restart() throws IOException {
-        startByHand();
-        assertThat(a.failed(release().release(LIMIT))).contains("a server runs");
+        startManually();
+        assertThat(a.failed(detachOperation().detach(LIMIT))).contains("a server runs");
 
-        assertThat(String.join("\n", a.done(release().releaseUnderServer(LIMIT))))
+        assertThat(String.join("\n", a.done(detachOperation().detachWithRunningServer(LIMIT))))
                 .contains("read-only until it is started again")
                 .contains("pg_drop_replication_slot('quorate_node_b')");
 
         assertThat(sql("SELECT pg_is_in_recovery()")).isEqualTo("t");
-        assertThat(guard.isThere()).isFalse();
-        byHand("pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
-        startByHand();
+        assertThat(guard.exists()).isFalse();
+        runManually("pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
+        startManually();
         assertThat(sql("INSERT INTO kept DEFAULT VALUES")).isEqualTo("INSERT 0 1");
     }
 
     @Test
-    void agents_leave_the_data_alone_with_a_server_or_without() throws IOException {
-        long system = a.look().systemIdentifier().orElseThrow();
-        a.done(release().release(LIMIT));
-        startByHand();
+    void agents_ignore_detached_data_whether_or_not_a_server_runs() throws IOException {
+        long system = a.observe().systemIdentifier().orElseThrow();
+        a.done(detachOperation().detach(LIMIT));
+        startManually();
 
         try (LocalPostgresServer next = nextAgent()) {
-            next.belongTo(ofSystem(system));
-            assertThat(TestServers.look(next).process()).isEqualTo(ServerProcess.FOREIGN);
+            next.updateClusterState(ofSystem(system));
+            assertThat(TestServers.observe(next).process()).isEqualTo(ServerProcess.FOREIGN);
             assertThat(next.remarks().problems())
                     .anyMatch(problem -> problem.text().contains("was given back"));
-            assertThat(next.endAtOnce(LIMIT)).isTrue();
+            assertThat(next.kill(LIMIT)).isTrue();
         }
         LocalPostgresServer blind = nextAgent();
         blind.close();
         assertThat(blind.observe().process()).as("before the first observation has finished").isEqualTo(ServerProcess.FOREIGN);
         assertThat(sql("INSERT INTO kept DEFAULT VALUES")).isEqualTo("INSERT 0 1");
-        assertThat(a.failed(release().undo(LIMIT))).contains("a server runs");
-        byHand("pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
+        assertThat(a.failed(detachOperation().undo(LIMIT))).contains("a server runs");
+        runManually("pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
 
         try (LocalPostgresServer next = nextAgent()) {
-            assertThat(TestServers.look(next).process()).isEqualTo(ServerProcess.FOREIGN);
+            assertThat(TestServers.observe(next).process()).isEqualTo(ServerProcess.FOREIGN);
             assertThat(a.failed(next.startFenced(LIMIT))).contains("detach-data --undo");
             assertThat(a.failed(next.restoreFence(LIMIT))).contains("detach-data --undo");
         }
     }
 
     @Test
-    void data_that_nobody_has_started_since_come_back_to_the_cluster_as_they_were() throws IOException {
-        String life = a.incarnation().orElseThrow();
-        a.done(release().release(LIMIT));
+    void a_detach_can_be_undone_if_the_server_was_not_started_since() throws IOException {
+        String incarnation = a.incarnation().orElseThrow();
+        a.done(detachOperation().detach(LIMIT));
         assertThat(a.incarnation()).isEmpty();
 
-        a.done(release().undo(LIMIT));
+        a.done(detachOperation().undo(LIMIT));
 
-        assertThat(a.incarnation()).contains(life);
+        assertThat(a.incarnation()).contains(incarnation);
         try (LocalPostgresServer next = nextAgent()) {
             a.done(next.startFenced(LIMIT));
-            assertThat(TestServers.look(next).process()).isEqualTo(ServerProcess.IN_RECOVERY);
+            assertThat(TestServers.observe(next).process()).isEqualTo(ServerProcess.IN_RECOVERY);
         }
     }
 
@@ -138,14 +138,14 @@ class ReleaseDataIT {
      * would follow the primary with extra rows.
      */
     @Test
-    void writes_that_were_made_without_the_cluster_do_not_come_into_it() throws IOException {
-        a.done(release().release(LIMIT));
-        startByHand();
+    void writes_made_outside_the_cluster_prevent_undoing_the_detach() throws IOException {
+        a.done(detachOperation().detach(LIMIT));
+        startManually();
         assertThat(sql("INSERT INTO kept DEFAULT VALUES")).isEqualTo("INSERT 0 1");
-        byHand("pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
-        assertThat(a.done(release().release(LIMIT))).as("once more").anyMatch(text -> text.contains("nothing was"));
+        runManually("pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
+        assertThat(a.done(detachOperation().detach(LIMIT))).as("once more").anyMatch(text -> text.contains("nothing was"));
 
-        assertThat(a.failed(release().undo(LIMIT)))
+        assertThat(a.failed(detachOperation().undo(LIMIT)))
                 .containsPattern("was started since it was given back .last checkpoint then: [^;]* on timeline")
                 .contains("move the directory aside", "postgres.adopt");
 
@@ -155,15 +155,15 @@ class ReleaseDataIT {
 
     /** Without the fence, a writable server may have been started in the meantime. */
     @Test
-    void data_that_had_lost_their_fence_are_given_back_for_good() throws IOException {
+    void detaching_data_that_had_lost_its_fence_cannot_be_undone() throws IOException {
         assertThat(a.incarnation()).isPresent();
-        new StandingFence(a.settings().data()).removeForGood();
+        new StandingFence(a.settings().data()).removePermanently();
 
-        assertThat(a.done(release().release(LIMIT))).anyMatch(text -> text.contains("took the standing fence off"));
+        assertThat(a.done(detachOperation().detach(LIMIT))).anyMatch(text -> text.contains("took the standing fence off"));
 
-        assertThat(a.failed(release().undo(LIMIT))).contains("nobody knows what was written");
+        assertThat(a.failed(detachOperation().undo(LIMIT))).contains("nobody knows what was written");
         try (LocalPostgresServer next = nextAgent()) {
-            assertThat(TestServers.look(next).process()).isEqualTo(ServerProcess.FOREIGN);
+            assertThat(TestServers.observe(next).process()).isEqualTo(ServerProcess.FOREIGN);
         }
     }
 
@@ -172,16 +172,16 @@ class ReleaseDataIT {
      * mistaken for one that the agent manages.
      */
     @Test
-    void a_restart_of_released_data_does_not_go_by_the_agents_last_start() throws IOException {
-        long system = a.look().systemIdentifier().orElseThrow();
-        a.done(release().release(LIMIT));
-        ProgramRun unused = a.byHand(
+    void a_restart_of_detached_data_does_not_reuse_the_agents_start_options() throws IOException {
+        long system = a.observe().systemIdentifier().orElseThrow();
+        a.done(detachOperation().detach(LIMIT));
+        ProgramRun unused = a.runManually(
                 "pg_ctl", "restart", "-w", "-D", a.settings().data().toString(), "-l", home() + "/by-hand.log");
 
         try (LocalPostgresServer next = nextAgent()) {
-            next.belongTo(ofSystem(system));
-            assertThat(TestServers.look(next).process()).isEqualTo(ServerProcess.FOREIGN);
-            assertThat(next.endAtOnce(LIMIT)).isTrue();
+            next.updateClusterState(ofSystem(system));
+            assertThat(TestServers.observe(next).process()).isEqualTo(ServerProcess.FOREIGN);
+            assertThat(next.kill(LIMIT)).isTrue();
         }
         assertThat(new StandingFence(a.settings().data()).isMarked()).isFalse();
     }
@@ -191,40 +191,40 @@ class ReleaseDataIT {
      * manually.
      */
     @Test
-    void writes_behind_the_clusters_back_are_not_taken_back_where_only_the_fence_was_removed() throws IOException {
-        new StandingFence(a.settings().data()).removeForGood();
-        startByHand();
+    void undo_is_rejected_after_the_fence_was_removed_manually() throws IOException {
+        new StandingFence(a.settings().data()).removePermanently();
+        startManually();
         assertThat(sql("INSERT INTO kept DEFAULT VALUES")).isEqualTo("INSERT 0 1");
-        byHand("pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
+        runManually("pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
 
-        assertThat(a.failed(release().undo(LIMIT))).contains("nobody knows what was written");
+        assertThat(a.failed(detachOperation().undo(LIMIT))).contains("nobody knows what was written");
     }
 
     /** The cluster's data directory has been moved elsewhere. */
     @Test
-    void somebody_elses_data_in_their_place_stay_as_they_are_and_no_guard_is_left() throws IOException {
+    void a_foreign_data_directory_at_the_same_path_is_unchanged_and_no_guard_is_left() throws IOException {
         try (LocalPostgresServer agent = nextAgent()) {
-            agent.belongTo(ofSystem(a.look().systemIdentifier().orElseThrow()));
-            assertThat(TestServers.look(agent).process()).isEqualTo(ServerProcess.DOWN);
+            agent.updateClusterState(ofSystem(a.observe().systemIdentifier().orElseThrow()));
+            assertThat(TestServers.observe(agent).process()).isEqualTo(ServerProcess.DOWN);
         }
         Files.move(a.settings().data(), a.settings().data().resolveSibling("aside"));
-        assertThat(a.failed(release().release(LIMIT))).contains("no PG_VERSION");
-        assertThat(guard.isThere()).isFalse();
-        byHand("initdb", "-D", a.settings().data().toString(), "-U", "postgres", "--auth=trust");
+        assertThat(a.failed(detachOperation().detach(LIMIT))).contains("no PG_VERSION");
+        assertThat(guard.exists()).isFalse();
+        runManually("initdb", "-D", a.settings().data().toString(), "-U", "postgres", "--auth=trust");
         String names = "synchronous_standby_names = 'his'\n";
         Files.writeString(a.dataFile("postgresql.auto.conf"), names);
         Files.writeString(a.settings().state().resolve("unfinished"), "clone from node-b\n");
 
-        assertThat(a.done(release().release(LIMIT))).singleElement().asString().contains("nothing was changed there");
+        assertThat(a.done(detachOperation().detach(LIMIT))).singleElement().asString().contains("nothing was changed there");
 
-        assertThat(a.failed(release().undo(LIMIT))).contains("does not hold the cluster's database system");
+        assertThat(a.failed(detachOperation().undo(LIMIT))).contains("does not hold the cluster's database system");
         assertThat(a.dataFile("postgresql.auto.conf")).hasContent(names);
-        startByHand();
+        startManually();
         assertThat(sql("SELECT pg_is_in_recovery()")).isEqualTo("f");
     }
 
-    private ReleaseData release() {
-        return new ReleaseData(a.settings(), a.account(), a.processes(), guard);
+    private DataDetach detachOperation() {
+        return new DataDetach(a.settings(), a.account(), a.processes(), guard);
     }
 
     /**
@@ -232,28 +232,28 @@ class ReleaseDataIT {
      * that setting remains in the configuration file of an adopted node.
      */
     private LocalPostgresServer nextAgent() {
-        OwnData own = OwnData.in(a.settings().data(), a.settings().state(), true);
+        DataDirectoryOwnership own = DataDirectoryOwnership.in(a.settings().data(), a.settings().state(), true);
         DataDirectoryProcesses processes =
-                new DataDirectoryProcesses(a.settings().data(), LastServer.in(lease, BootId.read()), own::areOthers);
+                new DataDirectoryProcesses(a.settings().data(), LastServer.in(lease, BootId.read()), own::isForeign);
         return new LocalPostgresServer(a.settings(), a.account(), processes, own);
     }
 
     /** Starts the server as a service that does not know about Quorate would. */
-    private void startByHand() throws IOException {
+    private void startManually() throws IOException {
         Files.writeString(
                 a.dataFile("postgresql.conf"),
                 "port = " + a.settings().port() + "\nunix_socket_directories = '" + home() + "'\n");
         Files.writeString(a.dataFile("pg_hba.conf"), "local all all trust\n");
-        byHand("pg_ctl", "start", "-w", "-D", a.settings().data().toString(), "-l", home() + "/by-hand.log");
+        runManually("pg_ctl", "start", "-w", "-D", a.settings().data().toString(), "-l", home() + "/by-hand.log");
     }
 
     private String sql(String statement) {
-        return byHand("psql", "-XAt", "-h", home(), "-p", "" + a.settings().port(), "-U", "postgres", "-c", statement)
+        return runManually("psql", "-XAt", "-h", home(), "-p", "" + a.settings().port(), "-U", "postgres", "-c", statement)
                 .strip();
     }
 
-    private String byHand(String tool, String... arguments) {
-        ProgramRun run = a.byHand(tool, arguments);
+    private String runManually(String tool, String... arguments) {
+        ProgramRun run = a.runManually(tool, arguments);
         assertThat(run.isSuccess()).as(tool + ": " + run.summary()).isTrue();
         return run.output();
     }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ReplicatedJournalTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(40);
+    private static final Duration TIMEOUT = Duration.ofSeconds(40);
     private static final Instant NOW = Instant.ofEpochMilli(1_700_000_000_000L);
 
     private final ScriptedLog log = new ScriptedLog().state(ClusterStates.healthy());
@@ -41,17 +41,17 @@ class ReplicatedJournalTest {
         log.answering(this::apply);
 
         journal.note(Note.of(ClusterStates.EPOCH, EventCode.FENCED, "first"));
-        journal.note(Note.asked(ClusterStates.EPOCH, "second", "anna"));
+        journal.note(Note.requested(ClusterStates.EPOCH, "second", "anna"));
 
         awaitRecorded("first", "second");
         LoggedDecision last = recorded().get(1);
         assertThat(last.node()).isEqualTo(ClusterStates.NODE_A);
         assertThat(last.requestedBy()).isEqualTo("anna");
-        assertThat(last.toldAtMs()).isEqualTo(NOW.toEpochMilli());
+        assertThat(last.reportedAtMs()).isEqualTo(NOW.toEpochMilli());
     }
 
     @Test
-    void notes_give_way_while_nobody_holds_the_lease_but_not_for_ever() {
+    void notes_are_delayed_for_a_limited_time_while_no_node_holds_the_lease() {
         log.state(ClusterStates.expired()).answering(this::apply);
         long begin = System.nanoTime();
 
@@ -77,8 +77,8 @@ class ReplicatedJournalTest {
     }
 
     @Test
-    void notes_wait_while_nobody_leads_and_the_oldest_of_too_many_give_way() {
-        List<String> notes = IntStream.range(0, 2 * ReplicatedJournal.LONGEST_QUEUE)
+    void notes_are_queued_without_a_leader_and_the_oldest_are_dropped_on_overflow() {
+        List<String> notes = IntStream.range(0, 2 * ReplicatedJournal.MAX_QUEUE_SIZE)
                 .mapToObj(i -> "note " + i)
                 .toList();
         notes.forEach(note -> journal.note(Note.of(ClusterStates.EPOCH, EventCode.FENCED, note)));
@@ -86,35 +86,35 @@ class ReplicatedJournalTest {
         log.answering(this::apply);
 
         // Some of the oldest notes may already have been in flight when the others arrived.
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(recorded())
                         .extracting(LoggedDecision::what)
-                        .endsWith(notes.subList(ReplicatedJournal.LONGEST_QUEUE, notes.size())
+                        .endsWith(notes.subList(ReplicatedJournal.MAX_QUEUE_SIZE, notes.size())
                                 .toArray(String[]::new)));
         assertThat(recorded()).hasSizeLessThan(notes.size() - 100);
     }
 
     @Test
-    void a_text_that_is_too_long_is_cut_and_not_lost() {
+    void a_text_that_is_too_long_is_truncated_and_not_lost() {
         log.answering(this::apply);
 
         journal.note(Note.ofRule(ClusterStates.EPOCH, "C09", "x".repeat(10_000), List.of("y".repeat(10_000))));
 
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(recorded()).hasSize(1));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(recorded()).hasSize(1));
         assertThat(recorded().get(0).what())
-                .hasSize(LoggedDecision.LONGEST_TEXT)
+                .hasSize(LoggedDecision.MAX_TEXT_LENGTH)
                 .endsWith("…");
     }
 
     @Test
     void notes_that_are_too_long_for_one_command_take_several() {
-        String text = "y".repeat(LoggedDecision.LONGEST_TEXT);
-        List<String> facts = Collections.nCopies(LoggedDecision.MOST_FACTS, text);
+        String text = "y".repeat(LoggedDecision.MAX_TEXT_LENGTH);
+        List<String> facts = Collections.nCopies(LoggedDecision.MAX_FACTS, text);
         IntStream.range(0, 10).forEach(i -> journal.note(Note.ofRule(ClusterStates.EPOCH, "C09", "note " + i, facts)));
 
         log.answering(this::apply);
 
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(recorded()).hasSize(10));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(recorded()).hasSize(10));
     }
 
     /** Applies the command like the Raft log does, and makes the new state visible immediately. */
@@ -133,7 +133,7 @@ class ReplicatedJournalTest {
     }
 
     private void awaitRecorded(String... texts) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() ->
                         assertThat(recorded()).extracting(LoggedDecision::what).containsExactly(texts));
     }

@@ -18,10 +18,10 @@ class DeadlineFenceTest {
     private static final Duration DURATION = Duration.ofSeconds(10);
     private static final Duration MARGIN = Duration.ofSeconds(1);
     private static final Duration USABLE = DURATION.minus(MARGIN);
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final FakeBootClock clock = new FakeBootClock();
-    private final AtomicInteger looks = new AtomicInteger();
+    private final AtomicInteger polls = new AtomicInteger();
     private final LeaseClock lease = new LeaseClock(clock);
     private final AtomicInteger fenced = new AtomicInteger();
     private volatile BooleanSupplier outcome = () -> true;
@@ -37,10 +37,10 @@ class DeadlineFenceTest {
     }
 
     @Test
-    void postgresql_is_ended_at_the_deadline_and_not_before() {
+    void postgresql_is_killed_at_the_deadline_and_not_before() {
         renew(new Epoch(1));
         clock.advance(USABLE.minusMillis(10));
-        awaitLooks(3);
+        awaitPolls(3);
         assertThat(fenced).hasValue(0);
 
         clock.advance(Duration.ofMillis(10));
@@ -49,9 +49,9 @@ class DeadlineFenceTest {
     }
 
     @Test
-    void a_machine_that_was_suspended_past_the_deadline_is_fenced_at_the_next_look() {
+    void a_machine_that_was_suspended_past_the_deadline_is_fenced_at_the_next_poll() {
         renew(new Epoch(1));
-        awaitLooks(1);
+        awaitPolls(1);
 
         clock.advance(Duration.ofHours(8));
 
@@ -64,7 +64,7 @@ class DeadlineFenceTest {
         clock.advance(USABLE.minusMillis(10));
         renew(new Epoch(1));
         clock.advance(Duration.ofMillis(20));
-        awaitLooks(3);
+        awaitPolls(3);
         assertThat(fenced).hasValue(0);
 
         clock.advance(USABLE);
@@ -80,7 +80,7 @@ class DeadlineFenceTest {
         clock.advance(DURATION);
 
         renew(new Epoch(2));
-        awaitLooks(3);
+        awaitPolls(3);
         assertThat(fenced).hasValue(1);
         clock.advance(USABLE);
 
@@ -95,7 +95,7 @@ class DeadlineFenceTest {
         lease.startEpoch(new Epoch(2));
         clock.advance(DURATION);
         renew(new Epoch(2));
-        awaitLooks(3);
+        awaitPolls(3);
 
         assertThat(fenced).hasValue(0);
     }
@@ -105,26 +105,26 @@ class DeadlineFenceTest {
         outcome = () -> false;
         renew(new Epoch(1));
         clock.advance(USABLE);
-        await().atMost(PATIENCE).until(() -> fenced.get() >= 2);
+        await().atMost(TIMEOUT).until(() -> fenced.get() >= 2);
 
         outcome = () -> {
             throw new IllegalStateException("thrown by the test");
         };
         int before = fenced.get();
-        await().atMost(PATIENCE).until(() -> fenced.get() >= before + 2);
+        await().atMost(TIMEOUT).until(() -> fenced.get() >= before + 2);
 
         outcome = () -> {
             throw new OutOfMemoryError("thrown by the test");
         };
         int later = fenced.get();
-        await().atMost(PATIENCE).until(() -> fenced.get() >= later + 2);
+        await().atMost(TIMEOUT).until(() -> fenced.get() >= later + 2);
 
         outcome = () -> true;
         awaitQuiet();
     }
 
     @Test
-    void a_clock_that_does_not_answer_counts_as_a_deadline_that_has_passed() {
+    void a_failing_clock_counts_as_a_deadline_that_has_passed() {
         renew(new Epoch(1));
 
         clock.fail();
@@ -155,18 +155,18 @@ class DeadlineFenceTest {
     /** Returns a clock for the fence that counts how often it is read. */
     private BootClock countingClock() {
         return () -> {
-            looks.incrementAndGet();
+            polls.incrementAndGet();
             return clock.now();
         };
     }
 
-    private void awaitLooks(int more) {
-        int expected = looks.get() + more;
-        await().atMost(PATIENCE).until(() -> looks.get() >= expected);
+    private void awaitPolls(int more) {
+        int expected = polls.get() + more;
+        await().atMost(TIMEOUT).until(() -> polls.get() >= expected);
     }
 
     private void awaitFenced(int times) {
-        await("fenced").atMost(PATIENCE).until(fenced::get, count -> count == times);
+        await("fenced").atMost(TIMEOUT).until(fenced::get, count -> count == times);
     }
 
     /**
@@ -174,7 +174,7 @@ class DeadlineFenceTest {
      * used to show that.
      */
     private void awaitQuiet() {
-        await().atMost(PATIENCE).until(() -> {
+        await().atMost(TIMEOUT).until(() -> {
             int before = fenced.get();
             awaitWatching();
             return fenced.get() == before;
@@ -184,6 +184,6 @@ class DeadlineFenceTest {
     private void awaitWatching() {
         clock.advance(DURATION);
         renew(new Epoch(1));
-        awaitLooks(3);
+        awaitPolls(3);
     }
 }

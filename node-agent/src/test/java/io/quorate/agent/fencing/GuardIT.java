@@ -43,7 +43,7 @@ class GuardIT {
                 .isPresent();
         server = HandStartedServer.start(directory);
         processes = new DataDirectoryProcesses(server.dataDirectory());
-        script = Files.copy(GuardScene.SCRIPT, directory.resolve("guard.sh"));
+        script = Files.copy(GuardFixture.SCRIPT, directory.resolve("guard.sh"));
         lease = Files.createDirectory(directory.resolve("lease"));
         HandStartedServer.giveToPostgres(lease);
         guard = new Guard(script, server.dataDirectory(), lease, clock, BootId.read());
@@ -52,15 +52,15 @@ class GuardIT {
     @AfterEach
     void stop() {
         // This also kills guards that were started by the other guard.
-        GuardProcesses.end(lease);
+        GuardProcesses.killAll(lease);
         server.close();
     }
 
     @Test
     void no_session_writes_after_the_deadline_and_a_start_by_hand_is_read_only() throws IOException {
         guard.markNoLease();
-        startGuard(GuardScene.FIRST, List.of());
-        startGuard(GuardScene.SECOND, List.of());
+        startGuard(GuardFixture.FIRST, List.of());
+        startGuard(GuardFixture.SECOND, List.of());
         server.startInsertLoop();
 
         Duration deadline = clock.now().plusMillis(500);
@@ -83,11 +83,11 @@ class GuardIT {
     }
 
     @Test
-    void a_guard_that_cannot_start_a_process_still_ends_the_server() throws Exception {
+    void a_guard_that_cannot_start_a_process_still_kills_the_server() throws Exception {
         assumeTrue(System.getProperty("user.name").equals("root"), "the server's user has no other processes");
         guard.markNoLease();
         // The limit allows only the guard's own process.
-        long pid = startGuard(GuardScene.FIRST, List.of("prlimit", "--nproc=1:10000"));
+        long pid = startGuard(GuardFixture.FIRST, List.of("prlimit", "--nproc=1:10000"));
         server.startInsertLoop();
 
         guard.arm(clock.now());
@@ -105,11 +105,11 @@ class GuardIT {
      * a failed fork.
      */
     @Test
-    void a_guard_that_may_start_no_process_any_more_acts_in_the_quick_shell_and_survives() throws Exception {
+    void a_guard_that_can_no_longer_fork_acts_in_bash_and_survives() throws Exception {
         assumeTrue(System.getProperty("user.name").equals("root"), "the server's user has no other processes");
         assumeTrue(Files.isExecutable(Path.of("/bin/bash")), "bash is not installed");
         guard.markNoLease();
-        long pid = startGuard(GuardScene.FIRST, List.of("prlimit", "--nproc=10000:10000"));
+        long pid = startGuard(GuardFixture.FIRST, List.of("prlimit", "--nproc=10000:10000"));
         server.startInsertLoop();
         StandInServer.awaitTrue("the guard in bash", () -> isIn("bash", pid));
         limitProcesses(pid, "1:10000");

@@ -26,19 +26,19 @@ class GuardInBashTest {
     @TempDir
     private Path directory;
 
-    private GuardScene scene;
+    private GuardFixture scene;
     private Path shell;
 
     @BeforeEach
     void start_guards_where_every_other_shell_is_missing() throws IOException {
         assumeTrue(Files.isExecutable(BASH), "there is no bash");
-        scene = new GuardScene(directory);
+        scene = new GuardFixture(directory);
         scene.guard.markNoLease();
         Path programs = Files.createDirectory(directory.resolve("programs"));
         shell = Files.createSymbolicLink(programs.resolve("sh"), BASH);
         Path sleep = Files.writeString(programs.resolve("sleep"), "#!" + BASH + "\nexec /bin/sleep 15\n");
         Files.setPosixFilePermissions(sleep, PosixFilePermissions.fromString("rwx------"));
-        for (String seat : List.of(GuardScene.FIRST, GuardScene.SECOND)) {
+        for (String seat : List.of(GuardFixture.FIRST, GuardFixture.SECOND)) {
             start(programs, seat);
         }
         scene.await("both guards", () -> scene.livingGuards().size() == 2 && scene.guard.ensureRunning());
@@ -48,7 +48,7 @@ class GuardInBashTest {
         ProcessBuilder builder = new ProcessBuilder(
                 "setsid",
                 "sh",
-                GuardScene.SCRIPT.toAbsolutePath().toString(),
+                GuardFixture.SCRIPT.toAbsolutePath().toString(),
                 scene.server.dataDirectory().toString(),
                 scene.lease.toString(),
                 seat);
@@ -61,7 +61,7 @@ class GuardInBashTest {
     }
 
     @AfterEach
-    void end_what_is_left() throws IOException {
+    void clean_up() throws IOException {
         if (scene != null) {
             scene.close();
             Files.delete(shell);
@@ -69,16 +69,16 @@ class GuardInBashTest {
     }
 
     @Test
-    void the_server_is_ended_in_time_and_no_process_is_asked_for_before() {
+    void the_server_is_killed_in_time_and_no_process_is_forked_before() {
         long postmaster = scene.server.startPostmaster();
         Duration deadline = scene.clock.now().plus(AHEAD);
         scene.guard.arm(deadline);
-        long killed = scene.kill(GuardScene.SECOND);
+        long killed = scene.kill(GuardFixture.SECOND);
 
-        scene.awaitEnded(postmaster);
+        scene.awaitExit(postmaster);
 
         assertThat(scene.clock.now()).isBetween(deadline, deadline.plus(LATE));
-        scene.awaitReplaced(GuardScene.SECOND, killed);
+        scene.awaitReplaced(GuardFixture.SECOND, killed);
         assertThat(scene.guardLog()).containsSubsequence("ending", "starting it again");
     }
 }

@@ -22,36 +22,36 @@ class GuardOrdersTest {
     /** This is far more than the guard needs, to allow for a busy machine. */
     private static final Duration LATEST = Duration.ofSeconds(20);
 
-    private GuardScene scene;
+    private GuardFixture scene;
 
     @TempDir
     private Path directory;
 
     @BeforeEach
     void set_up() {
-        scene = new GuardScene(directory);
+        scene = new GuardFixture(directory);
     }
 
     @AfterEach
-    void end_what_is_left() {
+    void clean_up() {
         scene.close();
     }
 
     @Test
-    void the_server_is_ended_at_the_deadline_and_not_before() {
+    void the_server_is_killed_at_the_deadline_and_not_before() {
         scene.startIdleGuard();
         long postmaster = scene.server.startPostmaster();
         Duration deadline = Duration.ofMillis(scene.clock.now().toMillis() + 1000);
 
         scene.guard.arm(deadline);
-        scene.awaitEnded(postmaster);
+        scene.awaitExit(postmaster);
 
         assertThat(scene.clock.now()).isBetween(deadline, deadline.plus(LATEST));
         scene.awaitFence();
     }
 
     @Test
-    void a_server_whose_directory_was_renamed_is_ended_at_the_deadline() throws IOException {
+    void a_server_whose_directory_was_renamed_is_killed_at_the_deadline() throws IOException {
         scene.startIdleGuard();
         long postmaster = scene.server.startPostmaster();
         long backend = scene.server.startBackend();
@@ -60,11 +60,11 @@ class GuardOrdersTest {
 
         scene.guard.arm(scene.clock.now().plusMillis(500));
 
-        scene.awaitEnded(postmaster, backend);
+        scene.awaitExit(postmaster, backend);
     }
 
     @Test
-    void sessions_that_outlived_their_postmaster_in_a_renamed_directory_are_ended_at_the_deadline() throws IOException {
+    void orphaned_backends_in_a_renamed_directory_are_killed_at_the_deadline() throws IOException {
         scene.startIdleGuard();
         long postmaster = scene.server.startPostmaster();
         long backend = scene.server.startBackend();
@@ -73,12 +73,12 @@ class GuardOrdersTest {
         Files.createDirectory(scene.server.dataDirectory());
         scene.awaitRounds();
         StandInServer.signal("-KILL", postmaster);
-        scene.awaitEnded(postmaster);
+        scene.awaitExit(postmaster);
         scene.awaitRounds();
 
         scene.guard.arm(scene.clock.now().plusMillis(500));
 
-        scene.awaitEnded(backend);
+        scene.awaitExit(backend);
         scene.await(
                 "the guards have left " + elsewhere,
                 () -> scene.pids().stream().noneMatch(pid -> scene.worksIn(pid, elsewhere)));
@@ -95,7 +95,7 @@ class GuardOrdersTest {
 
         long next = scene.server.startPostmaster();
         StandInServer.signal("-KILL", postmaster);
-        scene.awaitEnded(postmaster);
+        scene.awaitExit(postmaster);
         scene.remember(next);
 
         scene.await(
@@ -105,7 +105,7 @@ class GuardOrdersTest {
     }
 
     @Test
-    void a_process_that_has_the_number_of_the_last_postmaster_is_left_alone() throws IOException {
+    void a_process_that_reuses_the_last_postmasters_pid_is_left_alone() throws IOException {
         scene.startIdleGuard();
         long other = scene.server.startElsewhere(directory);
         scene.remember(other, 1);
@@ -113,7 +113,7 @@ class GuardOrdersTest {
 
         scene.guard.arm(scene.clock.now().plusMillis(300));
 
-        scene.awaitEnded(postmaster);
+        scene.awaitExit(postmaster);
         scene.awaitRounds();
         assertThat(StandInServer.isLiving(other)).isTrue();
     }
@@ -138,9 +138,9 @@ class GuardOrdersTest {
         scene.startIdleGuard();
         long postmaster = scene.server.startPostmaster();
 
-        new GuardFiles(scene.lease, new BootId("another-boot")).writeOrder("99999999999");
+        new GuardFiles(scene.lease, new BootId("another-boot")).writeInstruction("99999999999");
 
-        scene.awaitEnded(postmaster);
+        scene.awaitExit(postmaster);
         scene.awaitFence();
     }
 
@@ -162,13 +162,13 @@ class GuardOrdersTest {
                 "another-boot paused\n",
                 " \u0000\u00ff \n"
             })
-    void what_cannot_be_read_as_an_order_counts_as_a_deadline_that_has_passed(String content) {
+    void an_invalid_deadline_file_counts_as_a_deadline_that_has_passed(String content) {
         scene.startIdleGuard();
         long postmaster = scene.server.startPostmaster();
 
         scene.writeDeadlineFile(content.replace("BOOT", BootId.read().value()));
 
-        scene.awaitEnded(postmaster);
+        scene.awaitExit(postmaster);
         scene.awaitFence();
     }
 
@@ -179,7 +179,7 @@ class GuardOrdersTest {
 
         scene.removeDeadlineFile();
 
-        scene.awaitEnded(postmaster);
+        scene.awaitExit(postmaster);
         scene.awaitFence();
     }
 
@@ -212,7 +212,7 @@ class GuardOrdersTest {
         scene.startIdleGuard();
         long first = scene.server.startPostmaster();
         scene.guard.arm(scene.clock.now());
-        scene.awaitEnded(first);
+        scene.awaitExit(first);
         scene.awaitFence();
         scene.awaitRounds();
 
@@ -236,7 +236,7 @@ class GuardOrdersTest {
 
         scene.guard.arm(deadline);
 
-        scene.awaitEnded(postmaster);
+        scene.awaitExit(postmaster);
     }
 
     @Test
@@ -252,20 +252,20 @@ class GuardOrdersTest {
 
         scene.guard.arm(scene.clock.now());
 
-        scene.awaitEnded(postmaster, orphan, stopped);
+        scene.awaitExit(postmaster, orphan, stopped);
         scene.awaitFence();
         assertThat(StandInServer.isLiving(shell)).isTrue();
         assertThat(StandInServer.isLiving(elsewhere)).isTrue();
     }
 
     @Test
-    void backends_without_a_postmaster_are_ended() {
+    void backends_without_a_postmaster_are_killed() {
         scene.startIdleGuard();
         long orphan = scene.server.startBackend();
 
         scene.guard.arm(scene.clock.now());
 
-        scene.awaitEnded(orphan);
+        scene.awaitExit(orphan);
     }
 
     @Test

@@ -17,32 +17,32 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the reason for having two guards: one of them may be killed without the agent noticing. */
 @Timeout(120)
 class GuardPairTest {
-    private GuardScene scene;
+    private GuardFixture scene;
 
     @TempDir
     private Path directory;
 
     @BeforeEach
     void set_up() {
-        scene = new GuardScene(directory);
+        scene = new GuardFixture(directory);
         scene.startIdleGuard();
     }
 
     @AfterEach
-    void end_what_is_left() {
+    void clean_up() {
         scene.close();
     }
 
     @Test
-    void the_one_that_is_left_ends_the_server_at_the_deadline_and_puts_the_fence_back() throws IOException {
+    void the_remaining_guard_kills_the_server_at_the_deadline_and_restores_the_fence() throws IOException {
         long postmaster = scene.server.startPostmaster();
         long backend = scene.server.startBackend();
         Files.createFile(scene.server.dataDirectory().resolve("standby.signal"));
         Duration deadline = scene.clock.now().plusSeconds(1);
         scene.guard.arm(deadline);
 
-        scene.kill(GuardScene.FIRST);
-        scene.awaitEnded(postmaster, backend);
+        scene.kill(GuardFixture.FIRST);
+        scene.awaitExit(postmaster, backend);
 
         assertThat(scene.clock.now()).isGreaterThanOrEqualTo(deadline.minusMillis(10));
         scene.awaitFence();
@@ -51,119 +51,119 @@ class GuardPairTest {
     @Test
     void without_an_agent_each_of_them_starts_the_other_again() {
         scene.guard.arm(scene.clock.now().plusSeconds(3600));
-        long first = scene.kill(GuardScene.FIRST);
-        scene.awaitReplaced(GuardScene.FIRST, first);
+        long first = scene.kill(GuardFixture.FIRST);
+        scene.awaitReplaced(GuardFixture.FIRST, first);
 
-        long second = scene.kill(GuardScene.SECOND);
-        scene.awaitReplaced(GuardScene.SECOND, second);
+        long second = scene.kill(GuardFixture.SECOND);
+        scene.awaitReplaced(GuardFixture.SECOND, second);
 
         long postmaster = scene.server.startPostmaster();
         scene.awaitRounds();
         assertThat(scene.livingGuards()).isEqualTo(scene.pids());
-        assertThat(scene.pids()).allMatch(GuardScene::isLeaderOfSession);
+        assertThat(scene.pids()).allMatch(GuardFixture::isLeaderOfSession);
         assertThat(StandInServer.isLiving(postmaster)).isTrue();
     }
 
     @Test
     void a_round_that_the_other_made_since_the_clock_was_read_is_no_silence() {
-        long second = scene.pid(GuardScene.SECOND);
+        long second = scene.pid(GuardFixture.SECOND);
         StandInServer.stop(second);
         Duration begin = scene.clock.now();
 
         scene.await("3 s of rounds", () -> {
-            scene.writeRound(GuardScene.SECOND, second, scene.clock.now().plusSeconds(1));
-            return scene.lastRound(GuardScene.FIRST).compareTo(begin.plusSeconds(3)) > 0;
+            scene.writeRound(GuardFixture.SECOND, second, scene.clock.now().plusSeconds(1));
+            return scene.lastRound(GuardFixture.FIRST).compareTo(begin.plusSeconds(3)) > 0;
         });
 
-        assertThat(scene.pid(GuardScene.SECOND)).as(scene.guardLog()).isEqualTo(second);
+        assertThat(scene.pid(GuardFixture.SECOND)).as(scene.guardLog()).isEqualTo(second);
     }
 
     @Test
-    void without_an_agent_one_that_is_stopped_is_replaced_and_leaves_once_it_goes_on() {
-        long first = scene.pid(GuardScene.FIRST);
+    void without_an_agent_a_stopped_guard_is_replaced_and_exits_when_it_is_continued() {
+        long first = scene.pid(GuardFixture.FIRST);
         StandInServer.stop(first);
-        scene.awaitReplaced(GuardScene.FIRST, first);
+        scene.awaitReplaced(GuardFixture.FIRST, first);
 
         StandInServer.signal("-CONT", first);
 
-        scene.awaitEnded(first);
+        scene.awaitExit(first);
         scene.awaitRounds();
         assertThat(scene.livingGuards()).isEqualTo(scene.pids()).hasSize(2);
     }
 
     @Test
-    void one_that_is_started_by_the_other_leaves_a_server_alone_that_was_started_after_the_deadline() {
+    void a_restarted_guard_leaves_a_server_alone_that_was_started_after_the_deadline() {
         scene.guard.arm(scene.clock.now());
         scene.awaitFence();
         scene.awaitRounds();
         long fenced = scene.server.startPostmaster();
 
-        long first = scene.kill(GuardScene.FIRST);
-        scene.awaitReplaced(GuardScene.FIRST, first);
+        long first = scene.kill(GuardFixture.FIRST);
+        scene.awaitReplaced(GuardFixture.FIRST, first);
         scene.awaitRounds();
 
         assertThat(StandInServer.isLiving(fenced)).isTrue();
     }
 
     @Test
-    void the_agent_puts_back_the_one_that_is_missing_and_only_that() {
+    void the_agent_restarts_only_the_missing_guard() {
         scene.guard.arm(scene.clock.now().plusSeconds(3600));
-        long second = scene.pid(GuardScene.SECOND);
-        long first = scene.kill(GuardScene.FIRST);
+        long second = scene.pid(GuardFixture.SECOND);
+        long first = scene.kill(GuardFixture.FIRST);
         assertThat(scene.guard.isAlive()).as("one is enough").isTrue();
 
-        assertThat(scene.guard.complete()).isTrue();
+        assertThat(scene.guard.restartMissing()).isTrue();
 
-        scene.awaitReplaced(GuardScene.FIRST, first);
+        scene.awaitReplaced(GuardFixture.FIRST, first);
         scene.awaitRounds();
-        assertThat(scene.pid(GuardScene.SECOND)).isEqualTo(second);
-        assertThat(scene.guard.complete()).isFalse();
+        assertThat(scene.pid(GuardFixture.SECOND)).isEqualTo(second);
+        assertThat(scene.guard.restartMissing()).isFalse();
         assertThat(scene.livingGuards()).isEqualTo(scene.pids());
     }
 
     @Test
-    void the_agent_replaces_one_that_stands_still() {
-        long second = scene.pid(GuardScene.SECOND);
+    void the_agent_replaces_a_stopped_guard() {
+        long second = scene.pid(GuardFixture.SECOND);
         StandInServer.stop(second);
 
-        assertThat(scene.guard.complete()).isTrue();
+        assertThat(scene.guard.restartMissing()).isTrue();
 
-        scene.awaitEnded(second);
-        scene.awaitReplaced(GuardScene.SECOND, second);
+        scene.awaitExit(second);
+        scene.awaitReplaced(GuardFixture.SECOND, second);
     }
 
     @Test
-    void the_agent_starts_none_beside_none_and_none_that_would_find_a_deadline_that_has_passed() {
+    void the_agent_does_not_complete_the_pair_after_the_deadline_or_without_any_guard() {
         scene.guard.arm(scene.clock.now());
         scene.awaitFence();
-        scene.kill(GuardScene.FIRST);
+        scene.kill(GuardFixture.FIRST);
 
-        assertThat(scene.guard.complete()).as("the other guard restarts it").isFalse();
+        assertThat(scene.guard.restartMissing()).as("the other guard restarts it").isFalse();
 
-        scene.kill(GuardScene.SECOND);
+        scene.kill(GuardFixture.SECOND);
         scene.guard.markNoLease();
-        assertThat(scene.guard.complete()).as("the rule table restarts them").isFalse();
+        assertThat(scene.guard.restartMissing()).as("the rule table restarts them").isFalse();
         assertThat(scene.guard.isAlive()).isFalse();
     }
 
     @Test
-    void two_in_one_seat_become_one() throws IOException {
-        long before = scene.pid(GuardScene.FIRST);
+    void only_one_of_two_guards_in_the_same_seat_survives() throws IOException {
+        long before = scene.pid(GuardFixture.FIRST);
         Process another =
-                new GuardProgram(GuardScene.SCRIPT).start(scene.server.dataDirectory(), scene.lease, GuardScene.FIRST);
+                new GuardProgram(GuardFixture.SCRIPT).start(scene.server.dataDirectory(), scene.lease, GuardFixture.FIRST);
 
-        scene.awaitEnded(before);
+        scene.awaitExit(before);
 
         scene.awaitRounds();
-        assertThat(scene.livingGuards()).isEqualTo(Set.of(another.pid(), scene.pid(GuardScene.SECOND)));
+        assertThat(scene.livingGuards()).isEqualTo(Set.of(another.pid(), scene.pid(GuardFixture.SECOND)));
     }
 
     @Test
-    void a_sign_of_life_from_another_boot_does_not_pass_for_one() throws IOException {
-        long first = scene.pid(GuardScene.FIRST);
-        scene.kill(GuardScene.FIRST);
+    void a_heartbeat_from_another_boot_is_ignored() throws IOException {
+        long first = scene.pid(GuardFixture.FIRST);
+        scene.kill(GuardFixture.FIRST);
         Files.writeString(scene.lease.resolve("guard.1.alive"), first + " 999999999999\n");
 
-        scene.awaitReplaced(GuardScene.FIRST, first);
+        scene.awaitReplaced(GuardFixture.FIRST, first);
     }
 }

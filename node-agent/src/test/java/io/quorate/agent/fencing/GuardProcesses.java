@@ -16,14 +16,14 @@ public final class GuardProcesses {
 
     /** Returns the live guards, excluding their forked children. */
     static Set<Long> living(Path lease) {
-        return all(lease).stream().filter(GuardScene::isLeaderOfSession).collect(Collectors.toSet());
+        return all(lease).stream().filter(GuardFixture::isLeaderOfSession).collect(Collectors.toSet());
     }
 
     /**
      * Kills the guards and any process that they were starting. A guard that is only dismissed writes to the lease
      * directory for another round, which would interfere with removing it.
      */
-    public static void end(Path lease) {
+    public static void killAll(Path lease) {
         StandInServer.awaitTrue("the exit of all guards of " + lease, () -> {
             Set<Long> left = all(lease);
             left.forEach(pid -> ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly));
@@ -45,7 +45,7 @@ public final class GuardProcesses {
 
     private static Set<Long> all(Path lease) {
         // A guard re-executes itself after its first round.
-        Predicate<Long> isOfLease = pid -> (GuardScene.isLeaderOfSession(pid)
+        Predicate<Long> isOfLease = pid -> (GuardFixture.isLeaderOfSession(pid)
                         ? ProcessStatus.settledArgumentsOf(pid)
                         : ProcessStatus.argumentsOf(pid))
                 .contains(lease.toString());

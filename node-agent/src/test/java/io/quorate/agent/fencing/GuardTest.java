@@ -26,18 +26,18 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 class GuardTest {
-    private GuardScene scene;
+    private GuardFixture scene;
 
     @TempDir
     private Path directory;
 
     @BeforeEach
     void set_up() {
-        scene = new GuardScene(directory);
+        scene = new GuardFixture(directory);
     }
 
     @AfterEach
-    void end_what_is_left() {
+    void clean_up() {
         scene.close();
     }
 
@@ -52,27 +52,27 @@ class GuardTest {
 
         assertThat(next.isAlive()).isTrue();
         assertThat(next.ensureRunning()).isTrue();
-        assertThat(next.complete()).isFalse();
+        assertThat(next.restartMissing()).isFalse();
         assertThat(scene.livingGuards()).isEqualTo(pids);
     }
 
     /** Otherwise the old guards would kill a server whose lease is renewed in another directory. */
     @Test
-    void an_agent_that_was_told_of_another_lease_directory_goes_on_with_that_of_living_guards() {
+    void an_agent_configured_with_another_lease_directory_keeps_that_of_the_running_guards() {
         Path data = scene.server.dataDirectory();
         Path other = directory.resolve("another-lease");
-        assertThat(GuardPlace.inUse(data, other)).isEqualTo(other);
+        assertThat(LeaseDirectoryLocator.inUse(data, other)).isEqualTo(other);
         scene.startIdleGuard();
 
-        assertThat(GuardPlace.inUse(data, other)).isEqualTo(scene.lease);
-        assertThat(GuardPlace.inUse(data, scene.lease)).isEqualTo(scene.lease);
-        assertThat(GuardPlace.inUse(data, other, Set.of("4711")))
+        assertThat(LeaseDirectoryLocator.inUse(data, other)).isEqualTo(scene.lease);
+        assertThat(LeaseDirectoryLocator.inUse(data, scene.lease)).isEqualTo(scene.lease);
+        assertThat(LeaseDirectoryLocator.inUse(data, other, Set.of("4711")))
                 .as("another user's guard is ignored")
                 .isEqualTo(other);
-        assertThat(GuardPlace.inUse(directory.resolve("other-data"), other)).isEqualTo(other);
+        assertThat(LeaseDirectoryLocator.inUse(directory.resolve("other-data"), other)).isEqualTo(other);
 
-        assertThat(scene.guard.leave(Duration.ofSeconds(20))).isTrue();
-        assertThat(GuardPlace.inUse(data, other)).isEqualTo(other);
+        assertThat(scene.guard.stopAndWait(Duration.ofSeconds(20))).isTrue();
+        assertThat(LeaseDirectoryLocator.inUse(data, other)).isEqualTo(other);
     }
 
     @Test
@@ -94,14 +94,14 @@ class GuardTest {
         assertThat(scene.livingGuards()).isEqualTo(pids);
         long postmaster = scene.server.startPostmaster();
         scene.anotherAgent().arm(scene.clock.now());
-        scene.awaitEnded(postmaster);
+        scene.awaitExit(postmaster);
     }
 
     @Test
-    void each_of_the_two_leads_a_session_of_its_own() {
+    void each_guard_is_a_session_leader() {
         scene.startIdleGuard();
 
-        assertThat(scene.pids()).hasSize(2).allMatch(GuardScene::isLeaderOfSession);
+        assertThat(scene.pids()).hasSize(2).allMatch(GuardFixture::isLeaderOfSession);
     }
 
     @Test
@@ -126,7 +126,7 @@ class GuardTest {
         assertThat(scene.guard.isAlive()).isFalse();
 
         scene.startGuard();
-        first.forEach(scene::awaitEnded);
+        first.forEach(scene::awaitExit);
         assertThat(scene.livingGuards()).isEqualTo(scene.pids());
     }
 
@@ -134,9 +134,9 @@ class GuardTest {
     void a_guard_that_has_made_no_round_lately_does_not_count_as_alive() {
         scene.startIdleGuard();
         FakeBootClock later = new FakeBootClock();
-        later.setTo(scene.clock.now().plus(GuardSeat.LONGEST_ROUND).plusSeconds(60));
+        later.setTo(scene.clock.now().plus(GuardSlot.MAX_ROUND_AGE).plusSeconds(60));
 
-        Guard seenLater = new Guard(GuardScene.SCRIPT, scene.server.dataDirectory(), scene.lease, later, BootId.read());
+        Guard seenLater = new Guard(GuardFixture.SCRIPT, scene.server.dataDirectory(), scene.lease, later, BootId.read());
 
         assertThat(seenLater.isAlive()).isFalse();
     }
@@ -159,7 +159,7 @@ class GuardTest {
     void a_guard_of_another_data_directory_is_not_taken_over() {
         scene.startIdleGuard();
 
-        Guard other = new Guard(GuardScene.SCRIPT, directory.resolve("other"), scene.lease, scene.clock, BootId.read());
+        Guard other = new Guard(GuardFixture.SCRIPT, directory.resolve("other"), scene.lease, scene.clock, BootId.read());
 
         assertThat(other.isAlive()).isFalse();
     }
@@ -171,7 +171,7 @@ class GuardTest {
         long postmaster = scene.server.startPostmaster();
 
         scene.guard.dismiss();
-        pids.forEach(scene::awaitEnded);
+        pids.forEach(scene::awaitExit);
 
         scene.startGuard();
         scene.awaitRounds();
@@ -183,40 +183,40 @@ class GuardTest {
      * An example is a guard that was started when the agent configuration file had another path for the same directory.
      */
     @Test
-    void a_guard_that_is_not_recognised_leaves_with_the_others_and_its_order_stays() throws IOException {
+    void an_unrecognised_guard_exits_with_the_others_and_the_stop_order_stays() throws IOException {
         scene.startIdleGuard();
         scene.guard.arm(scene.clock.now().plusSeconds(60));
         Path link = Files.createSymbolicLink(directory.resolve("link"), scene.server.dataDirectory());
-        Guard other = new Guard(GuardScene.SCRIPT, link, scene.lease, scene.clock, BootId.read());
-        assertThat(other.isThere()).isFalse();
+        Guard other = new Guard(GuardFixture.SCRIPT, link, scene.lease, scene.clock, BootId.read());
+        assertThat(other.exists()).isFalse();
 
-        assertThat(other.leave(Duration.ofSeconds(3))).isTrue();
+        assertThat(other.stopAndWait(Duration.ofSeconds(3))).isTrue();
 
-        scene.await("the exit of both guards", () -> !scene.guard.isThere());
-        assertThat(scene.guard.order()).contains(GuardFiles.STOP);
-        assertThat(new Guard(GuardScene.SCRIPT, link, directory.resolve("none"), scene.clock, BootId.read())
-                        .leave(Duration.ZERO))
+        scene.await("the exit of both guards", () -> !scene.guard.exists());
+        assertThat(scene.guard.instruction()).contains(GuardFiles.STOP);
+        assertThat(new Guard(GuardFixture.SCRIPT, link, directory.resolve("none"), scene.clock, BootId.read())
+                        .stopAndWait(Duration.ZERO))
                 .as("without a lease directory")
                 .isTrue();
     }
 
     @Test
-    void a_lease_directory_that_vanishes_ends_the_server_and_then_the_guard() throws IOException {
+    void the_guard_kills_the_server_and_exits_when_the_lease_directory_disappears() throws IOException {
         scene.startIdleGuard();
         Set<Long> pids = scene.pids();
         long postmaster = scene.server.startPostmaster();
 
         Files.move(scene.lease, directory.resolve("moved-away"));
 
-        scene.awaitEnded(postmaster);
-        pids.forEach(scene::awaitEnded);
+        scene.awaitExit(postmaster);
+        pids.forEach(scene::awaitExit);
         assertThat(scene.isFenceStanding()).isTrue();
     }
 
     @Test
-    void a_server_whose_directory_is_renamed_together_with_the_lease_directory_is_ended() throws IOException {
+    void a_server_whose_directory_is_renamed_together_with_the_lease_directory_is_killed() throws IOException {
         Path parent = Files.createDirectory(directory.resolve("node"));
-        try (GuardScene inside = new GuardScene(parent)) {
+        try (GuardFixture inside = new GuardFixture(parent)) {
             inside.startIdleGuard();
             long postmaster = inside.server.startPostmaster();
             inside.remember(postmaster);
@@ -224,7 +224,7 @@ class GuardTest {
 
             Files.move(parent, directory.resolve("moved-away"));
 
-            inside.awaitEnded(postmaster);
+            inside.awaitExit(postmaster);
         }
     }
 
@@ -240,7 +240,7 @@ class GuardTest {
     }
 
     @Test
-    void a_deadline_that_cannot_be_written_is_told() throws IOException {
+    void a_deadline_that_cannot_be_written_is_reported() throws IOException {
         Files.delete(scene.lease);
 
         assertThatThrownBy(() -> scene.guard.arm(Duration.ofSeconds(1)))
@@ -249,7 +249,7 @@ class GuardTest {
     }
 
     @Test
-    void a_script_that_cannot_be_run_is_no_guard() {
+    void a_script_that_cannot_be_run_does_not_count_as_a_guard() {
         Guard broken = new Guard(
                 directory.resolve("guard.sh"), scene.server.dataDirectory(), scene.lease, scene.clock, BootId.read());
 
@@ -264,7 +264,7 @@ class GuardTest {
                         "-cp",
                         System.getProperty("java.class.path"),
                         GuardStarter.class.getName(),
-                        GuardScene.SCRIPT.toString(),
+                        GuardFixture.SCRIPT.toString(),
                         scene.server.dataDirectory().toString(),
                         scene.lease.toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)

@@ -22,18 +22,18 @@ import org.junit.jupiter.api.io.TempDir;
 class GuardUnderLoadTest {
     private static final int SESSIONS = 30;
 
-    private GuardScene scene;
+    private GuardFixture scene;
 
     @TempDir
     private Path directory;
 
     @BeforeEach
     void set_up() {
-        scene = new GuardScene(directory);
+        scene = new GuardFixture(directory);
     }
 
     @AfterEach
-    void end_what_is_left() {
+    void tear_down() {
         scene.close();
     }
 
@@ -46,8 +46,8 @@ class GuardUnderLoadTest {
 
         scene.guard.arm(scene.clock.now());
 
-        assertThat(sessions).hasSize(SESSIONS).allSatisfy(scene::awaitEnded);
-        scene.awaitEnded(postmaster);
+        assertThat(sessions).hasSize(SESSIONS).allSatisfy(scene::awaitExit);
+        scene.awaitExit(postmaster);
         scene.awaitFence();
         assertThat(scene.guardLog()).contains("sent SIGKILL to postmaster " + postmaster);
     }
@@ -57,13 +57,13 @@ class GuardUnderLoadTest {
         // This copy of the script never sees the end of its scan, like a guard whose killed processes are slow to exit.
         Path slow = Files.writeString(
                 Files.createDirectory(directory.resolve("slow")).resolve("guard.sh"),
-                Files.readString(GuardScene.SCRIPT).replace("[ -n \"$seen\" ] || unknown=yes", "unknown=yes"));
+                Files.readString(GuardFixture.SCRIPT).replace("[ -n \"$seen\" ] || unknown=yes", "unknown=yes"));
         scene.close();
-        scene = new GuardScene(directory, slow);
+        scene = new GuardFixture(directory, slow);
         scene.startIdleGuard();
         long old = scene.server.startPostmaster();
         scene.guard.arm(scene.clock.now());
-        scene.awaitEnded(old);
+        scene.awaitExit(old);
 
         scene.guard.markNoLease();
         scene.awaitRounds();
@@ -80,9 +80,9 @@ class GuardUnderLoadTest {
         DataDirectoryProcesses processes = new DataDirectoryProcesses(scene.server.dataDirectory());
         assertThat(processes.postmaster()).contains(postmaster);
 
-        assertThat(processes.endAll(Duration.ofSeconds(30))).isTrue();
+        assertThat(processes.killAll(Duration.ofSeconds(30))).isTrue();
 
-        assertThat(sessions).hasSize(SESSIONS).allSatisfy(scene::awaitEnded);
+        assertThat(sessions).hasSize(SESSIONS).allSatisfy(scene::awaitExit);
     }
 
     @Test
@@ -97,13 +97,13 @@ class GuardUnderLoadTest {
                         "sh",
                         "-c",
                         script,
-                        GuardScene.SCRIPT.toAbsolutePath().toString(),
+                        GuardFixture.SCRIPT.toAbsolutePath().toString(),
                         scene.server.dataDirectory().toString(),
                         scene.lease.toString())
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .start();
         try {
-            scene.awaitEnded(postmaster);
+            scene.awaitExit(postmaster);
         } finally {
             guard.destroyForcibly().waitFor();
         }
@@ -135,23 +135,23 @@ class GuardUnderLoadTest {
                 Files.createDirectory(directory.resolve("busy")).resolve("guard.sh"),
                 "echo $$ >\"$2/guard.$3.pid\"; while :; do :; done\n");
         scene.guard.markNoLease();
-        Process starved = new GuardProgram(busy).start(scene.server.dataDirectory(), scene.lease, GuardScene.FIRST);
+        Process starved = new GuardProgram(busy).start(scene.server.dataDirectory(), scene.lease, GuardFixture.FIRST);
         scene.await("the busy guard", () -> scene.guard.pids().contains(starved.pid()));
-        scene.writeRound(GuardScene.FIRST, starved.pid(), scene.clock.now().minusSeconds(5));
+        scene.writeRound(GuardFixture.FIRST, starved.pid(), scene.clock.now().minusSeconds(5));
 
         scene.startGuard();
-        assertThat(scene.guard.complete()).isFalse();
+        assertThat(scene.guard.restartMissing()).isFalse();
         Duration begin = scene.clock.now();
         scene.await("3 s of rounds", () -> {
-            scene.writeRound(GuardScene.FIRST, starved.pid(), scene.clock.now().minusSeconds(5));
-            return scene.lastRound(GuardScene.SECOND).compareTo(begin.plusSeconds(3)) > 0;
+            scene.writeRound(GuardFixture.FIRST, starved.pid(), scene.clock.now().minusSeconds(5));
+            return scene.lastRound(GuardFixture.SECOND).compareTo(begin.plusSeconds(3)) > 0;
         });
-        assertThat(scene.pid(GuardScene.FIRST)).as(scene.guardLog()).isEqualTo(starved.pid());
+        assertThat(scene.pid(GuardFixture.FIRST)).as(scene.guardLog()).isEqualTo(starved.pid());
 
         scene.writeRound(
-                GuardScene.FIRST, starved.pid(), scene.clock.now().minus(GuardSeat.LONGEST_STARVATION.plusSeconds(1)));
-        scene.await("the replacement", () -> scene.guard.complete() || scene.pid(GuardScene.FIRST) != starved.pid());
-        scene.awaitReplaced(GuardScene.FIRST, starved.pid());
+                GuardFixture.FIRST, starved.pid(), scene.clock.now().minus(GuardSlot.MAX_STARVATION_TIME.plusSeconds(1)));
+        scene.await("the replacement", () -> scene.guard.restartMissing() || scene.pid(GuardFixture.FIRST) != starved.pid());
+        scene.awaitReplaced(GuardFixture.FIRST, starved.pid());
     }
 
     @Test
@@ -159,7 +159,7 @@ class GuardUnderLoadTest {
         scene.startIdleGuard();
         scene.awaitRounds();
         Set<Long> earlier = scene.pids();
-        long second = scene.pid(GuardScene.SECOND);
+        long second = scene.pid(GuardFixture.SECOND);
         Guard next = scene.anotherAgent();
         next.replaceOutdated();
         assertThat(earlier).as("current guards stay").allMatch(StandInServer::isLiving);
@@ -172,7 +172,7 @@ class GuardUnderLoadTest {
         });
         scene.await("the second replacement", () -> {
             next.replaceOutdated();
-            return scene.pid(GuardScene.SECOND) != second;
+            return scene.pid(GuardFixture.SECOND) != second;
         });
 
         scene.awaitRounds();

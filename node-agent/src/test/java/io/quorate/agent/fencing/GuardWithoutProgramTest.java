@@ -21,12 +21,12 @@ class GuardWithoutProgramTest {
     @TempDir
     private Path directory;
 
-    private GuardScene scene;
+    private GuardFixture scene;
 
     @BeforeEach
     void guards_whose_program_is_removed() throws IOException {
-        Path script = Files.copy(GuardScene.SCRIPT, directory.resolve("guard.sh"));
-        scene = new GuardScene(directory.resolve("node"), script);
+        Path script = Files.copy(GuardFixture.SCRIPT, directory.resolve("guard.sh"));
+        scene = new GuardFixture(directory.resolve("node"), script);
         scene.startIdleGuard();
         scene.guard.arm(scene.clock.now().plusSeconds(3600));
         // By then each guard is running in its final shell.
@@ -35,24 +35,24 @@ class GuardWithoutProgramTest {
     }
 
     @AfterEach
-    void end_what_is_left() {
+    void tear_down() {
         scene.close();
     }
 
     @Test
-    void the_one_that_is_left_goes_on_and_ends_the_server_at_the_deadline_and_puts_the_fence_back() throws IOException {
+    void remaining_guard_kills_the_server_at_the_deadline_and_restores_the_fence() throws IOException {
         long postmaster = scene.server.startPostmaster();
         Files.createFile(scene.server.dataDirectory().resolve("standby.signal"));
-        scene.kill(GuardScene.FIRST);
+        scene.kill(GuardFixture.FIRST);
         Duration later = scene.clock.now().plus(SILENCE);
 
         scene.await(
                 "rounds of the second guard after it has tried to restart the first",
-                () -> scene.lastRound(GuardScene.SECOND).compareTo(later) > 0);
+                () -> scene.lastRound(GuardFixture.SECOND).compareTo(later) > 0);
         assertThat(StandInServer.isLiving(postmaster)).isTrue();
         scene.guard.arm(scene.clock.now().plusMillis(100));
 
-        scene.awaitEnded(postmaster);
+        scene.awaitExit(postmaster);
         scene.awaitFence();
     }
 }

@@ -26,7 +26,7 @@ class LeaseClockTest {
     }
 
     @Test
-    void a_grant_is_worth_nothing_before_its_first_renewal_is_applied() {
+    void grant_is_unsafe_until_its_first_renewal_is_applied() {
         lease.startEpoch(EPOCH);
         lease.beginRenewal();
 
@@ -72,7 +72,7 @@ class LeaseClockTest {
     }
 
     @Test
-    void a_renewal_that_is_applied_out_of_order_or_with_a_shorter_duration_takes_nothing_back() {
+    void reordered_or_shorter_renewal_never_moves_the_deadline_back() {
         lease.startEpoch(EPOCH);
         SentAt first = lease.beginRenewal();
         clock.advance(Duration.ofSeconds(2));
@@ -144,7 +144,7 @@ class LeaseClockTest {
     }
 
     @Test
-    void an_epoch_that_is_taken_up_again_after_a_release_needs_a_new_renewal() {
+    void epoch_resumed_after_a_release_needs_a_new_renewal() {
         renew();
         SentAt before = lease.beginRenewal();
         lease.end();
@@ -181,7 +181,7 @@ class LeaseClockTest {
     }
 
     @Test
-    void a_clock_that_does_not_answer_is_never_safe() {
+    void lease_is_unsafe_when_the_clock_fails() {
         renew();
 
         clock.fail();

@@ -34,18 +34,18 @@ public abstract class LeaseGuardContract {
     }
 
     @Test
-    void where_none_was_started_it_is_dead_and_holds_no_deadline() {
+    void guard_that_was_never_started_is_dead_and_has_no_deadline() {
         assertThat(guard().view()).isEqualTo(GuardView.DEAD);
         assertThat(guard().arm(world.now().plus(FAR))).isFalse();
         assertThat(guard().armedUntil()).isEmpty();
 
-        assertThat(guard().complete()).as("there is no guard to complete").isEqualTo(GuardView.DEAD);
+        assertThat(guard().restartMissing()).as("there is no guard to complete").isEqualTo(GuardView.DEAD);
 
         assertThat(guard().view()).isEqualTo(GuardView.DEAD);
     }
 
     @Test
-    void the_first_one_beside_a_server_that_cannot_write_rests() {
+    void first_guard_is_idle_next_to_a_read_only_server() {
         world.startServer();
 
         assertThat(guard().ensureRunning(true)).isTrue();
@@ -56,7 +56,7 @@ public abstract class LeaseGuardContract {
     }
 
     @Test
-    void the_first_one_beside_a_server_that_may_write_ends_it() {
+    void first_guard_kills_a_server_that_may_be_writable() {
         world.startServer();
 
         assertThat(guard().ensureRunning(false)).isTrue();
@@ -66,7 +66,7 @@ public abstract class LeaseGuardContract {
     }
 
     @Test
-    void the_server_is_ended_at_the_deadline_and_not_before() {
+    void kills_the_server_at_the_deadline_and_not_before() {
         assertThat(guard().ensureRunning(true)).isTrue();
         world.startServer();
         Duration deadline = world.now().plusSeconds(2);
@@ -81,7 +81,7 @@ public abstract class LeaseGuardContract {
     }
 
     @Test
-    void a_deadline_that_was_extended_or_taken_back_ends_nothing() {
+    void extended_or_withdrawn_deadline_kills_nothing() {
         assertThat(guard().ensureRunning(true)).isTrue();
         world.startServer();
         Duration first = world.now().plusSeconds(1);
@@ -96,18 +96,18 @@ public abstract class LeaseGuardContract {
         assertThat(guard().view()).isEqualTo(GuardView.PAUSED);
         assertThat(guard().armedUntil()).isEmpty();
         passUntil(second.plus(MOMENT));
-        assertThat(guard().complete()).isEqualTo(GuardView.PAUSED);
+        assertThat(guard().restartMissing()).isEqualTo(GuardView.PAUSED);
         assertThat(guard().markNoLease()).isTrue();
         world.pass(MOMENT);
 
         assertThat(guard().view()).isEqualTo(GuardView.IDLE);
-        assertThat(guard().complete()).isEqualTo(GuardView.IDLE);
+        assertThat(guard().restartMissing()).isEqualTo(GuardView.IDLE);
         assertThat(guard().armedUntil()).isEmpty();
         assertThat(world.isServerRunning()).isTrue();
     }
 
     @Test
-    void a_server_that_is_started_after_the_deadline_is_left_alone_also_when_that_is_told_again() {
+    void server_started_after_the_deadline_survives_even_if_the_deadline_is_set_again() {
         assertThat(guard().ensureRunning(true)).isTrue();
         world.startServer();
         Duration deadline = world.now();
@@ -124,7 +124,7 @@ public abstract class LeaseGuardContract {
     }
 
     @Test
-    void who_is_dismissed_leaves_and_no_server_is_ended_until_another_is_started() {
+    void dismissed_guards_exit_without_killing_the_server() {
         assertThat(guard().ensureRunning(true)).isTrue();
         world.startServer();
         Duration deadline = world.now().plusSeconds(1);
@@ -135,13 +135,13 @@ public abstract class LeaseGuardContract {
         await("both guards to exit", () -> guard().view() == GuardView.DEAD);
         await("the deadline", () -> world.now().compareTo(deadline.plus(MOMENT)) > 0);
         assertThat(world.isServerRunning()).isTrue();
-        assertThat(guard().complete()).isEqualTo(GuardView.DEAD);
+        assertThat(guard().restartMissing()).isEqualTo(GuardView.DEAD);
         assertThat(guard().ensureRunning(true)).isTrue();
         assertThat(guard().view()).isEqualTo(GuardView.IDLE);
     }
 
     @Test
-    void one_of_the_two_is_enough_and_the_other_is_put_back() {
+    void one_guard_is_enough_and_the_other_is_restarted() {
         assertThat(guard().ensureRunning(true)).isTrue();
         Duration deadline = world.now().plusSeconds(30);
         guard().arm(deadline);
@@ -149,9 +149,9 @@ public abstract class LeaseGuardContract {
         world.killOne();
         assertThat(guard().view()).isEqualTo(GuardView.ARMED);
         assertThat(guard().armedUntil()).isPresent();
-        assertThat(guard().complete()).isEqualTo(GuardView.ARMED);
+        assertThat(guard().restartMissing()).isEqualTo(GuardView.ARMED);
         world.pass(MOMENT);
-        assertThat(guard().complete()).as("with both guards running").isEqualTo(GuardView.ARMED);
+        assertThat(guard().restartMissing()).as("with both guards running").isEqualTo(GuardView.ARMED);
         world.killOne();
 
         assertThat(guard().view()).isEqualTo(GuardView.ARMED);
@@ -161,7 +161,7 @@ public abstract class LeaseGuardContract {
     }
 
     @Test
-    void new_ones_take_a_deadline_over_that_lies_ahead() {
+    void new_guards_take_over_a_future_deadline() {
         assertThat(guard().ensureRunning(true)).isTrue();
         Duration deadline = world.now().plus(FAR);
         guard().arm(deadline);
@@ -178,7 +178,7 @@ public abstract class LeaseGuardContract {
     }
 
     @Test
-    void new_ones_act_upon_a_deadline_that_has_passed_unless_the_server_cannot_write() {
+    void new_guards_enforce_a_passed_deadline_unless_the_server_is_read_only() {
         assertThat(guard().ensureRunning(true)).isTrue();
         guard().arm(world.now());
         world.pass(MOMENT);

@@ -13,14 +13,14 @@ class LeaseMarginTest {
     private static final Duration LEASE = Duration.ofSeconds(6);
     private static final Duration RECORDED = Duration.ofSeconds(1);
 
-    private GuardStopTime stopTime = GuardStopTime.untried(Duration.ofMillis(500));
+    private GuardStopTime stopTime = GuardStopTime.unmeasured(Duration.ofMillis(500));
     private final LeaseMargin margin = new LeaseMargin(() -> stopTime);
 
     @Test
-    void the_recorded_margin_holds_while_it_pays_for_the_guard() {
+    void recorded_margin_applies_while_it_covers_the_guard_stop_time() {
         assertThat(margin.effective(LEASE, RECORDED)).isEqualTo(RECORDED);
 
-        tried(Duration.ofMillis(494));
+        measured(Duration.ofMillis(494));
 
         assertThat(margin.effective(LEASE, RECORDED)).isEqualTo(RECORDED);
         assertThat(margin.notElectableReason(SETTINGS)).isEmpty();
@@ -44,14 +44,14 @@ class LeaseMarginTest {
         assertThat(margin.report(SETTINGS).margin()).isEqualTo(RECORDED.plus(extension));
     }
 
-    private Duration extensionFor(Duration ofServer) {
-        stopTime = stopTime.withServer(ofServer);
+    private Duration extensionFor(Duration serverStopTime) {
+        stopTime = stopTime.withServer(serverStopTime);
         return margin.extension(SETTINGS);
     }
 
     @Test
     void a_slow_guard_costs_the_holder_more_of_its_lease() {
-        tried(Duration.ofMillis(495));
+        measured(Duration.ofMillis(495));
 
         assertThat(margin.effective(LEASE, RECORDED)).isEqualTo(Duration.ofMillis(1002));
         assertThat(margin.notElectableReason(SETTINGS)).isEmpty();
@@ -59,10 +59,10 @@ class LeaseMarginTest {
 
     @Test
     void a_guard_that_leaves_too_little_of_the_lease_keeps_its_node_from_becoming_primary() {
-        tried(Duration.ofMillis(994));
+        measured(Duration.ofMillis(994));
         assertThat(margin.notElectableReason(SETTINGS)).isEmpty();
 
-        tried(Duration.ofMillis(995));
+        measured(Duration.ofMillis(995));
 
         assertThat(margin.notElectableReason(SETTINGS))
                 .contains(
@@ -74,20 +74,20 @@ class LeaseMarginTest {
     }
 
     @Test
-    void what_was_reported_is_worked_out_anew_as_soon_as_anything_has_changed() {
-        tried(Duration.ofMillis(100));
+    void cached_report_is_recomputed_after_any_change() {
+        measured(Duration.ofMillis(100));
         LeaseReport first = margin.report(SETTINGS);
         assertThat(margin.report(SETTINGS)).isSameAs(first);
 
-        margin.renewed(Duration.ofMillis(7));
+        margin.recordRoundTrip(Duration.ofMillis(7));
         assertThat(margin.report(SETTINGS).lastRoundTrip()).contains(Duration.ofMillis(7));
 
-        tried(Duration.ofMillis(995));
+        measured(Duration.ofMillis(995));
         assertThat(margin.report(SETTINGS).notElectable()).isPresent();
     }
 
     @Test
-    void a_node_whose_guard_was_never_tried_does_not_become_primary() {
+    void node_whose_guard_was_never_measured_does_not_become_primary() {
         assertThat(margin.notElectableReason(SETTINGS)).contains("its guard has not been tried yet");
 
         stopTime = stopTime.afterFailure("no sleep");
@@ -96,25 +96,25 @@ class LeaseMarginTest {
     }
 
     @Test
-    void the_figures_tell_what_the_arithmetic_is_made_of() {
-        tried(Duration.ofMillis(600));
+    void report_shows_the_inputs_of_the_margin_calculation() {
+        measured(Duration.ofMillis(600));
         for (int i = 1; i <= 150; i++) {
-            margin.renewed(Duration.ofMillis(i == 20 ? 2000 : i));
+            margin.recordRoundTrip(Duration.ofMillis(i == 20 ? 2000 : i));
         }
 
-        LeaseReport figures = margin.report(SETTINGS);
+        LeaseReport report = margin.report(SETTINGS);
 
-        assertThat(figures.margin()).isEqualTo(Duration.ofMillis(1212));
-        assertThat(figures.leastDuration()).isEqualTo(Duration.ofMillis(5212));
-        assertThat(figures.driftBoundMillionths()).isEqualTo(1_000);
-        assertThat(figures.stopTime()).isEqualTo(stopTime.counted());
-        assertThat(figures.worstTrial()).contains(Duration.ofMillis(600));
-        assertThat(figures.lastRoundTrip()).contains(Duration.ofMillis(150));
-        assertThat(figures.worstRoundTrip()).as("worst of the last 100 renewals").contains(Duration.ofMillis(150));
-        assertThat(figures.notElectable()).isEmpty();
+        assertThat(report.margin()).isEqualTo(Duration.ofMillis(1212));
+        assertThat(report.minDuration()).isEqualTo(Duration.ofMillis(5212));
+        assertThat(report.driftBoundMillionths()).isEqualTo(1_000);
+        assertThat(report.stopTime()).isEqualTo(stopTime.assumed());
+        assertThat(report.slowestMeasurement()).contains(Duration.ofMillis(600));
+        assertThat(report.lastRoundTrip()).contains(Duration.ofMillis(150));
+        assertThat(report.worstRoundTrip()).as("worst of the last 100 renewals").contains(Duration.ofMillis(150));
+        assertThat(report.notElectable()).isEmpty();
     }
 
-    private void tried(Duration run) {
-        stopTime = GuardStopTime.untried(Duration.ofMillis(500)).afterTrial(List.of(run));
+    private void measured(Duration run) {
+        stopTime = GuardStopTime.unmeasured(Duration.ofMillis(500)).afterMeasurement(List.of(run));
     }
 }

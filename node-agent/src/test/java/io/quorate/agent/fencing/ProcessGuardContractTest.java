@@ -15,15 +15,15 @@ class ProcessGuardContractTest extends LeaseGuardContract {
 
     @Override
     protected GuardUnderTest create() {
-        return new RealGuard(new GuardScene(directory));
+        return new RealGuard(new GuardFixture(directory));
     }
 
     private static final class RealGuard implements GuardUnderTest {
-        private final GuardScene scene;
+        private final GuardFixture scene;
         private final LeaseGuard guard;
         private long postmaster;
 
-        RealGuard(GuardScene scene) {
+        RealGuard(GuardFixture scene) {
             this.scene = scene;
             this.guard = new ProcessGuard(scene.guard, scene.clock);
         }
@@ -61,7 +61,7 @@ class ProcessGuardContractTest extends LeaseGuardContract {
         @Override
         public void pass(Duration time) {
             Duration end = scene.clock.now().plus(time);
-            if (scene.guard.order().equals(Optional.of(GuardFiles.STOP))) {
+            if (scene.guard.instruction().equals(Optional.of(GuardFiles.STOP))) {
                 // Dismissed guards run no more rounds.
                 scene.await("time", () -> scene.clock.now().compareTo(end) > 0);
             } else {
@@ -71,7 +71,7 @@ class ProcessGuardContractTest extends LeaseGuardContract {
 
         @Override
         public void killOne() {
-            scene.kill(GuardScene.FIRST);
+            scene.kill(GuardFixture.FIRST);
         }
 
         @Override

@@ -21,13 +21,13 @@ class StandingFenceTest {
     }
 
     @Test
-    void it_stands_once_both_directories_are_there() throws IOException {
-        assertThat(fence.stands()).isFalse();
+    void fence_is_in_place_once_both_directories_exist() throws IOException {
+        assertThat(fence.isRaised()).isFalse();
 
         fence.restore();
         fence.restore();
 
-        assertThat(fence.stands()).isTrue();
+        assertThat(fence.isRaised()).isTrue();
         assertThat(data.resolve("standby.signal")).isEmptyDirectory();
         assertThat(data.resolve("recovery.signal")).isEmptyDirectory();
     }
@@ -40,57 +40,57 @@ class StandingFenceTest {
 
         fence.restore();
 
-        assertThat(fence.stands()).isTrue();
+        assertThat(fence.isRaised()).isTrue();
         assertThat(data.resolve("promote")).doesNotExist();
     }
 
     @Test
-    void lowered_it_lets_one_promotion_pass_and_keeps_the_second_barrier() throws IOException {
+    void lowered_fence_allows_one_promotion_and_keeps_the_second_barrier() throws IOException {
         fence.restore();
 
         fence.lower();
 
-        assertThat(fence.stands()).isFalse();
-        assertThat(fence.isPassed()).isFalse();
+        assertThat(fence.isRaised()).isFalse();
+        assertThat(fence.isStandbySignalRemoved()).isFalse();
         assertThat(data.resolve("standby.signal")).isRegularFile();
         assertThat(data.resolve("recovery.signal")).isDirectory();
 
         Files.delete(data.resolve("standby.signal"));
-        assertThat(fence.isPassed()).isTrue();
+        assertThat(fence.isStandbySignalRemoved()).isTrue();
     }
 
     @Test
-    void it_is_raised_again_whether_the_file_was_taken_or_not() throws IOException {
+    void fence_is_raised_again_whether_or_not_the_signal_file_was_removed() throws IOException {
         fence.lower();
         fence.raise();
-        assertThat(fence.stands()).isTrue();
+        assertThat(fence.isRaised()).isTrue();
 
         fence.lower();
         Files.delete(data.resolve("standby.signal"));
         fence.raise();
-        assertThat(fence.stands()).isTrue();
+        assertThat(fence.isRaised()).isTrue();
     }
 
     @Test
-    void removed_for_good_it_leaves_nothing_behind() throws IOException {
+    void permanent_removal_leaves_no_files() throws IOException {
         fence.restore();
 
-        fence.removeForGood();
+        fence.removePermanently();
 
         assertThat(data).isEmptyDirectory();
         assertThat(fence.isMarked()).isFalse();
     }
 
     @Test
-    void it_marks_a_directory_also_while_it_is_lowered_and_other_peoples_files_do_not() throws IOException {
+    void lowered_fence_marks_a_directory_but_foreign_signal_files_do_not() throws IOException {
         Files.createFile(data.resolve("standby.signal"));
         assertThat(fence.isMarked()).isFalse();
-        assertThat(fence.isPlaceFree()).isFalse();
+        assertThat(fence.hasNoSignalFiles()).isFalse();
 
         fence.lower();
 
         assertThat(fence.isMarked()).isTrue();
-        fence.removeForGood();
-        assertThat(fence.isPlaceFree()).isTrue();
+        fence.removePermanently();
+        assertThat(fence.hasNoSignalFiles()).isTrue();
     }
 }

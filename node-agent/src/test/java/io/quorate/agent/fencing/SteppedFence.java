@@ -11,7 +11,7 @@ public final class SteppedFence {
         this.fence = new DeadlineFence(lease, clock, end);
     }
 
-    public void look() {
-        fence.look();
+    public void check() {
+        fence.check();
     }
 }

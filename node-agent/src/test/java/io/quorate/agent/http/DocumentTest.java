@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DocumentTest {
 
     @Test
-    void a_primary_tells_of_itself() throws JsonProcessingException {
+    void a_primary_reports_its_state() throws JsonProcessingException {
         assertThat(json("/patroni", NodeSnapshotBuilder.primary())).isEqualTo(json("""
                 {"state": "running", "role": "primary", "server_version": 150013, "xlog": {"location": 50331648}, "timeline": 2,
                  "dcs_last_seen": 1767225600, "database_system_identifier": "17375808098319191535",
@@ -27,9 +27,9 @@ class DocumentTest {
     }
 
     @Test
-    void a_standby_tells_of_itself() throws JsonProcessingException {
+    void a_standby_reports_its_state() throws JsonProcessingException {
         NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.successor()
-                .says(NodeSnapshotBuilder.standbyStatus(ClusterStates.NODE_B).replayed(50331000));
+                .reports(NodeSnapshotBuilder.standbyStatus(ClusterStates.NODE_B).replayed(50331000));
 
         assertThat(json("/patroni", snapshot)).isEqualTo(json("""
                 {"state": "running", "role": "replica", "server_version": 150013,
@@ -42,7 +42,7 @@ class DocumentTest {
     }
 
     @Test
-    void a_loop_that_stands_still_tells_no_role() throws JsonProcessingException {
+    void a_stalled_loop_reports_no_role() throws JsonProcessingException {
         JsonNode frozen = json("/patroni", NodeSnapshotBuilder.primary().silent(ClusterStates.NODE_A));
 
         assertThat(frozen.path("role").asText()).isEqualTo("unknown");
@@ -51,10 +51,10 @@ class DocumentTest {
     }
 
     @Test
-    void the_cluster_is_told_member_by_member() throws JsonProcessingException {
+    void the_cluster_document_lists_each_member() throws JsonProcessingException {
         NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.standby()
                 .state(ClusterStates.quorum(ClusterStates.paused()))
-                .says(NodeSnapshotBuilder.standbyStatus(ClusterStates.NODE_B).replayed(50331000))
+                .reports(NodeSnapshotBuilder.standbyStatus(ClusterStates.NODE_B).replayed(50331000))
                 .silent(ClusterStates.NODE_C);
 
         assertThat(json("/cluster", snapshot)).isEqualTo(json("""
@@ -71,10 +71,10 @@ class DocumentTest {
 
     /** check_patroni reads the timeline of every member, and fails if one is missing. */
     @Test
-    void every_member_has_a_timeline_also_one_that_was_never_heard_of() throws JsonProcessingException {
+    void every_member_has_a_timeline_even_if_it_never_reported() throws JsonProcessingException {
         NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.standby()
-                .neverHeardOf(ClusterStates.NODE_A)
-                .says(NodeSnapshotBuilder.standbyStatus(ClusterStates.NODE_C).noPosition());
+                .neverReported(ClusterStates.NODE_A)
+                .reports(NodeSnapshotBuilder.standbyStatus(ClusterStates.NODE_C).noPosition());
 
         assertThat(json("/cluster", snapshot).path("members"))
                 .allSatisfy(
@@ -82,10 +82,10 @@ class DocumentTest {
     }
 
     @Test
-    void settings_that_wait_for_a_restart_are_told() throws JsonProcessingException {
+    void a_pending_restart_is_reported() throws JsonProcessingException {
         Remarks waits = new Remarks(Optional.empty(), List.of(), List.of(), true);
         NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.primary()
-                .says(NodeSnapshotBuilder.primaryStatus().remarks(waits));
+                .reports(NodeSnapshotBuilder.primaryStatus().remarks(waits));
 
         assertThat(json("/patroni", snapshot).path("pending_restart").asBoolean())
                 .isTrue();
@@ -100,7 +100,7 @@ class DocumentTest {
     }
 
     @Test
-    void the_history_is_told_by_the_timelines_that_were_left() throws JsonProcessingException {
+    void the_history_lists_the_previous_timelines() throws JsonProcessingException {
         assertThat(json("/history", NodeSnapshotBuilder.primary()))
                 .isEqualTo(json("[[1, 33554432, \"first primary\", null, \"node-a\"]]"));
     }
@@ -119,12 +119,12 @@ class DocumentTest {
 
     @ParameterizedTest
     @CsvSource({"15.13, 150013", "18beta1, 180000", "13, 130000", "'', 0", "17.2 (Debian 17.2-1), 170002"})
-    void a_version_is_told_as_a_number(String text, int number) {
+    void a_version_is_reported_as_a_number(String text, int number) {
         assertThat(ServerVersion.number(text)).isEqualTo(number);
     }
 
     private static JsonNode json(String path, NodeSnapshotBuilder snapshot) throws JsonProcessingException {
-        return json(new Answers(snapshot::build).answer("GET", path).text());
+        return json(new HttpRouter(snapshot::build).answer("GET", path).text());
     }
 
     /** Parses JSON. Both sides of a comparison are parsed from text, so that numeric types do not matter. */

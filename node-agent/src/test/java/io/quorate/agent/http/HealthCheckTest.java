@@ -29,7 +29,7 @@ class HealthCheckTest {
                     NodeSnapshotBuilder.primary()
                             .noDeadline()
                             .state(ClusterStates.quorum(ClusterStates.paused()))
-                            .says(NodeSnapshotBuilder.primaryStatus().inPause())),
+                            .reports(NodeSnapshotBuilder.primaryStatus().inPause())),
             new Node(
                     "a primary whose clock says no, before its loop has noticed",
                     NodeSnapshotBuilder.primary().leaseHasPassed()),
@@ -42,32 +42,32 @@ class HealthCheckTest {
             new Node(
                     "a primary whose epoch is not established",
                     NodeSnapshotBuilder.primary()
-                            .says(NodeSnapshotBuilder.primaryStatus().refusesClients())),
+                            .reports(NodeSnapshotBuilder.primaryStatus().refusesClients())),
             new Node(
                     "a server that was promoted by hand",
                     NodeSnapshotBuilder.primary()
                             .noDeadline()
-                            .says(NodeSnapshotBuilder.primaryStatus().withoutLease())),
+                            .reports(NodeSnapshotBuilder.primaryStatus().withoutLease())),
             new Node("a standby", NodeSnapshotBuilder.standby()),
             new Node(
                     "a standby that has received everything, replayed less, and is not waited for",
                     NodeSnapshotBuilder.standby()
                             .state(ClusterStates.healthy())
-                            .says(standby().replayed(NodeSnapshotBuilder.END - BEHIND))),
+                            .reports(standby().replayed(NodeSnapshotBuilder.END - BEHIND))),
             new Node("a standby after the loss of the primary", NodeSnapshotBuilder.successor()),
             new Node(
                     "a standby that is partitioned",
                     NodeSnapshotBuilder.standby()
                             .noLeader()
                             .silent(ClusterStates.NODE_A)
-                            .says(standby().state(NodeState.CATCHING_UP))),
+                            .reports(standby().state(NodeState.CATCHING_UP))),
             new Node(
                     "a standby that has started and has no upstream yet",
-                    NodeSnapshotBuilder.standby().says(standby().refusesClients())),
+                    NodeSnapshotBuilder.standby().reports(standby().refusesClients())),
             new Node("a witness", NodeSnapshotBuilder.witness()),
             new Node(
                     "an agent that has just started",
-                    NodeSnapshotBuilder.primary().neverHeardOf(ClusterStates.NODE_A)));
+                    NodeSnapshotBuilder.primary().neverReported(ClusterStates.NODE_A)));
 
     private record Node(String what, NodeSnapshotBuilder snapshot) {}
 
@@ -79,25 +79,25 @@ class HealthCheckTest {
             /replica         | down | down | ?    | ?    | ?    | down | ?    | up   | up   | up   | up   | down | down | ?
             /replica?lag=1MB | down | down | ?    | ?    | ?    | down | ?    | up   | down | up   | down | down | down | ?
             """)
-    void an_agent_check_has_the_same_answers_but_for_what_is_not_known(ArgumentsAccessor row) {
-        Map<String, String> words = Map.of("up", "up ready", "down", "down", "?", "#not known");
+    void an_agent_check_gives_the_same_results_except_for_unknown_states(ArgumentsAccessor row) {
+        Map<String, String> responses = Map.of("up", "up ready", "down", "down", "?", "#not known");
         for (int column = 0; column < NODES.size(); column++) {
             Node node = NODES.get(column);
-            assertThat(new Answers(node.snapshot()::build).word(row.getString(0)))
+            assertThat(new HttpRouter(node.snapshot()::build).agentCheckResponse(row.getString(0)))
                     .as(node.what())
-                    .isEqualTo(words.get(row.getString(column + 1)));
+                    .isEqualTo(responses.get(row.getString(column + 1)));
         }
     }
 
     @Test
-    void a_server_that_comes_up_is_no_place_for_clients_and_one_that_hangs_may_be() {
-        assertThat(new Answers(lost(NodeState.STARTING)::build).word("/primary"))
+    void a_starting_server_is_down_and_an_unresponsive_one_is_unknown() {
+        assertThat(new HttpRouter(lost(NodeState.STARTING)::build).agentCheckResponse("/primary"))
                 .isEqualTo("down");
-        assertThat(new Answers(lost(NodeState.STOPPED)::build).word("/primary")).isEqualTo("#not known");
+        assertThat(new HttpRouter(lost(NodeState.STOPPED)::build).agentCheckResponse("/primary")).isEqualTo("#not known");
     }
 
     private static NodeSnapshotBuilder lost(NodeState state) {
-        return NodeSnapshotBuilder.primary().says(StatusBuilder.unknown(ClusterStates.NODE_A.name(), state));
+        return NodeSnapshotBuilder.primary().reports(StatusBuilder.unknown(ClusterStates.NODE_A.name(), state));
     }
 
     @ParameterizedTest
@@ -153,26 +153,26 @@ class HealthCheckTest {
                 .sync(Optional.of(ClusterStates.established(members, 1)))
                 .build();
 
-        assertThat(codeOf(path, NodeSnapshotBuilder.standby().state(state))).isEqualTo(Answer.YES);
+        assertThat(codeOf(path, NodeSnapshotBuilder.standby().state(state))).isEqualTo(HttpAnswer.OK);
     }
 
     @Test
-    void a_standby_whose_wal_does_not_fit_is_read_by_nobody() {
+    void a_diverged_standby_fails_the_replica_check() {
         NodeSnapshotBuilder snapshot =
-                NodeSnapshotBuilder.standby().says(standby().leavesSync());
+                NodeSnapshotBuilder.standby().reports(standby().leavesSync());
 
-        assertThat(codeOf("/replica", snapshot)).isEqualTo(Answer.NO);
+        assertThat(codeOf("/replica", snapshot)).isEqualTo(HttpAnswer.UNAVAILABLE);
     }
 
     /** Killing the agent would not help, because no other node may take over during a pause. */
     @Test
-    void a_loop_that_stands_still_in_a_pause_counts_as_alive() {
+    void a_stalled_loop_counts_as_alive_during_a_pause() {
         NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.primary()
                 .silent(ClusterStates.NODE_A)
                 .state(ClusterStates.quorum(ClusterStates.paused()));
 
-        assertThat(codeOf("/liveness", snapshot)).isEqualTo(Answer.YES);
-        assertThat(codeOf("/primary", snapshot)).isEqualTo(Answer.NO);
+        assertThat(codeOf("/liveness", snapshot)).isEqualTo(HttpAnswer.OK);
+        assertThat(codeOf("/primary", snapshot)).isEqualTo(HttpAnswer.UNAVAILABLE);
     }
 
     private static StatusBuilder standby() {
@@ -180,6 +180,6 @@ class HealthCheckTest {
     }
 
     private static int codeOf(String path, NodeSnapshotBuilder snapshot) {
-        return new Answers(snapshot::build).answer("HEAD", path).code();
+        return new HttpRouter(snapshot::build).answer("HEAD", path).code();
     }
 }

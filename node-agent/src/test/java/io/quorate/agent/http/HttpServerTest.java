@@ -23,15 +23,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the server over real sockets, with requests from load balancers and with invalid input. */
 class HttpServerTest {
-    private static final int MOST = 5;
-    private static final int PATIENCE_MS = 20_000;
+    private static final int MAX_CONNECTIONS = 5;
+    private static final int TIMEOUT_MS = 20_000;
 
-    private final Answers answers = new Answers(NodeSnapshotBuilder.primary()::build);
+    private final HttpRouter router = new HttpRouter(NodeSnapshotBuilder.primary()::build);
     private HttpServer server;
 
     @BeforeEach
     void start() throws ListenException {
-        server = HttpServer.start(address(0), "listen.http", new Connections(answers, MOST, Duration.ofMinutes(1)));
+        server = HttpServer.start(address(0), "listen.http", new Connections(router, MAX_CONNECTIONS, Duration.ofMinutes(1)));
     }
 
     @AfterEach
@@ -73,7 +73,7 @@ class HttpServerTest {
     }
 
     @Test
-    void whoever_posts_a_large_text_can_read_why_not() throws IOException {
+    void a_client_that_posts_a_large_body_receives_the_refusal() throws IOException {
         String text = "x".repeat(1 << 20);
 
         assertThat(ask("POST /switchover HTTP/1.1\r\nHost: a\r\nContent-Length: " + text.length() + "\r\n\r\n" + text))
@@ -84,7 +84,7 @@ class HttpServerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"\u0016\u0003\u0001\u0002\r\n\r\n", "\r\n\r\n\r\nHELLO\r\n\r\n", "GET /"})
-    void garbage_is_refused_and_hurts_nobody(String garbage) throws IOException {
+    void garbage_is_refused_without_affecting_other_clients(String garbage) throws IOException {
         String tooMuch = garbage + "x".repeat(10_000) + "\r\n\r\n";
 
         assertThat(ask(tooMuch)).startsWith("HTTP/1.1 400 ");
@@ -100,10 +100,10 @@ class HttpServerTest {
 
     /** Each slow client starts a request and never completes it. */
     @Test
-    void slow_clients_keep_nobody_waiting_and_the_eldest_goes() throws IOException {
+    void slow_clients_block_no_request_and_the_oldest_is_closed() throws IOException {
         List<Socket> slow = new ArrayList<>();
         try {
-            for (int i = 0; i < MOST; i++) {
+            for (int i = 0; i < MAX_CONNECTIONS; i++) {
                 slow.add(send("GET / HT"));
             }
             assertThat(ask("HEAD / HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 200 ");
@@ -116,19 +116,19 @@ class HttpServerTest {
     }
 
     @Test
-    void who_is_too_slow_is_closed() throws IOException, ListenException {
-        Connections impatient = new Connections(answers, MOST, Duration.ofMillis(50));
+    void a_connection_that_is_too_slow_is_closed() throws IOException, ListenException {
+        Connections impatient = new Connections(router, MAX_CONNECTIONS, Duration.ofMillis(50));
         try (HttpServer quick = HttpServer.start(address(0), "listen.http", impatient);
                 Socket socket = new Socket(InetAddress.getLoopbackAddress(), quick.port())) {
-            socket.setSoTimeout(PATIENCE_MS);
+            socket.setSoTimeout(TIMEOUT_MS);
 
             assertThat(socket.getInputStream().read()).isEqualTo(-1);
         }
     }
 
     @Test
-    void a_defect_is_no_yes() throws IOException, ListenException {
-        Answers broken = new Answers(() -> {
+    void an_internal_error_does_not_pass_a_check() throws IOException, ListenException {
+        HttpRouter broken = new HttpRouter(() -> {
             throw new IllegalStateException("a bug");
         });
         server.close();
@@ -140,24 +140,24 @@ class HttpServerTest {
 
     @Test
     void a_port_in_use_is_named_with_its_setting() {
-        assertThatThrownBy(() -> HttpServer.start(address(server.port()), "listen.http", answers))
+        assertThatThrownBy(() -> HttpServer.start(address(server.port()), "listen.http", router))
                 .isInstanceOf(ListenException.class)
                 .hasMessageContaining(":" + server.port() + " (setting listen.http)")
                 .hasMessageContaining("in use");
     }
 
     @Test
-    void a_closed_server_ends_its_connections_and_gives_its_port_back() throws ListenException, IOException {
+    void a_closed_server_closes_its_connections_and_frees_its_port() throws ListenException, IOException {
         int port = FreePorts.next();
-        HttpServer first = HttpServer.start(address(port), "listen.http", answers);
+        HttpServer first = HttpServer.start(address(port), "listen.http", router);
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            socket.setSoTimeout(PATIENCE_MS);
+            socket.setSoTimeout(TIMEOUT_MS);
             first.close();
             first.close();
             assertThat(isEnded(socket)).isTrue();
         }
 
-        try (HttpServer second = HttpServer.start(address(port), "listen.http", answers)) {
+        try (HttpServer second = HttpServer.start(address(port), "listen.http", router)) {
             assertThat(second.port()).isEqualTo(port);
         }
     }
@@ -191,7 +191,7 @@ class HttpServerTest {
 
     private Socket send(String text) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
-        socket.setSoTimeout(PATIENCE_MS);
+        socket.setSoTimeout(TIMEOUT_MS);
         socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
         return socket;
     }

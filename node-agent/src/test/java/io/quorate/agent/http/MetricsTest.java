@@ -29,9 +29,9 @@ class MetricsTest {
     private static final Path MANUAL = Path.of("../deploy/docs/monitoring.md");
 
     @Test
-    void a_primary_tells_its_figures() {
+    void a_primary_exports_its_metrics() {
         NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.primary()
-                .says(NodeSnapshotBuilder.primaryStatus().leaseReport(report()));
+                .reports(NodeSnapshotBuilder.primaryStatus().leaseReport(report()));
 
         assertThat(linesOf(snapshot, "quorate_"))
                 .filteredOn(line -> !line.startsWith("quorate_problem "))
@@ -81,16 +81,16 @@ class MetricsTest {
     }
 
     @Test
-    void what_is_not_known_is_left_out() {
+    void unknown_values_are_omitted() {
         assertThat(linesOf(NodeSnapshotBuilder.primary().silent(ClusterStates.NODE_A), "quorate_"))
                 .contains("quorate_is_primary 0.0", "quorate_status_age_seconds 7.0", "quorate_members_reachable 2.0")
                 .noneMatch(line -> line.startsWith("quorate_guard") || line.startsWith("quorate_timeline"));
     }
 
     @Test
-    void a_standby_tells_its_lag_and_what_dashboards_for_patroni_ask_for() {
+    void a_standby_exports_its_lag_and_the_patroni_metrics() {
         NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.standby()
-                .says(NodeSnapshotBuilder.standbyStatus(ClusterStates.NODE_B)
+                .reports(NodeSnapshotBuilder.standbyStatus(ClusterStates.NODE_B)
                         .position(2, NodeSnapshotBuilder.END - 1000));
 
         assertThat(linesOf(snapshot, "quorate_lag")).containsExactly("quorate_lag_bytes 1000.0");
@@ -113,7 +113,7 @@ class MetricsTest {
     }
 
     @Test
-    void backups_and_the_archive_have_figures_that_the_manual_names() throws IOException {
+    void backups_and_the_archive_have_metrics_that_the_manual_names() throws IOException {
         BackupReport report = new BackupReport(
                 true,
                 Optional.of(Duration.ofHours(1)),
@@ -123,7 +123,7 @@ class MetricsTest {
                 List.of("backup: 10 % copied"),
                 Set.of(BackupAlarm.PROOF_FAILED));
         NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.primary()
-                .says(NodeSnapshotBuilder.primaryStatus()
+                .reports(NodeSnapshotBuilder.primaryStatus()
                         .archived(new WalPosition(new Timeline(2), new Lsn(NodeSnapshotBuilder.END - 4096)))
                         .remarks(new Remarks(Optional.empty(), List.of(), List.of(), false, report)));
         String manual = Files.readString(MANUAL);
@@ -139,12 +139,12 @@ class MetricsTest {
     }
 
     @Test
-    void the_manual_names_every_path_and_every_figure() throws IOException {
+    void the_manual_names_every_path_and_every_metric() throws IOException {
         String manual = Files.readString(MANUAL);
 
         assertThat(linesOf(
                         NodeSnapshotBuilder.primary()
-                                .says(NodeSnapshotBuilder.primaryStatus().leaseReport(report())),
+                                .reports(NodeSnapshotBuilder.primaryStatus().leaseReport(report())),
                         "quorate_"))
                 .allSatisfy(line -> assertThat(manual).contains(line.substring(0, line.indexOf(' '))));
         assertThat(manual).contains("quorate_lag_bytes");
@@ -180,7 +180,7 @@ class MetricsTest {
                 List.of(ProblemCode.LOAD_UNPROTECTED.remark("no cgroup")),
                 false);
         NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.standby()
-                .says(StatusBuilder.standby("node-b", "node-a")
+                .reports(StatusBuilder.standby("node-b", "node-a")
                         .state(NodeState.STOPPED)
                         .remarks(remarks));
 

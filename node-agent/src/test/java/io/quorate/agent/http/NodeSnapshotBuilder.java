@@ -37,9 +37,9 @@ final class NodeSnapshotBuilder {
 
     private NodeSnapshotBuilder(NodeId self) {
         this.self = self;
-        says(primaryStatus());
-        says(standbyStatus(ClusterStates.NODE_B));
-        says(standbyStatus(ClusterStates.NODE_C));
+        reports(primaryStatus());
+        reports(standbyStatus(ClusterStates.NODE_B));
+        reports(standbyStatus(ClusterStates.NODE_C));
     }
 
     /** Returns the snapshot of node-a. */
@@ -56,7 +56,7 @@ final class NodeSnapshotBuilder {
     }
 
     static NodeSnapshotBuilder witness() {
-        return new NodeSnapshotBuilder(ClusterStates.WITNESS).says(StatusBuilder.witness(ClusterStates.WITNESS.name()));
+        return new NodeSnapshotBuilder(ClusterStates.WITNESS).reports(StatusBuilder.witness(ClusterStates.WITNESS.name()));
     }
 
     static StatusBuilder primaryStatus() {
@@ -70,11 +70,11 @@ final class NodeSnapshotBuilder {
                 .position(ClusterStates.TIMELINE.number(), END);
     }
 
-    NodeSnapshotBuilder says(StatusBuilder status) {
-        return says(status, JUST_NOW);
+    NodeSnapshotBuilder reports(StatusBuilder status) {
+        return reports(status, JUST_NOW);
     }
 
-    private NodeSnapshotBuilder says(StatusBuilder status, Duration age) {
+    private NodeSnapshotBuilder reports(StatusBuilder status, Duration age) {
         NodeStatus built = status.build();
         statuses.put(built.node(), new SeenStatus(built, age));
         return this;
@@ -91,7 +91,7 @@ final class NodeSnapshotBuilder {
         return this;
     }
 
-    NodeSnapshotBuilder neverHeardOf(NodeId node) {
+    NodeSnapshotBuilder neverReported(NodeId node) {
         statuses.remove(node);
         return this;
     }
@@ -119,7 +119,7 @@ final class NodeSnapshotBuilder {
         return standby()
                 .silent(ClusterStates.NODE_A)
                 .state(ClusterStates.quorum(ClusterStates.expired()))
-                .says(standbyStatus(ClusterStates.NODE_B).state(NodeState.FENCED));
+                .reports(standbyStatus(ClusterStates.NODE_B).state(NodeState.FENCED));
     }
 
     NodeSnapshot build() {

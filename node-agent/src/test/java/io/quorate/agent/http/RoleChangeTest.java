@@ -23,49 +23,49 @@ class RoleChangeTest {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
     private volatile NodeSnapshot snapshot = NodeSnapshotBuilder.standby().build();
-    private final HeldChecks checks = new HeldChecks(new Answers(() -> snapshot));
+    private final HeldChecks checks = new HeldChecks(new HttpRouter(() -> snapshot));
     private final EmbeddedChannel channel = new EmbeddedChannel();
-    private final List<String> words = new ArrayList<>();
+    private final List<String> responses = new ArrayList<>();
 
     @Test
     void a_check_that_waits_is_answered_once_as_soon_as_its_answer_changes() {
-        checks.ask("/primary?wait=3s", channel, words::add);
+        checks.handle("/primary?wait=3s", channel, responses::add);
         checks.changed();
-        assertThat(words).isEmpty();
+        assertThat(responses).isEmpty();
 
         snapshot = NodeSnapshotBuilder.primary().build();
         checks.changed();
-        assertThat(words).containsExactly("up ready");
+        assertThat(responses).containsExactly("up ready");
 
         pass(3);
-        assertThat(words).hasSize(1);
+        assertThat(responses).hasSize(1);
     }
 
     /** A lease can expire without any notification. */
     @Test
-    void after_its_time_it_gets_the_answer_of_then() {
-        checks.ask("/primary?wait=1s", channel, words::add);
+    void a_check_gets_the_current_response_when_its_wait_expires() {
+        checks.handle("/primary?wait=1s", channel, responses::add);
         snapshot = NodeSnapshotBuilder.primary().build();
 
         pass(1);
 
-        assertThat(words).containsExactly("up ready");
+        assertThat(responses).containsExactly("up ready");
     }
 
     @Test
-    void who_may_have_missed_a_change_between_two_checks_does_not_wait() {
+    void a_check_right_after_a_change_does_not_wait() {
         // Warm up, because the first response in a JVM may take longer than a change counts as recent.
-        checks.ask("/primary", channel, word -> {});
+        checks.handle("/primary", channel, word -> {});
         checks.changed();
-        checks.ask("/primary?wait=3s", channel, words::add);
+        checks.handle("/primary?wait=3s", channel, responses::add);
 
-        assertThat(words).containsExactly("down");
+        assertThat(responses).containsExactly("down");
     }
 
     @Test
     void the_server_is_woken_from_another_thread() throws ListenException, IOException {
         CompletableFuture<Boolean> asked = new CompletableFuture<>();
-        Answers answers = new Answers(() -> {
+        HttpRouter answers = new HttpRouter(() -> {
             NodeSnapshot now = snapshot;
             asked.complete(true);
             return now;
@@ -86,13 +86,13 @@ class RoleChangeTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "0s", "4s", "1", "500ms"})
     void a_wrong_wait_is_refused(String wait) {
-        checks.ask("/primary?wait=" + wait, channel, words::add);
+        checks.handle("/primary?wait=" + wait, channel, responses::add);
 
-        assertThat(words).containsExactly("fail #parameter wait is '" + wait + "': allowed is 1s to 3s");
+        assertThat(responses).containsExactly("fail #parameter wait is '" + wait + "': allowed is 1s to 3s");
     }
 
     @Test
-    void whoever_connects_to_the_port_for_the_role_is_told_it_whatever_he_sends() throws ListenException, IOException {
+    void the_role_port_sends_the_role_whatever_the_client_sends() throws ListenException, IOException {
         try (HttpServer server = HttpServer.startForRole(ANY_PORT, "listen.role", () -> snapshot)) {
             assertThat(ask(server, "")).isEqualTo("STANDBY\n");
             snapshot = NodeSnapshotBuilder.primary().build();

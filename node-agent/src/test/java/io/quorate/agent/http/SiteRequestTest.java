@@ -21,21 +21,21 @@ import org.junit.jupiter.api.Test;
  * Tests that a browser can keep its connection alive without getting a larger share of the server than other clients.
  */
 class SiteRequestTest {
-    private static final int MOST = 2;
-    private static final String OF_A_BROWSER = "GET /ui HTTP/1.1\r\nHost: a\r\nConnection: keep-alive\r\n\r\n";
-    private static final String SHEET = "the sheet.";
+    private static final int MAX_CONNECTIONS = 2;
+    private static final String BROWSER_REQUEST = "GET /ui HTTP/1.1\r\nHost: a\r\nConnection: keep-alive\r\n\r\n";
+    private static final String BODY = "the sheet.";
 
     private HttpServer server;
 
     @BeforeEach
     void start() throws ListenException {
         Site site = (path, parameters) ->
-                Optional.of(CompletableFuture.completedFuture(new Site.Sheet(200, Map.of(), SHEET)));
-        Answers answers = new Answers(NodeSnapshotBuilder.primary()::build, site);
+                Optional.of(CompletableFuture.completedFuture(new Site.Response(200, Map.of(), BODY)));
+        HttpRouter answers = new HttpRouter(NodeSnapshotBuilder.primary()::build, site);
         server = HttpServer.start(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 "listen.http",
-                new Connections(answers, MOST, Duration.ofMinutes(1)));
+                new Connections(answers, MAX_CONNECTIONS, Duration.ofMinutes(1)));
     }
 
     @AfterEach
@@ -47,57 +47,57 @@ class SiteRequestTest {
     void a_browser_asks_again_on_its_connection_until_it_asks_for_something_else() throws IOException {
         try (Socket browser = connect()) {
             for (int question = 0; question < 3; question++) {
-                assertThat(askForSheet(browser)).startsWith("HTTP/1.1 200 ").contains("connection: keep-alive");
+                assertThat(requestPage(browser)).startsWith("HTTP/1.1 200 ").contains("connection: keep-alive");
             }
 
-            assertThat(askToTheEnd(browser, OF_A_BROWSER.replace("/ui", "/primary")))
+            assertThat(requestUntilClosed(browser, BROWSER_REQUEST.replace("/ui", "/primary")))
                     .contains("connection: close", "\"state\":\"running\"");
         }
     }
 
     @Test
-    void who_does_not_ask_to_stay_is_answered_once() throws IOException {
+    void a_client_without_keep_alive_gets_one_response() throws IOException {
         try (Socket script = connect()) {
-            assertThat(askToTheEnd(script, "GET /ui HTTP/1.1\r\nHost: a\r\n\r\n"))
+            assertThat(requestUntilClosed(script, "GET /ui HTTP/1.1\r\nHost: a\r\n\r\n"))
                     .contains("connection: close")
-                    .endsWith(SHEET);
+                    .endsWith(BODY);
         }
     }
 
     @Test
     void of_many_requests_at_once_the_first_is_answered() throws IOException {
         try (Socket greedy = connect()) {
-            assertThat(askToTheEnd(greedy, OF_A_BROWSER.repeat(20))).containsOnlyOnce(SHEET);
+            assertThat(requestUntilClosed(greedy, BROWSER_REQUEST.repeat(20))).containsOnlyOnce(BODY);
         }
     }
 
     @Test
-    void of_too_many_the_one_goes_that_has_not_asked_for_longest() throws IOException {
+    void at_the_limit_the_longest_idle_connection_is_closed() throws IOException {
         try (Socket busy = connect();
                 Socket idle = connect()) {
-            askForSheet(idle);
-            askForSheet(busy);
+            requestPage(idle);
+            requestPage(busy);
 
             try (Socket check = connect()) {
-                assertThat(askToTheEnd(check, "HEAD / HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 200 ");
+                assertThat(requestUntilClosed(check, "HEAD / HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 200 ");
             }
 
             assertThat(idle.getInputStream().read()).isEqualTo(-1);
-            assertThat(askForSheet(busy)).startsWith("HTTP/1.1 200 ");
+            assertThat(requestPage(busy)).startsWith("HTTP/1.1 200 ");
         }
     }
 
     @Test
-    void of_too_many_a_browser_goes_before_an_elder_health_check() throws IOException {
+    void at_the_limit_a_browser_is_closed_before_an_older_health_check() throws IOException {
         try (Socket slowCheck = connect();
                 Socket browser = connect()) {
-            askForSheet(browser);
+            requestPage(browser);
 
             try (Socket check = connect()) {
-                assertThat(askToTheEnd(check, "/primary\n")).isEqualTo("up ready\n");
+                assertThat(requestUntilClosed(check, "/primary\n")).isEqualTo("up ready\n");
             }
 
-            assertThat(askToTheEnd(slowCheck, "/primary\n")).isEqualTo("up ready\n");
+            assertThat(requestUntilClosed(slowCheck, "/primary\n")).isEqualTo("up ready\n");
             assertThat(browser.getInputStream().read()).isEqualTo(-1);
         }
     }
@@ -108,11 +108,11 @@ class SiteRequestTest {
         return socket;
     }
 
-    private static String askForSheet(Socket socket) throws IOException {
-        socket.getOutputStream().write(OF_A_BROWSER.getBytes(StandardCharsets.UTF_8));
+    private static String requestPage(Socket socket) throws IOException {
+        socket.getOutputStream().write(BROWSER_REQUEST.getBytes(StandardCharsets.UTF_8));
         InputStream answer = socket.getInputStream();
         StringBuilder text = new StringBuilder();
-        while (!text.toString().endsWith(SHEET)) {
+        while (!text.toString().endsWith(BODY)) {
             int next = answer.read();
             assertThat(next).as("the connection has ended after: %s", text).isNotNegative();
             text.append((char) next);
@@ -120,7 +120,7 @@ class SiteRequestTest {
         return text.toString();
     }
 
-    private static String askToTheEnd(Socket socket, String request) throws IOException {
+    private static String requestUntilClosed(Socket socket, String request) throws IOException {
         socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
         return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }

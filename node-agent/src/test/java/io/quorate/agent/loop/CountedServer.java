@@ -13,28 +13,28 @@ import java.util.List;
  */
 public abstract class CountedServer implements PostgresServer {
     private final FakeServers world;
-    private final List<String> ends = new ArrayList<>();
+    private final List<String> terminations = new ArrayList<>();
     private final List<Timeline> promotions = new ArrayList<>();
     private int starts;
     private int reloads;
-    private long looks;
-    private List<String> unending = List.of();
+    private long observations;
+    private List<String> uninterruptible = List.of();
 
     CountedServer(FakeServers world) {
         this.world = world;
     }
 
     /** Sets the sessions that PostgreSQL cannot interrupt. An empty list clears them. */
-    final void occupyBy(List<String> sessions) {
+    final void setUninterruptibleSessions(List<String> sessions) {
         synchronized (world) {
-            unending = sessions;
+            uninterruptible = sessions;
         }
     }
 
     @Override
-    public final ActionResult<List<String>> unendingSessions(Duration deadline) {
+    public final ActionResult<List<String>> uninterruptibleSessions(Duration deadline) {
         synchronized (world) {
-            return ActionResult.done(unending);
+            return ActionResult.done(uninterruptible);
         }
     }
 
@@ -43,8 +43,8 @@ public abstract class CountedServer implements PostgresServer {
         return List.of();
     }
 
-    final void wasLookedAt() {
-        looks++;
+    final void wasObserved() {
+        observations++;
     }
 
     final void wasStarted() {
@@ -59,13 +59,13 @@ public abstract class CountedServer implements PostgresServer {
         promotions.add(timeline);
     }
 
-    final void wasEnded(String whom) {
-        ends.add(whom);
+    final void wasTerminated(String cause) {
+        terminations.add(cause);
     }
 
-    final long looks() {
+    final long observations() {
         synchronized (world) {
-            return looks;
+            return observations;
         }
     }
 
@@ -83,9 +83,9 @@ public abstract class CountedServer implements PostgresServer {
     }
 
     /** Returns the cause of each termination of the server. */
-    final List<String> ends() {
+    final List<String> terminations() {
         synchronized (world) {
-            return List.copyOf(ends);
+            return List.copyOf(terminations);
         }
     }
 

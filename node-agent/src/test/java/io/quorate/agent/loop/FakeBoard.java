@@ -21,7 +21,7 @@ final class FakeBoard {
     private final FakeServers world;
     private final VirtualTime time;
     private final Consumer<NodeId> wake;
-    private final Map<NodeId, Map<NodeId, Said>> heard = new TreeMap<>();
+    private final Map<NodeId, Map<NodeId, ReceivedStatus>> received = new TreeMap<>();
     private final Map<NodeId, NodeStatus> own = new TreeMap<>();
     private final Map<NodeId, Long> turns = new TreeMap<>();
     private final Map<NodeId, List<NodeRole>> roles = new TreeMap<>();
@@ -49,13 +49,13 @@ final class FakeBoard {
             public void publish(NodeStatus status, boolean atOnce) {
                 freeze.hold();
                 hang.hold();
-                said(status, atOnce);
+                broadcast(status, atOnce);
             }
 
             @Override
             public Map<NodeId, SeenStatus> others() {
                 freeze.hold();
-                return heardBy(self);
+                return receivedBy(self);
             }
         };
     }
@@ -74,12 +74,12 @@ final class FakeBoard {
         return Optional.ofNullable(own.get(node));
     }
 
-    private void said(NodeStatus status, boolean atOnce) {
+    private void broadcast(NodeStatus status, boolean atOnce) {
         NodeId from = status.node();
         for (FakePostgresServer server : world.all()) {
             NodeId to = server.node();
             if (!to.equals(from) && world.reach(from, to)) {
-                hear(to, status);
+                receive(to, status);
                 if (atOnce) {
                     wake.accept(to);
                 }
@@ -95,17 +95,17 @@ final class FakeBoard {
         }
     }
 
-    private synchronized void hear(NodeId to, NodeStatus status) {
-        heard.computeIfAbsent(to, unused -> new HashMap<>()).put(status.node(), new Said(status, time.now()));
+    private synchronized void receive(NodeId to, NodeStatus status) {
+        received.computeIfAbsent(to, unused -> new HashMap<>()).put(status.node(), new ReceivedStatus(status, time.now()));
     }
 
-    private synchronized Map<NodeId, SeenStatus> heardBy(NodeId self) {
+    private synchronized Map<NodeId, SeenStatus> receivedBy(NodeId self) {
         Map<NodeId, SeenStatus> seen = new HashMap<>();
-        heard.getOrDefault(self, Map.of())
+        received.getOrDefault(self, Map.of())
                 .forEach((node, said) ->
                         seen.put(node, new SeenStatus(said.status(), time.now().minus(said.at()))));
         return seen;
     }
 
-    private record Said(NodeStatus status, Duration at) {}
+    private record ReceivedStatus(NodeStatus status, Duration at) {}
 }

@@ -18,10 +18,10 @@ public final class FakeGuard implements LeaseGuard {
     static final Duration LAG = Duration.ofMillis(200);
 
     /** The time without a response after which the real guards replace each other. */
-    private static final Duration LONGEST_SILENCE = Duration.ofSeconds(2);
+    private static final Duration REPLACEMENT_DELAY = Duration.ofSeconds(2);
 
     /** The last instruction that the guard received. */
-    private enum Order {
+    private enum Instruction {
         NOTHING,
         NO_LEASE,
         DEADLINE,
@@ -32,13 +32,13 @@ public final class FakeGuard implements LeaseGuard {
     private final FakePostgresServer server;
     private final BootClock clock;
     private final Consumer<Duration> armed;
-    private Order order = Order.NOTHING;
+    private Instruction instruction = Instruction.NOTHING;
     private Duration deadline = Duration.ZERO;
     private Duration armedAt = Duration.ZERO;
     private int living;
     private Duration aloneSince = Duration.ZERO;
     private boolean hasFired;
-    private boolean takesOrders = true;
+    private boolean acceptsInstructions = true;
 
     /**
      * Creates a guard that is not running yet.
@@ -64,7 +64,7 @@ public final class FakeGuard implements LeaseGuard {
         if (!isAlive()) {
             return GuardView.DEAD;
         }
-        return switch (order) {
+        return switch (instruction) {
             case NO_LEASE -> GuardView.IDLE;
             case PAUSED -> GuardView.PAUSED;
             case NOTHING, DEADLINE -> GuardView.ARMED;
@@ -75,9 +75,9 @@ public final class FakeGuard implements LeaseGuard {
     public boolean ensureRunning(boolean isReadOnly) {
         server.freeze().hold();
         synchronized (world) {
-            boolean isPending = order == Order.DEADLINE && !isPassed(Duration.ZERO);
+            boolean isPending = instruction == Instruction.DEADLINE && !isPassed(Duration.ZERO);
             if (!isAlive() && isReadOnly && !isPending) {
-                order = Order.NO_LEASE;
+                instruction = Instruction.NO_LEASE;
             }
             if (!isAlive()) {
                 living = 2;
@@ -89,10 +89,10 @@ public final class FakeGuard implements LeaseGuard {
     }
 
     @Override
-    public GuardView complete() {
+    public GuardView restartMissing() {
         server.freeze().hold();
         synchronized (world) {
-            boolean isAhead = switch (order) {
+            boolean isAhead = switch (instruction) {
                 case NO_LEASE, PAUSED -> true;
                 case DEADLINE -> !isPassed(Duration.ZERO);
                 case NOTHING -> false;
@@ -108,13 +108,13 @@ public final class FakeGuard implements LeaseGuard {
     public boolean arm(Duration until) {
         server.freeze().hold();
         synchronized (world) {
-            if (!takesOrders) {
+            if (!acceptsInstructions) {
                 return false;
             }
             // The previous instruction still applies. Only after a pause has the guard had no deadline to act on.
-            armedAt = order == Order.PAUSED ? clock.now() : Duration.ZERO;
-            if (order != Order.DEADLINE || !until.equals(deadline)) {
-                tell(Order.DEADLINE);
+            armedAt = instruction == Instruction.PAUSED ? clock.now() : Duration.ZERO;
+            if (instruction != Instruction.DEADLINE || !until.equals(deadline)) {
+                instruct(Instruction.DEADLINE);
             }
             deadline = until;
             armed.accept(until);
@@ -124,7 +124,7 @@ public final class FakeGuard implements LeaseGuard {
 
     @Override
     public boolean markNoLease() {
-        return mark(Order.NO_LEASE);
+        return mark(Instruction.NO_LEASE);
     }
 
     @Override
@@ -137,7 +137,7 @@ public final class FakeGuard implements LeaseGuard {
 
     @Override
     public boolean markPaused() {
-        return mark(Order.PAUSED);
+        return mark(Instruction.PAUSED);
     }
 
     @Override
@@ -149,7 +149,7 @@ public final class FakeGuard implements LeaseGuard {
     /** Returns the deadline of a running guard. */
     Optional<Duration> deadline() {
         synchronized (world) {
-            return isAlive() && order == Order.DEADLINE ? Optional.of(deadline) : Optional.empty();
+            return isAlive() && instruction == Instruction.DEADLINE ? Optional.of(deadline) : Optional.empty();
         }
     }
 
@@ -157,7 +157,7 @@ public final class FakeGuard implements LeaseGuard {
      * Returns the latest time by which a running guard will have killed the server. If the deadline has already passed
      * when it is set, the guard acts immediately.
      */
-    Optional<Duration> endsBy() {
+    Optional<Duration> killsBy() {
         synchronized (world) {
             Duration from = deadline.compareTo(armedAt) > 0 ? deadline : armedAt;
             return deadline().map(known -> from.plus(LAG));
@@ -166,19 +166,19 @@ public final class FakeGuard implements LeaseGuard {
 
     boolean isPaused() {
         synchronized (world) {
-            return isAlive() && order == Order.PAUSED;
+            return isAlive() && instruction == Instruction.PAUSED;
         }
     }
 
     /** Kills the server if its deadline has passed. Call this method whenever the virtual time advances. */
     void act() {
         synchronized (world) {
-            boolean isDue = order == Order.NOTHING || (order == Order.DEADLINE && isPassed(LAG));
+            boolean isDue = instruction == Instruction.NOTHING || (instruction == Instruction.DEADLINE && isPassed(LAG));
             if (isAlive() && isDue && !hasFired) {
                 hasFired = true;
-                server.endBy("the guard");
+                server.killBy("the guard");
             }
-            boolean isMissed = clock.now().compareTo(aloneSince.plus(LONGEST_SILENCE)) > 0;
+            boolean isMissed = clock.now().compareTo(aloneSince.plus(REPLACEMENT_DELAY)) > 0;
             if (living == 1 && isMissed) {
                 living = 2;
             }
@@ -197,7 +197,7 @@ public final class FakeGuard implements LeaseGuard {
      * Returns true if both guard processes were killed so recently that the agent need not have noticed yet. The agent
      * must notice within a second.
      */
-    boolean isDeathFresh() {
+    boolean wasJustKilled() {
         synchronized (world) {
             return !isAlive() && clock.now().compareTo(aloneSince.plus(LoopCluster.STEP)) <= 0;
         }
@@ -214,9 +214,9 @@ public final class FakeGuard implements LeaseGuard {
     }
 
     /** Sets whether the guard's directory is writable, so that instructions reach the guard. */
-    void takeOrders(boolean works) {
+    void acceptInstructions(boolean works) {
         synchronized (world) {
-            takesOrders = works;
+            acceptsInstructions = works;
         }
     }
 
@@ -224,23 +224,23 @@ public final class FakeGuard implements LeaseGuard {
     public String toString() {
         synchronized (world) {
             return (living == 1 ? "half a guard " : isAlive() ? "guard " : "dead guard ")
-                    + order
-                    + (order == Order.DEADLINE ? " " + deadline : "");
+                    + instruction
+                    + (instruction == Instruction.DEADLINE ? " " + deadline : "");
         }
     }
 
-    private boolean mark(Order next) {
+    private boolean mark(Instruction next) {
         server.freeze().hold();
         synchronized (world) {
-            if (takesOrders) {
-                tell(next);
+            if (acceptsInstructions) {
+                instruct(next);
             }
-            return takesOrders;
+            return acceptsInstructions;
         }
     }
 
-    private void tell(Order next) {
-        order = next;
+    private void instruct(Instruction next) {
+        instruction = next;
         hasFired = false;
     }
 

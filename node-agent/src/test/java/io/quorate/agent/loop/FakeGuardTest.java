@@ -44,7 +44,7 @@ public class FakeGuardTest extends LeaseGuardContract {
 
         @Override
         public boolean isFenceStanding() {
-            return server.observe().fenceStands();
+            return server.observe().isFenceRaised();
         }
 
         @Override

@@ -102,12 +102,12 @@ final class FakeHang {
                 seen.position().filter(at -> isPrimary),
                 Optional.empty(),
                 isPrimary
-                        ? ReceiverState.CUT
+                        ? ReceiverState.STOPPED
                         : new ReceiverState(seen.receiver().upstream(), true, false),
                 false,
                 seen.epoch(),
                 Replication.NONE,
-                seen.fenceStands(),
+                seen.isFenceRaised(),
                 false,
                 Optional.empty(),
                 seen.admitsClients(),
@@ -129,7 +129,7 @@ final class FakeHang {
                 answers && seen.isLocalReplayFinished(),
                 answers ? seen.epoch() : Epoch.NONE,
                 answers ? seen.replication() : Replication.NONE,
-                seen.fenceStands(),
+                seen.isFenceRaised(),
                 answers && seen.isReplayPaused(),
                 answers ? seen.replayDelay() : Optional.empty(),
                 answers && seen.admitsClients(),

@@ -11,7 +11,7 @@ import io.quorate.agent.observation.UpstreamAnswer.Verdict;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Promoted;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  * suspend it at {@link Step}s, make operations fail, and kill the server without the agent's knowledge. All state is
  * guarded by the {@link FakeServers} lock.
  */
-public final class FakePostgresServer extends SteeredServer {
+public final class FakePostgresServer extends ControllableServer {
     private static final long SHUTDOWN_RECORD = 0x80;
 
     private final FakeServers world;
@@ -45,10 +45,10 @@ public final class FakePostgresServer extends SteeredServer {
     private boolean wasPrimary;
     private Optional<NodeId> upstream = Optional.empty();
     private boolean isStreaming;
-    private boolean isAskingForNothing;
+    private boolean hasStoppedRequestingWal;
     private boolean fenceStands;
     private boolean admitsClients;
-    private Optional<ServerObservation> lastLook = Optional.empty();
+    private Optional<ServerObservation> lastObservation = Optional.empty();
     private final FakeReplication replication = new FakeReplication();
 
     FakePostgresServer(FakeServers world, NodeId node) {
@@ -65,10 +65,10 @@ public final class FakePostgresServer extends SteeredServer {
         ServerObservation seen;
         Optional<Gate> held;
         synchronized (world) {
-            seen = look();
-            lastLook = Optional.of(seen);
-            wasLookedAt();
-            held = steps.gateAt(Step.LOOK);
+            seen = currentObservation();
+            lastObservation = Optional.of(seen);
+            wasObserved();
+            held = steps.gateAt(Step.OBSERVE);
         }
         held.ifPresent(Gate::pass);
         return seen;
@@ -82,7 +82,7 @@ public final class FakePostgresServer extends SteeredServer {
             }
             directory = DataDirectory.PRESENT;
             systemIdentifier = Optional.of(world.nextNumber());
-            replication.incarnatedAs(world.nextNumber());
+            replication.setIncarnation(world.nextNumber());
             wal = FakeWal.fresh();
             fenceStands = true;
             return ActionResult.done();
@@ -116,7 +116,7 @@ public final class FakePostgresServer extends SteeredServer {
         shutDownAt = Optional.empty();
         upstream = Optional.empty();
         isStreaming = false;
-        isAskingForNothing = false;
+        hasStoppedRequestingWal = false;
         fenceStands = true;
         admitsClients = false;
         replication.started();
@@ -132,7 +132,7 @@ public final class FakePostgresServer extends SteeredServer {
     }
 
     @Override
-    public ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline) {
+    public ActionResult<WalPosition> stopReceiver(Epoch promised, Duration deadline) {
         return unlessFailing(
                 Step.CUT,
                 () -> inRecovery("cut receiver", () -> {
@@ -255,7 +255,7 @@ public final class FakePostgresServer extends SteeredServer {
     }
 
     @Override
-    public ActionResult<Void> keepSlots(Set<NodeId> standbys, Duration deadline) {
+    public ActionResult<Void> reconcileSlots(Set<NodeId> standbys, Duration deadline) {
         return unlessFailing(Step.KEEP_SLOTS, () -> running("keep slots", () -> {}));
     }
 
@@ -302,7 +302,7 @@ public final class FakePostgresServer extends SteeredServer {
     }
 
     @Override
-    public ActionResult<UpstreamAnswer> askUpstream(Upstream source, Duration deadline) {
+    public ActionResult<UpstreamAnswer> queryUpstream(Upstream source, Duration deadline) {
         return inRecovery("ask", () -> {
             Verdict verdict = world.reachable(node, source.node())
                     .map(from -> from.senders.verdict(wal, from.wal))
@@ -314,7 +314,7 @@ public final class FakePostgresServer extends SteeredServer {
     @Override
     public ActionResult<Void> cloneFrom(Upstream source, Duration deadline, Runnable begins) {
         if (steps.pass(Step.CLONE_BEGIN).isPresent()) {
-            return ActionResult.failedBeforeBegin("clone: something is missing");
+            return ActionResult.failedBeforeStart("clone: something is missing");
         }
         begins.run();
         boolean isFailing = steps.pass(Step.CLONE).isPresent();
@@ -327,7 +327,7 @@ public final class FakePostgresServer extends SteeredServer {
                 end("a clone");
             }
             copy(from.get());
-            replication.incarnatedAs(world.nextNumber());
+            replication.setIncarnation(world.nextNumber());
             return ActionResult.done();
         });
     }
@@ -347,7 +347,7 @@ public final class FakePostgresServer extends SteeredServer {
                 end("a rewind");
             }
             if (!wal.isPartOf(from.get().wal)) {
-                replication.incarnatedAs(world.nextNumber());
+                replication.setIncarnation(world.nextNumber());
             }
             copy(from.get());
             launch();
@@ -364,9 +364,9 @@ public final class FakePostgresServer extends SteeredServer {
     }
 
     @Override
-    public boolean endAtOnce(Duration deadline) {
+    public boolean kill(Duration deadline) {
         freeze.hold();
-        return endBy("the agent");
+        return killBy("the agent");
     }
 
     /** Returns the server's processes as the operating system would report them. */
@@ -380,10 +380,10 @@ public final class FakePostgresServer extends SteeredServer {
      * Kills all processes and restores the fence, as the guard or a crash would. Returns true, because no process
      * remains.
      */
-    boolean endBy(String whom) {
+    boolean killBy(String cause) {
         synchronized (world) {
             if (isRunning()) {
-                end(whom);
+                end(cause);
                 world.changed();
             }
             fenceStands = directory == DataDirectory.PRESENT;
@@ -491,18 +491,18 @@ public final class FakePostgresServer extends SteeredServer {
     }
 
     /** Discards the last observation, so that the server is observed again soon although nothing has changed. */
-    void forgetLook() {
+    void forgetObservation() {
         synchronized (world) {
-            lastLook = Optional.empty();
+            lastObservation = Optional.empty();
         }
     }
 
     /** Returns true if a new observation would differ from the last one, so that the agent will take one soon. */
-    boolean isLookDue() {
+    boolean isObservationDue() {
         synchronized (world) {
-            boolean hadProcess = lastLook.flatMap(ServerObservation::postmaster).isPresent();
+            boolean hadProcess = lastObservation.flatMap(ServerObservation::postmaster).isPresent();
             return (hadProcess || isRunning())
-                    && lastLook.filter(look()::equals).isEmpty();
+                    && lastObservation.filter(currentObservation()::equals).isEmpty();
         }
     }
 
@@ -520,14 +520,14 @@ public final class FakePostgresServer extends SteeredServer {
                     + (isStreaming ? ", streaming" : "") + (fenceStands ? "" : ", NO FENCE")
                     + (admitsClients ? ", open to clients" : "") + ", " + replication + ", starts " + starts()
                     + ", promotions " + promotions()
-                    + ", ends " + ends();
+                    + ", ends " + terminations();
         }
     }
 
     /** Makes the standby stop requesting WAL until its next restart, regardless of its configuration. */
-    void askForNothing() {
+    void stopRequestingWal() {
         synchronized (world) {
-            isAskingForNothing = true;
+            hasStoppedRequestingWal = true;
             isStreaming = false;
         }
     }
@@ -540,7 +540,7 @@ public final class FakePostgresServer extends SteeredServer {
         Optional<FakePostgresServer> from = process == ServerProcess.IN_RECOVERY
                 ? upstream.flatMap(name -> world.reachable(node, name))
                 : Optional.empty();
-        boolean mayReceive = !isAskingForNothing
+        boolean mayReceive = !hasStoppedRequestingWal
                 && (isStreaming || replication.hasReplayed(wal.end().lsn()));
         isStreaming = from.isPresent() && mayReceive && from.get().senders.send(wal, from.get().wal);
         if (isStreaming) {
@@ -548,7 +548,7 @@ public final class FakePostgresServer extends SteeredServer {
         }
     }
 
-    private void end(String whom) {
+    private void end(String cause) {
         process = ServerProcess.DOWN;
         postmaster = Optional.empty();
         isStreaming = false;
@@ -557,10 +557,10 @@ public final class FakePostgresServer extends SteeredServer {
         fenceStands = true;
         replication.ended();
         hang.end();
-        wasEnded(whom);
+        wasTerminated(cause);
     }
 
-    private ServerObservation look() {
+    private ServerObservation currentObservation() {
         boolean isStandby = process == ServerProcess.IN_RECOVERY;
         return hang.shown(new ServerObservation(
                 directory,
@@ -570,7 +570,7 @@ public final class FakePostgresServer extends SteeredServer {
                 replication.incarnation(),
                 isRunning() ? Optional.of(wal.end()) : shutDownAt.filter(end -> wasPrimary),
                 isStandby ? Optional.of(replication.replayed(wal.end().lsn())) : Optional.empty(),
-                isStandby ? new ReceiverState(upstream, isStreaming, isStreaming) : ReceiverState.CUT,
+                isStandby ? new ReceiverState(upstream, isStreaming, isStreaming) : ReceiverState.STOPPED,
                 isStandby && replication.hasReplayed(wal.end().lsn()),
                 isRunning() ? replication.epoch() : Epoch.NONE,
                 process == ServerProcess.PRIMARY ? replication.shown(world.streamingFrom(node)) : Replication.NONE,
@@ -584,7 +584,7 @@ public final class FakePostgresServer extends SteeredServer {
 
     private <T> ActionResult<T> unlessFailing(Step step, Supplier<ActionResult<T>> call) {
         return steps.pass(step)
-                .<ActionResult<T>>map(ActionResult::failedForData)
+                .<ActionResult<T>>map(ActionResult::failedDueToData)
                 .orElseGet(call);
     }
 

@@ -16,11 +16,11 @@ public record FakeProcesses(FakePostgresServer server) implements LoneServerProc
 
     @Override
     public boolean isAlive(long pid) {
-        return LoneServerProcess.super.isAlive(pid) && !server.isLookDue();
+        return LoneServerProcess.super.isAlive(pid) && !server.isObservationDue();
     }
 
     @Override
-    public boolean endAll(Duration deadline) {
-        return server.endAtOnce(deadline);
+    public boolean killAll(Duration deadline) {
+        return server.kill(deadline);
     }
 }

@@ -32,7 +32,7 @@ final class FakeReplication {
     private SyncSet waitsFor = SyncSet.BLOCKED;
 
     /** Assigns a new incarnation to a data directory whose content was replaced. */
-    void incarnatedAs(long number) {
+    void setIncarnation(long number) {
         incarnation = Optional.of(new Incarnation(String.format("%016x", number)));
     }
 

@@ -12,20 +12,20 @@ final class FakeSenders {
     private boolean isSlotMissing;
 
     /** Sets whether all connections are refused, as when no connection slot is free or the password is wrong. */
-    synchronized void refuse(boolean isSo) {
-        areRefused = isSo;
+    synchronized void refuse(boolean isOn) {
+        areRefused = isOn;
     }
 
     /** Sets whether the WAL that a standby needs has been removed, so that it can never catch up. */
-    synchronized void removeWal(boolean isSo) {
-        isWalGone = isSo;
+    synchronized void removeWal(boolean isOn) {
+        isWalGone = isOn;
     }
 
     /**
      * Sets whether the replication slots are missing, so that no WAL is sent although the standby's WAL is compatible.
      */
-    synchronized void loseSlots(boolean isSo) {
-        isSlotMissing = isSo;
+    synchronized void loseSlots(boolean isOn) {
+        isSlotMissing = isOn;
     }
 
     synchronized boolean send(FakeWal standbys, FakeWal own) {

@@ -62,7 +62,7 @@ final class FakeServers {
         Optional.ofNullable(servers.get(node)).orElseThrow().replication().garblePromise();
     }
 
-    synchronized void cutOff(NodeId node) {
+    synchronized void partition(NodeId node) {
         cutOff.add(node);
         changed();
     }

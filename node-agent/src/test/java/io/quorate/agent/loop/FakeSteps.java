@@ -11,7 +11,7 @@ final class FakeSteps {
     /** The points at which a call can be blocked or made to fail. */
     enum Step {
         /** An observation has been taken but not returned yet. */
-        LOOK,
+        OBSERVE,
         START,
         /** A clone has begun, and the server has not been stopped yet. */
         CLONE_BEGIN,
@@ -57,13 +57,13 @@ final class FakeSteps {
         failures.put(step, step + " was made to fail");
     }
 
-    /** Makes every call that reaches this step fail, until {@link #mend} is called. */
+    /** Makes every call that reaches this step fail, until {@link #stopFailing} is called. */
     synchronized void failAlwaysAt(Step step) {
         broken.add(step);
         failAt(step);
     }
 
-    synchronized void mend(Step step) {
+    synchronized void stopFailing(Step step) {
         broken.remove(step);
         failures.remove(step);
     }

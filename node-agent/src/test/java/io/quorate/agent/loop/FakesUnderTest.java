@@ -50,7 +50,7 @@ public record FakesUnderTest(FakeServers world, List<FakePostgresServer> servers
 
     @Override
     public void losePower(int index) {
-        assertThat(servers.get(index).endBy("a loss of power")).isTrue();
+        assertThat(servers.get(index).killBy("a loss of power")).isTrue();
     }
 
     @Override
@@ -79,7 +79,7 @@ public record FakesUnderTest(FakeServers world, List<FakePostgresServer> servers
         }
 
         @Override
-        public boolean isSeen() {
+        public boolean isVisible() {
             return primary.shows(commit);
         }
 

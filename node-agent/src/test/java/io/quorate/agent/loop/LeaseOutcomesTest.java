@@ -30,7 +30,7 @@ class LeaseOutcomesTest {
     }
 
     @Test
-    void renewals_without_known_outcomes_extend_nothing_and_promote_nobody() {
+    void renewals_with_unknown_outcomes_extend_nothing_and_promote_no_node() {
         Duration deadline = cluster.a().clock().deadline().orElseThrow();
         cluster.logs().loseOutcomes();
 
@@ -53,7 +53,7 @@ class LeaseOutcomesTest {
         cluster.pass(LoopCluster.LEASE.multipliedBy(3));
 
         assertThat(cluster.isServedIn(1)).as(cluster.toString()).isTrue();
-        assertThat(cluster.a().server().ends()).isEmpty();
+        assertThat(cluster.a().server().terminations()).isEmpty();
         assertThat(cluster.a().clock().remaining().orElseThrow())
                 .isLessThanOrEqualTo(LoopCluster.USABLE.minusSeconds(3));
     }
@@ -61,21 +61,21 @@ class LeaseOutcomesTest {
     @Test
     void renewals_extend_nothing_while_the_guard_cannot_be_armed() {
         Duration deadline = cluster.a().clock().deadline().orElseThrow();
-        cluster.a().guard().takeOrders(false);
+        cluster.a().guard().acceptInstructions(false);
 
         passUpTo(deadline);
 
         assertThat(cluster.a().server().isWritable()).as(cluster.toString()).isFalse();
-        cluster.a().guard().takeOrders(true);
+        cluster.a().guard().acceptInstructions(true);
         cluster.passUntil(SOON, "a node serves", this::isServed);
     }
 
     @Test
-    void a_release_whose_outcome_is_lost_and_that_counts_is_followed_by_another_primary() {
+    void an_applied_release_with_a_lost_outcome_leads_to_another_primary() {
         cluster.logs().delay(DELAY);
         cluster.logs().loseOutcomes();
 
-        cluster.a().server().endBy("a crash");
+        cluster.a().server().killBy("a crash");
         cluster.pass(DELAY.plus(LoopCluster.STEP));
 
         assertThat(cluster.state().vacancy()).as(cluster.toString()).isPresent();
@@ -87,9 +87,9 @@ class LeaseOutcomesTest {
     }
 
     @Test
-    void a_release_that_came_to_nothing_is_repeated_and_nothing_is_started_meanwhile() {
+    void a_discarded_release_is_repeated_and_nothing_is_started_meanwhile() {
         cluster.logs().delay(DELAY.multipliedBy(2));
-        cluster.a().server().endBy("a crash");
+        cluster.a().server().killBy("a crash");
         cluster.settle();
         assertThat(pendingProposals()).as(cluster.toString()).isEqualTo(1);
         assertThat(cluster.a().clock().deadline()).as("released").isEmpty();
@@ -105,12 +105,12 @@ class LeaseOutcomesTest {
     }
 
     @Test
-    void a_renewal_that_overtakes_the_release_extends_nothing_of_what_was_given_up() {
+    void a_renewal_that_overtakes_the_release_does_not_extend_the_released_lease() {
         cluster.logs().delay(DELAY);
         cluster.passUntil(SOON, "a renewal is on its way", () -> pendingProposals() > 0);
         long before = renewals();
 
-        cluster.a().server().endBy("a crash");
+        cluster.a().server().killBy("a crash");
 
         cluster.passUntil(SOON, "released", () -> cluster.a().clock().deadline().isEmpty());
         assertThat(renewals()).as("the release has not waited for so long").isEqualTo(before);
@@ -143,8 +143,8 @@ class LeaseOutcomesTest {
         Duration deadline = cluster.a().guard().deadline().orElseThrow();
         freezeOthers(true);
         cluster.a().stopAgent();
-        cluster.a().server().endBy("a crash");
-        giveBackAndGrantAgain();
+        cluster.a().server().killBy("a crash");
+        releaseAndGrantAgain();
         cluster.logs().delay(DELAY);
 
         cluster.a().restartAgent();
@@ -165,14 +165,14 @@ class LeaseOutcomesTest {
     }
 
     @Test
-    void nobody_is_promoted_on_data_of_which_nobody_knows_whether_it_was_chosen() {
+    void a_node_is_not_promoted_while_its_data_incarnation_is_unknown() {
         LoopNode b = cluster.b();
         Evidence evidence = new Evidence.Promises(List.of(promise(b), promise(cluster.c())));
         ReleaseLease release = new ReleaseLease(
                 cluster.a().id(), new Epoch(1), renewals(), Optional.empty(), Optional.empty(), "a test");
         b.server().replication().hideIncarnation(true);
         cluster.a().stopAgent();
-        cluster.a().server().endBy("a crash");
+        cluster.a().server().killBy("a crash");
 
         assertThat(cluster.propose(release).isApplied()).isTrue();
         assertThat(cluster.propose(new GrantLease(b.id(), new Epoch(2), evidence, "a test"))
@@ -209,7 +209,7 @@ class LeaseOutcomesTest {
         }
     }
 
-    private void giveBackAndGrantAgain() {
+    private void releaseAndGrantAgain() {
         assertThat(cluster.propose(new ReleaseLease(
                                 cluster.a().id(),
                                 new Epoch(1),

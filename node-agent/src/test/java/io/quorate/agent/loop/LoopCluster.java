@@ -44,14 +44,14 @@ final class LoopCluster implements AutoCloseable {
     private final SafetyCheck check = new SafetyCheck(world, time, this::state);
     private final FakeBoard board =
             new FakeBoard(world, time, node -> node(node).wake());
-    private final FoundCluster founding;
+    private final FoundCluster bootstrap;
     private final Map<NodeId, LoopNode> nodes = new HashMap<>();
 
     private LoopCluster(ClusterSettings settings) {
-        founding = new FoundCluster(
+        bootstrap = new FoundCluster(
                 "orders", NODES.stream().map(ClusterStates::data).toList(), settings);
         world.watchedBy(check);
-        NODES.forEach(id -> nodes.put(id, new LoopNode(id, logs, world, time, check, board, founding)));
+        NODES.forEach(id -> nodes.put(id, new LoopNode(id, logs, world, time, check, board, bootstrap)));
     }
 
     /** Returns a cluster in which all agents run, node-c is the coordinator, and nothing has been decided yet. */
@@ -91,7 +91,7 @@ final class LoopCluster implements AutoCloseable {
         NODES.forEach(id -> cluster.node(id).configure(policy));
         cluster.logs.elect(ClusterStates.NODE_C);
         RunningServers servers = new RunningServers(cluster);
-        servers.makePrimary(cluster.a(), cluster.founding);
+        servers.makePrimary(cluster.a(), cluster.bootstrap);
         servers.makeStandby(cluster.b(), cluster.a());
         servers.makeStandby(cluster.c(), cluster.a());
         if (settings.durability() != Durability.ASYNC) {
@@ -103,7 +103,7 @@ final class LoopCluster implements AutoCloseable {
                 "node-a serves under its lease and two standbys stream",
                 () -> cluster.isHealthy() && cluster.a().clock().isSafe());
         // A holder that has not seen its own server serve would restart it in place instead of releasing the lease.
-        cluster.a().server().forgetLook();
+        cluster.a().server().forgetObservation();
         cluster.settle();
         return cluster;
     }
@@ -179,13 +179,13 @@ final class LoopCluster implements AutoCloseable {
     /** Crashes the node's server. It does not start again until the returned gate is opened. */
     Gate crash(LoopNode node) {
         Gate restart = node.server().holdAt(FakeSteps.Step.START);
-        node.server().endBy("a crash");
+        node.server().killBy("a crash");
         return restart;
     }
 
     /** Isolates a node from the others, including its Raft log and its server's replication. */
     void isolate(LoopNode node) {
-        world.cutOff(node.id());
+        world.partition(node.id());
         logs.isolate(node.id());
     }
 
@@ -230,18 +230,18 @@ final class LoopCluster implements AutoCloseable {
         for (int round = 0; round < 2; round++) {
             Map<NodeId, Long> before = new HashMap<>();
             nodes.values().forEach(node -> before.put(node.id(), node.turns()));
-            awaitAll(node -> node.isCalm()
+            awaitAll(node -> node.isIdle()
                     && (!node.takesTurns() || node.turns() >= before.getOrDefault(node.id(), 0L) + TURNS));
         }
         requireSafe();
     }
 
     /** Releases a blocked observation, and waits until the loop has processed it. */
-    void tell(Gate heldLook, LoopNode node) {
-        long looks = node.server().looks();
-        heldLook.open();
+    void deliverObservation(Gate heldObservation, LoopNode node) {
+        long observations = node.server().observations();
+        heldObservation.open();
         // The watch observes again only after it has delivered its previous observation.
-        awaitAll(each -> node.server().looks() > looks);
+        awaitAll(each -> node.server().observations() > observations);
         settle();
     }
 
@@ -249,17 +249,17 @@ final class LoopCluster implements AutoCloseable {
      * Waits until the node's server has been observed after this call and the loop has processed that, even while an
      * operation is blocked or the server hangs.
      */
-    void awaitLook(LoopNode node) {
-        long looks = node.server().looks();
+    void awaitObservation(LoopNode node) {
+        long observations = node.server().observations();
         // The watch observes again only after it has delivered its previous observation.
-        awaitAll(each -> node.server().looks() >= looks + 2);
+        awaitAll(each -> node.server().observations() >= observations + 2);
         settle();
     }
 
     private void step() {
         synchronized (world) {
             time.advance(STEP, () -> nodes.values().forEach(node -> node.guard().act()));
-            check.look();
+            check.check();
         }
         settle();
     }

@@ -40,37 +40,37 @@ class LoopMemoryTest {
 
     @Test
     void the_slots_of_a_slow_primary_are_checked_less_often() {
-        memory.lookedAtSlots();
+        memory.slotsChecked();
         pass(Duration.ofMinutes(1));
-        memory.sawServer(seen(ServerProcess.SLOW_PRIMARY), false);
+        memory.recordObservation(seen(ServerProcess.SLOW_PRIMARY), false);
         assertThat(memory.view().slotsAreDue()).isFalse();
 
         pass(Duration.ofSeconds(11));
         assertThat(memory.view().slotsAreDue()).as("after the overload").isTrue();
 
         pass(Duration.ofMinutes(5));
-        memory.sawServer(seen(ServerProcess.SLOW_PRIMARY), false);
+        memory.recordObservation(seen(ServerProcess.SLOW_PRIMARY), false);
         assertThat(memory.view().slotsAreDue()).as("during a long overload").isTrue();
     }
 
     @Test
-    void processes_are_orphans_from_the_look_that_misses_a_postmaster_which_was_there() {
+    void processes_are_orphans_from_the_first_observation_without_their_postmaster() {
         ServerObservation without = Observations.server(ServerProcess.UNRESPONSIVE)
                 .withoutPostmaster()
                 .build();
-        memory.sawServer(seen(ServerProcess.DOWN), true);
-        memory.sawServer(without, true);
+        memory.recordObservation(seen(ServerProcess.DOWN), true);
+        memory.recordObservation(without, true);
         assertThat(memory.view().orphaned())
                 .as("an observation that timed out")
                 .isEmpty();
 
-        memory.sawServer(seen(ServerProcess.PRIMARY), true);
-        memory.sawServer(without, true);
+        memory.recordObservation(seen(ServerProcess.PRIMARY), true);
+        memory.recordObservation(without, true);
         pass(Duration.ofMillis(70));
         assertThat(memory.view().orphaned()).as("before a second observation").contains(Duration.ZERO);
-        memory.sawServer(without, true);
+        memory.recordObservation(without, true);
         pass(Duration.ofMillis(950));
-        memory.sawServer(without, true);
+        memory.recordObservation(without, true);
         assertThat(memory.view().orphaned()).contains(Duration.ofMillis(70));
 
         memory.operationStarted(OperationCode.START.named("starting"), false);
@@ -80,7 +80,7 @@ class LoopMemoryTest {
 
     @Test
     void a_failed_rewind_is_tried_three_times_before_the_node_is_cloned() {
-        memory.sawInterruptedRewind(true);
+        memory.recordInterruptedRewind(true);
         memory.rewound(ActionResult.failed("pg_rewind failed"));
         memory.rewound(ActionResult.failed("pg_rewind failed"));
         assertThat(memory.view().rewindTried()).isFalse();
@@ -95,18 +95,18 @@ class LoopMemoryTest {
     @Test
     void ten_crashes_of_the_source_do_not_give_up_a_rewind_but_missing_wal_does() {
         for (int crash = 0; crash < 10; crash++) {
-            memory.rewound(ActionResult.failedForSource("the primary restarted"));
-            memory.rewound(ActionResult.failedBeforeBegin("the primary is starting"));
+            memory.rewound(ActionResult.failedDueToSource("the primary restarted"));
+            memory.rewound(ActionResult.failedBeforeStart("the primary is starting"));
         }
         assertThat(memory.view().rewindTried()).isFalse();
 
-        memory.rewound(ActionResult.failedForData("a segment has already been removed"));
+        memory.rewound(ActionResult.failedDueToData("a segment has already been removed"));
 
         assertThat(memory.view().rewindTried()).isTrue();
     }
 
     @Test
-    void a_failed_clone_is_told_also_when_the_data_of_before_are_in_use_again() {
+    void a_failed_clone_is_still_reported_when_the_old_data_is_in_use_again() {
         memory.operationStarted(OperationCode.FOLLOW.named("following"), false);
         memory.operationSucceeded();
 
@@ -114,7 +114,7 @@ class LoopMemoryTest {
     }
 
     @Test
-    void the_next_clone_is_not_told_with_the_failure_of_the_last_one() {
+    void a_new_clone_clears_the_failure_of_the_previous_one() {
         memory.operationStarted(OperationCode.FOLLOW.named("following"), false);
         memory.operationSucceeded();
         memory.operationStarted(StandbyActions.CLONING, false);
@@ -123,16 +123,16 @@ class LoopMemoryTest {
     }
 
     @Test
-    void what_has_failed_and_is_no_longer_needed_is_forgotten_while_the_server_is_sound() {
+    void an_old_failure_is_forgotten_while_the_server_is_healthy() {
         pass(Duration.ofMinutes(9));
-        memory.sawServer(seen(ServerProcess.PRIMARY), true);
+        memory.recordObservation(seen(ServerProcess.PRIMARY), true);
         assertThat(memory.failure()).contains(FAILURE);
 
         pass(Duration.ofMinutes(2));
-        memory.sawServer(seen(ServerProcess.DOWN), true);
+        memory.recordObservation(seen(ServerProcess.DOWN), true);
         assertThat(memory.failure()).contains(FAILURE);
 
-        memory.sawServer(seen(ServerProcess.PRIMARY), true);
+        memory.recordObservation(seen(ServerProcess.PRIMARY), true);
         assertThat(memory.failure()).isEmpty();
     }
 }

@@ -13,7 +13,7 @@ import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.common.OperationCode;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.log.InMemoryLogs;
@@ -36,7 +36,7 @@ final class LoopNode {
     private final VirtualTime time;
     private final SafetyCheck check;
     private final FakeBoard board;
-    private final FoundCluster founding;
+    private final FoundCluster bootstrap;
     private final FakePostgresServer server;
     private final FakeGuard guard;
     private volatile Duration stopTime = Duration.ofMillis(30);
@@ -47,7 +47,7 @@ final class LoopNode {
     private final List<String> exits = new CopyOnWriteArrayList<>();
     private final List<Note> notes = new CopyOnWriteArrayList<>();
     private volatile Optional<Agent> agent = Optional.empty();
-    private volatile boolean isEnding;
+    private volatile boolean isKilling;
     private CrashPolicy crashPolicy = CrashPolicy.DEFAULT;
     private int agents;
 
@@ -58,14 +58,14 @@ final class LoopNode {
             VirtualTime time,
             SafetyCheck check,
             FakeBoard board,
-            FoundCluster founding) {
+            FoundCluster bootstrap) {
         this.id = id;
         this.logs = logs;
         this.world = world;
         this.time = time;
         this.check = check;
         this.board = board;
-        this.founding = founding;
+        this.bootstrap = bootstrap;
         this.server = world.add(id);
         this.boundaries = new PortBoundaries(server.freeze());
         this.guard = new FakeGuard(world, server, time, deadline -> check.armed(id, deadline));
@@ -89,13 +89,13 @@ final class LoopNode {
     void startAgent() {
         WatchedLog log = new WatchedLog(id, logs, world, time, check, server.freeze());
         LeaseClock clock = new LeaseClock(time);
-        DeadlineFence fence = DeadlineFence.start(clock, time, this::endAtDeadline);
+        DeadlineFence fence = DeadlineFence.start(clock, time, this::killAtDeadline);
         AgentLoop loop = new AgentLoop(new NodeParts(
                 id,
                 false,
                 id + "-" + ++agents,
                 "test",
-                founding,
+                bootstrap,
                 log,
                 boundaries.around(Proposals.class, log.routed()),
                 boundaries.around(PostgresServer.class, server),
@@ -114,11 +114,11 @@ final class LoopNode {
         loop.start();
     }
 
-    private boolean endAtDeadline() {
-        isEnding = true;
-        boolean isEnded = server.endAtOnce(END);
-        isEnding = false;
-        return isEnded;
+    private boolean killAtDeadline() {
+        isKilling = true;
+        boolean isKilled = server.kill(END);
+        isKilling = false;
+        return isKilled;
     }
 
     /** Stops the agent: first its loop, then its Raft log. The server and the guard keep running. */
@@ -132,7 +132,7 @@ final class LoopNode {
 
     /** Asks the agent to exit as a termination signal does, so that it extends the lease before it stops. */
     CompletableFuture<Void> leave() {
-        return agent.orElseThrow().loop().leave();
+        return agent.orElseThrow().loop().extendLeaseForRestart();
     }
 
     /** Starts a new agent process, whose Raft log has forgotten what it had applied. */
@@ -143,7 +143,7 @@ final class LoopNode {
 
     /** Sends an operator's request to this node's agent. */
     CompletableFuture<ActionResult<List<PendingRestart>>> order(ServerRequest order) {
-        return agent.orElseThrow().loop().order(order);
+        return agent.orElseThrow().loop().submit(order);
     }
 
     /** Requests a restart that runs an action while the server is down. */
@@ -162,8 +162,8 @@ final class LoopNode {
     }
 
     /** Kills the server and keeps the agent running, as for a full volume. */
-    void endServer() {
-        boolean unused = agent.orElseThrow().loop().endServer();
+    void killServer() {
+        boolean unused = agent.orElseThrow().loop().killServer();
     }
 
     void close() {
@@ -199,7 +199,7 @@ final class LoopNode {
     }
 
     /** Sets the time that the guard needs to kill the server, as a measurement would report it. */
-    void tried(Duration guardStopTime) {
+    void setGuardStopTime(Duration guardStopTime) {
         stopTime = guardStopTime;
     }
 
@@ -251,7 +251,7 @@ final class LoopNode {
     }
 
     /** Returns true if nothing will happen on this node until time advances or a gate is opened. */
-    boolean isCalm() {
+    boolean isIdle() {
         Optional<Agent> running = agent;
         if (running.isEmpty() || server.freeze().isOn()) {
             return true;
@@ -265,7 +265,7 @@ final class LoopNode {
         boolean isOverdue = running.get().clock().deadline().isPresent()
                 && !running.get().clock().isSafe()
                 && server.isWritable();
-        return !isOverdue && !isEnding && (hang.isOn() || ((waits || !isBusy) && (isHeld || !server.isLookDue())));
+        return !isOverdue && !isKilling && (hang.isOn() || ((waits || !isBusy) && (isHeld || !server.isObservationDue())));
     }
 
     @Override
@@ -278,7 +278,7 @@ final class LoopNode {
                         + status.problems())
                 .orElse("nothing");
         String own = agent.map(running ->
-                        running + (server.freeze().isOn() ? ", frozen" : "") + (isCalm() ? "" : ", not idle"))
+                        running + (server.freeze().isOn() ? ", frozen" : "") + (isIdle() ? "" : ", not idle"))
                 .orElse("no agent");
         return server + "\n    " + guard + "; " + own + "; turns " + turns() + "; says " + said
                 + (exits.isEmpty() ? "" : "; exits: " + exits);

@@ -3,7 +3,7 @@ package io.quorate.agent.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.CrashPolicy;
-import io.quorate.agent.observation.CutPosition;
+import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.Observations;
 import io.quorate.agent.observation.Replication;
 import io.quorate.agent.observation.ServerObservation;
@@ -29,15 +29,15 @@ class PollingRateTest {
     private final PollingRate pollingRate = new PollingRate(ClusterStates.NODE_A, nanos::get);
 
     @Test
-    void a_primary_that_serves_is_looked_at_in_calm() {
+    void a_serving_primary_is_polled_at_the_normal_rate() {
         assertThat(isDue(HEALTHY, ServerProcess.PRIMARY, true)).isFalse();
-        assertThat(pollingRate.isDue(HEALTHY, Optional.empty(), memory.view())).isFalse();
+        assertThat(pollingRate.needsFastPolling(HEALTHY, Optional.empty(), memory.view())).isFalse();
     }
 
     @Test
-    void clients_that_wait_for_standbys_are_worth_many_looks_for_some_seconds_and_no_longer() {
+    void polls_fast_for_a_few_seconds_while_clients_wait_for_standbys() {
         assertThat(isDue(HEALTHY, ServerProcess.PRIMARY, false)).isTrue();
-        pass(PollingRate.LONGEST_FOR_ADMISSION.minus(MOMENT));
+        pass(PollingRate.MAX_FOR_ADMISSION.minus(MOMENT));
         assertThat(isDue(HEALTHY, ServerProcess.PRIMARY, false)).isTrue();
         pass(MOMENT);
         assertThat(isDue(HEALTHY, ServerProcess.PRIMARY, false)).isFalse();
@@ -46,22 +46,22 @@ class PollingRateTest {
     }
 
     @Test
-    void the_wait_begins_anew_when_clients_were_in_and_when_the_server_was_down() {
+    void the_fast_period_restarts_after_clients_were_accepted_or_the_server_was_down() {
         isDue(HEALTHY, ServerProcess.PRIMARY, false);
-        pass(PollingRate.LONGEST_FOR_ADMISSION);
+        pass(PollingRate.MAX_FOR_ADMISSION);
         isDue(HEALTHY, ServerProcess.PRIMARY, true);
         assertThat(isDue(HEALTHY, ServerProcess.PRIMARY, false)).isTrue();
-        pass(PollingRate.LONGEST_FOR_ADMISSION);
+        pass(PollingRate.MAX_FOR_ADMISSION);
         assertThat(isDue(HEALTHY, ServerProcess.DOWN, false)).isFalse();
 
         assertThat(isDue(HEALTHY, ServerProcess.PRIMARY, false)).isTrue();
     }
 
     @Test
-    void a_standby_whose_readers_wait_is_looked_at_in_calm() {
+    void a_standby_whose_readers_wait_is_polled_at_the_normal_rate() {
         PollingRate ofStandby = new PollingRate(ClusterStates.NODE_B, nanos::get);
 
-        assertThat(ofStandby.isDue(
+        assertThat(ofStandby.needsFastPolling(
                         HEALTHY,
                         Optional.of(Observations.server(ServerProcess.IN_RECOVERY, Replication.NONE, false)),
                         memory.view()))
@@ -69,12 +69,12 @@ class PollingRateTest {
     }
 
     @Test
-    void a_vacancy_is_worth_many_looks_until_the_promise_is_given_unless_the_server_is_down() {
+    void polls_fast_without_a_lease_holder_until_the_promise_is_given_unless_the_server_is_down() {
         ClusterState vacant = ClusterStates.expired();
 
         assertThat(isDue(vacant, ServerProcess.IN_RECOVERY, true)).isTrue();
         assertThat(isDue(vacant, ServerProcess.DOWN, false)).isFalse();
-        memory.cutAt(new CutPosition(
+        memory.recordReceiverStop(new ElectionPromise(
                 ClusterStates.EPOCH,
                 new WalPosition(new Timeline(1), new Lsn(1)),
                 ClusterStates.incarnation(ClusterStates.NODE_A)));
@@ -82,28 +82,28 @@ class PollingRateTest {
     }
 
     @Test
-    void a_switchover_is_worth_many_looks_at_its_target_alone() {
+    void only_the_target_of_a_switchover_polls_fast() {
         ClusterState switching = ClusterStates.switchingOver(Switchover.Kind.SWITCHOVER);
         PollingRate ofTarget =
                 new PollingRate(switching.switchover().orElseThrow().to(), nanos::get);
         ServerObservation standby = Observations.server(ServerProcess.IN_RECOVERY, Replication.NONE, true);
 
-        assertThat(ofTarget.isDue(switching, Optional.of(standby), memory.view()))
+        assertThat(ofTarget.needsFastPolling(switching, Optional.of(standby), memory.view()))
                 .isTrue();
         assertThat(isDue(switching, ServerProcess.PRIMARY, true)).isFalse();
     }
 
     @Test
-    void a_node_that_cannot_promise_is_looked_at_in_calm_again() {
+    void a_node_that_cannot_promise_returns_to_the_normal_rate() {
         isDue(ClusterStates.expired(), ServerProcess.REFUSING, false);
-        pass(PollingRate.LONGEST_FOR_PROMISE);
+        pass(PollingRate.MAX_FOR_PROMISE);
 
         assertThat(isDue(ClusterStates.expired(), ServerProcess.REFUSING, false))
                 .isFalse();
     }
 
     @Test
-    void an_operation_needs_no_looks_beside_it() {
+    void does_not_poll_fast_during_an_operation() {
         memory.operationStarted(OperationCode.STOP_WAL_RECEIVER.named("cutting the receiver"), false);
 
         assertThat(isDue(ClusterStates.expired(), ServerProcess.IN_RECOVERY, true))
@@ -111,7 +111,7 @@ class PollingRateTest {
     }
 
     private boolean isDue(ClusterState state, ServerProcess process, boolean admitsClients) {
-        return pollingRate.isDue(
+        return pollingRate.needsFastPolling(
                 state, Optional.of(Observations.server(process, Replication.NONE, admitsClients)), memory.view());
     }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PortBoundaries {
     /** The names of the calls that change nothing. */
-    private static final Set<String> LOOKS = Set.of(
+    private static final Set<String> READ_ONLY_CALLS = Set.of(
             "observe",
             "problems",
             "unendingSessions",
@@ -91,7 +91,7 @@ final class PortBoundaries {
     }
 
     private @Nullable Object call(Object real, Method method, Object @Nullable [] given) throws Throwable {
-        boolean isLook = LOOKS.contains(method.getName());
+        boolean isReadOnly = READ_ONLY_CALLS.contains(method.getName());
         Object[] arguments = given == null ? new Object[0] : given.clone();
         String step = name(method, arguments);
         for (int i = 0; i < arguments.length; i++) {
@@ -100,7 +100,7 @@ final class PortBoundaries {
             }
         }
         freeze.hold();
-        if (!isLook) {
+        if (!isReadOnly) {
             pass("before " + step);
         }
         try {
@@ -108,7 +108,7 @@ final class PortBoundaries {
         } catch (InvocationTargetException thrown) {
             throw thrown.getCause() == null ? thrown : thrown.getCause();
         } finally {
-            if (!isLook) {
+            if (!isReadOnly) {
                 pass("after " + step);
             }
             freeze.hold();

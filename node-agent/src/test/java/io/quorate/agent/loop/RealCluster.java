@@ -37,7 +37,7 @@ final class RealCluster implements AutoCloseable {
 
     private final TestServers servers;
     private final InMemoryLogs logs;
-    private final Map<NodeId, SeenAt> said = new ConcurrentHashMap<>();
+    private final Map<NodeId, SeenAt> statuses = new ConcurrentHashMap<>();
     private final List<RealNode> nodes;
     private final AgentLoop witness;
 
@@ -46,15 +46,15 @@ final class RealCluster implements AutoCloseable {
         NodeId a = servers.node(0).settings().node();
         NodeId b = servers.node(1).settings().node();
         logs = new InMemoryLogs(List.of(a, b, WITNESS));
-        FoundCluster founding = new FoundCluster(
+        FoundCluster bootstrap = new FoundCluster(
                 "test",
                 List.of(
                         member(a, MemberKind.DATA, servers.node(0).settings().port()),
                         member(b, MemberKind.DATA, servers.node(1).settings().port()),
                         member(WITNESS, MemberKind.WITNESS, 0)),
                 ClusterSettings.DEFAULT);
-        nodes = List.of(node(0, founding), node(1, founding));
-        witness = witness(founding);
+        nodes = List.of(node(0, bootstrap), node(1, bootstrap));
+        witness = witness(bootstrap);
     }
 
     /** Creates a cluster with one primary and one synchronous standby. */
@@ -64,7 +64,7 @@ final class RealCluster implements AutoCloseable {
             cluster.logs.elect(WITNESS);
             cluster.witness.start();
             cluster.nodes.forEach(RealNode::start);
-            cluster.awaitWhole();
+            cluster.awaitHealthy();
             return cluster;
         } catch (RuntimeException | Error failed) {
             cluster.close();
@@ -77,13 +77,13 @@ final class RealCluster implements AutoCloseable {
         return new Member(id, kind, "127.0.0.1:1", "127.0.0.1:2", postgres, Member.DEFAULT_PRIORITY, 1);
     }
 
-    private RealNode node(int index, FoundCluster founding) {
+    private RealNode node(int index, FoundCluster bootstrap) {
         NodeId id = servers.node(index).settings().node();
-        return new RealNode(servers.node(index), logs.log(id), toLeader(), founding, sinkOf(id));
+        return new RealNode(servers.node(index), logs.log(id), toLeader(), bootstrap, sinkOf(id));
     }
 
     /** Creates the witness. It has no server, so it gets fakes that are never started. */
-    private AgentLoop witness(FoundCluster founding) {
+    private AgentLoop witness(FoundCluster bootstrap) {
         FakeServers nothing = new FakeServers();
         FakePostgresServer none = nothing.add(WITNESS);
         ProcUptimeClock time = new ProcUptimeClock();
@@ -92,14 +92,14 @@ final class RealCluster implements AutoCloseable {
                 true,
                 WITNESS.name(),
                 "test",
-                founding,
+                bootstrap,
                 logs.log(WITNESS),
                 toLeader(),
                 none,
                 none.processes(),
                 new LeaseClock(time),
                 new FakeGuard(nothing, none, time, deadline -> {}),
-                new LeaseMargin(() -> GuardStopTime.untried(Duration.ZERO)),
+                new LeaseMargin(() -> GuardStopTime.unmeasured(Duration.ZERO)),
                 CrashPolicy.DEFAULT,
                 Optional::empty,
                 sinkOf(WITNESS),
@@ -117,13 +117,13 @@ final class RealCluster implements AutoCloseable {
         return new StatusSink() {
             @Override
             public void publish(NodeStatus status, boolean atOnce) {
-                said.put(self, new SeenAt(status, System.nanoTime()));
+                statuses.put(self, new SeenAt(status, System.nanoTime()));
             }
 
             @Override
             public Map<NodeId, SeenStatus> others() {
                 Map<NodeId, SeenStatus> others = new HashMap<>();
-                said.forEach((node, seen) -> others.put(node, seen.now()));
+                statuses.forEach((node, seen) -> others.put(node, seen.now()));
                 others.remove(self);
                 return others;
             }
@@ -169,7 +169,7 @@ final class RealCluster implements AutoCloseable {
     }
 
     /** Waits until one node holds the lease and accepts connections, and the other is its synchronous standby. */
-    void awaitWhole() {
+    void awaitHealthy() {
         await(
                 "one node serves, and the other is its synchronous standby",
                 () -> isRecorded(1)

@@ -34,7 +34,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
  */
 final class RealNode implements AutoCloseable {
     private static final Path SCRIPT = Path.of("src/main/guard/guard.sh");
-    private static final Duration END = Duration.ofSeconds(10);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
     private final TestServer server;
     private final Freeze freeze = new Freeze();
@@ -45,7 +45,7 @@ final class RealNode implements AutoCloseable {
     private final AgentLoop loop;
     private final DeadlineFence fence;
 
-    RealNode(TestServer server, ClusterLog log, Proposals proposals, FoundCluster founding, StatusSink statuses) {
+    RealNode(TestServer server, ClusterLog log, Proposals proposals, FoundCluster bootstrap, StatusSink statuses) {
         this.server = server;
         this.lease = server.settings().state().resolveSibling("lease");
         ProcUptimeClock time = new ProcUptimeClock();
@@ -53,7 +53,7 @@ final class RealNode implements AutoCloseable {
         LeaseClock clock = new LeaseClock(time);
         PostgresServer port = boundaries.around(PostgresServer.class, server.server());
         // The deadline thread is frozen together with the others.
-        fence = DeadlineFence.start(clock, new ProcUptimeClock(), () -> port.endAtOnce(END));
+        fence = DeadlineFence.start(clock, new ProcUptimeClock(), () -> port.kill(KILL_TIMEOUT));
         GuardStopTime stopTime =
                 new GuardStopTime(LeaseArithmetic.GUARD_STOP_TIME, List.of(Duration.ofMillis(100)), Optional.empty());
         loop = new AgentLoop(new NodeParts(
@@ -61,7 +61,7 @@ final class RealNode implements AutoCloseable {
                 false,
                 id().name(),
                 "test",
-                founding,
+                bootstrap,
                 log,
                 boundaries.around(Proposals.class, proposals),
                 port,
@@ -107,7 +107,7 @@ final class RealNode implements AutoCloseable {
     boolean isFenced() {
         boolean isReadOnly =
                 server.processes().all().isEmpty() || server.server().observe().process() == ServerProcess.IN_RECOVERY;
-        return isReadOnly && new StandingFence(server.settings().data()).stands();
+        return isReadOnly && new StandingFence(server.settings().data()).isRaised();
     }
 
     boolean isStreaming() {
@@ -121,7 +121,7 @@ final class RealNode implements AutoCloseable {
 
     /** Kills every process of the PostgreSQL server. */
     void kill() {
-        server.processes().endAll(END);
+        server.processes().killAll(KILL_TIMEOUT);
     }
 
     @Override
@@ -130,7 +130,7 @@ final class RealNode implements AutoCloseable {
         loop.close();
         fence.close();
         kill();
-        GuardProcesses.end(lease);
+        GuardProcesses.killAll(lease);
     }
 
     @Override

@@ -38,7 +38,7 @@ public class RenewalsTest {
 
     private final FakeBootClock boot = new FakeBootClock();
     private final LeaseClock clock = new LeaseClock(boot);
-    private GuardStopTime stopTime = GuardStopTime.untried(LeaseArithmetic.GUARD_STOP_TIME);
+    private GuardStopTime stopTime = GuardStopTime.unmeasured(LeaseArithmetic.GUARD_STOP_TIME);
     private final LeaseMargin margin = new LeaseMargin(() -> stopTime);
     private final RecordingGuard guard = new RecordingGuard();
     private final List<CompletableFuture<ProposalOutcome>> sent = new ArrayList<>();
@@ -57,17 +57,17 @@ public class RenewalsTest {
             () -> boot.now().toNanos());
 
     @Test
-    void a_release_waits_for_the_answer_to_a_renewal_on_its_way_but_not_for_long() {
+    void release_waits_briefly_for_a_renewal_in_flight() {
         AppliedState applied = new AppliedState(1, ClusterStates.healthy());
         renewals.send(LEASE, SETTINGS, Optional.empty());
-        assertThat(renewals.areCountedIn(applied)).isFalse();
+        assertThat(renewals.areAllAppliedIn(applied)).isFalse();
 
         boot.advance(Duration.ofMillis(200));
-        assertThat(renewals.areCountedIn(applied)).isTrue();
+        assertThat(renewals.areAllAppliedIn(applied)).isTrue();
 
         renewals.send(LEASE, SETTINGS, Optional.empty());
         sent.get(1).complete(new ProposalOutcome.Applied(1));
-        assertThat(renewals.areCountedIn(applied)).isTrue();
+        assertThat(renewals.areAllAppliedIn(applied)).isTrue();
     }
 
     @Test
@@ -168,8 +168,8 @@ public class RenewalsTest {
     }
 
     @Test
-    void a_node_whose_guard_is_slow_keeps_more_of_its_lease_than_what_is_recorded() {
-        stopTime = triedWith(Duration.ofMillis(700));
+    void node_with_a_slow_guard_uses_a_larger_margin_than_the_recorded_one() {
+        stopTime = measuredAs(Duration.ofMillis(700));
         Duration slow = SETTINGS.leaseDuration().minusMillis(2 * 700 + 12);
         Duration first = boot.now().plus(slow);
 
@@ -185,7 +185,7 @@ public class RenewalsTest {
     }
 
     @Test
-    void what_a_renewal_took_is_told_once_it_is_applied() {
+    void round_trip_time_is_reported_once_a_renewal_is_applied() {
         clock.startEpoch(LEASE.epoch());
         for (int millis : new int[] {40, 70, 10}) {
             renewals.send(LEASE, SETTINGS, Optional.empty());
@@ -201,32 +201,32 @@ public class RenewalsTest {
     }
 
     @Test
-    void a_state_from_before_a_renewal_that_is_known_to_be_applied_does_not_count_it() {
+    void state_older_than_an_applied_renewal_does_not_include_it() {
         clock.startEpoch(LEASE.epoch());
         renewals.send(LEASE, SETTINGS, Optional.empty());
         sent.get(0).complete(new ProposalOutcome.Applied(12));
 
-        assertThat(renewals.areCountedIn(appliedUpTo(11))).isFalse();
-        assertThat(renewals.areCountedIn(appliedUpTo(12))).isTrue();
+        assertThat(renewals.areAllAppliedIn(appliedUpTo(11))).isFalse();
+        assertThat(renewals.areAllAppliedIn(appliedUpTo(12))).isTrue();
     }
 
     @Test
-    void a_state_from_before_a_release_was_refused_does_not_count_the_renewal_that_it_was_refused_for() {
+    void state_older_than_a_refused_release_does_not_include_the_conflicting_renewal() {
         clock.startEpoch(LEASE.epoch());
         renewals.releasing();
 
         renewals.notReleased(new ProposalOutcome.Rejected(12, RENEWED));
 
         assertThat(renewals.isReleasing(SETTINGS)).isFalse();
-        assertThat(renewals.areCountedIn(appliedUpTo(11))).isFalse();
-        assertThat(renewals.areCountedIn(appliedUpTo(12))).isTrue();
+        assertThat(renewals.areAllAppliedIn(appliedUpTo(11))).isFalse();
+        assertThat(renewals.areAllAppliedIn(appliedUpTo(12))).isTrue();
     }
 
     @Test
-    void the_last_renewal_before_a_restart_counts_for_longer_and_no_other_one_follows() {
-        holdUsualLease();
+    void last_renewal_before_a_restart_is_extended_and_no_other_follows() {
+        holdNormalLease();
         CompletableFuture<Void> kept = new CompletableFuture<>();
-        renewals.leave(held(SETTINGS.leaseDuration()), true, kept);
+        renewals.extendForRestart(held(SETTINGS.leaseDuration()), true, kept);
         assertThat(renewals.view(SETTINGS)).isEqualTo(RenewalView.DUE);
         Duration later = boot.now().plusSeconds(30).minus(SETTINGS.leaseMargin());
 
@@ -242,11 +242,11 @@ public class RenewalsTest {
     }
 
     @Test
-    void a_late_answer_to_a_usual_renewal_does_not_pass_for_the_long_one() {
+    void late_response_to_a_normal_renewal_is_not_mistaken_for_the_extended_one() {
         adopt(boot.now().plusSeconds(4));
         renewals.send(LEASE, SETTINGS, Optional.empty());
         CompletableFuture<Void> kept = new CompletableFuture<>();
-        renewals.leave(held(SETTINGS.leaseDuration()), true, kept);
+        renewals.extendForRestart(held(SETTINGS.leaseDuration()), true, kept);
 
         sent.get(0).complete(new ProposalOutcome.Applied(12));
 
@@ -255,10 +255,10 @@ public class RenewalsTest {
 
     /** Both renewals are applied together after the Raft log stalled, and their responses arrive on two threads. */
     @Test
-    void a_late_answer_to_a_usual_renewal_takes_nothing_from_the_long_deadline() {
+    void late_response_to_a_normal_renewal_does_not_shorten_the_extended_deadline() {
         adopt(boot.now().plusSeconds(4));
         renewals.send(held(SETTINGS.leaseDuration()), Optional.empty());
-        renewals.leave(held(SETTINGS.leaseDuration()), true, new CompletableFuture<>());
+        renewals.extendForRestart(held(SETTINGS.leaseDuration()), true, new CompletableFuture<>());
         Duration later = boot.now().plusSeconds(30).minus(SETTINGS.leaseMargin());
         renewals.send(held(SETTINGS.leaseDuration()), Optional.empty());
 
@@ -293,7 +293,7 @@ public class RenewalsTest {
     }
 
     @Test
-    void a_renewal_for_a_duration_that_another_one_has_overtaken_leaves_the_lease() {
+    void overtaken_renewal_with_a_custom_duration_keeps_the_lease() {
         adopt(boot.now().plusSeconds(25));
         renewals.send(held(Duration.ofSeconds(30)), Optional.empty());
 
@@ -321,12 +321,12 @@ public class RenewalsTest {
     @Test
     void an_extended_renewal_that_was_sent_before_a_restart_does_not_count_as_the_last_one() {
         stopTime = stopTime.withServer(Duration.ofSeconds(40));
-        holdUsualLease();
+        holdNormalLease();
         ClusterState state = held(SETTINGS.leaseDuration());
         CompletableFuture<Void> kept = new CompletableFuture<>();
         renewals.send(state, Optional.empty());
 
-        renewals.leave(state, true, kept);
+        renewals.extendForRestart(state, true, kept);
         sent.get(1).complete(new ProposalOutcome.Applied(13));
         assertThat(kept).isNotDone();
 
@@ -336,7 +336,7 @@ public class RenewalsTest {
         assertThat(((RenewLeaseFor) commands.get(2)).duration()).isEqualTo(Duration.ofSeconds(70));
     }
 
-    private void holdUsualLease() {
+    private void holdNormalLease() {
         clock.startEpoch(LEASE.epoch());
         renewals.send(LEASE, SETTINGS, Optional.empty());
         sent.get(0).complete(new ProposalOutcome.Applied(12));
@@ -360,7 +360,7 @@ public class RenewalsTest {
         return new AppliedState(index, ClusterState.EMPTY);
     }
 
-    private static GuardStopTime triedWith(Duration run) {
+    private static GuardStopTime measuredAs(Duration run) {
         return new GuardStopTime(LeaseArithmetic.GUARD_STOP_TIME, List.of(run), Optional.empty());
     }
 
@@ -383,7 +383,7 @@ public class RenewalsTest {
         }
 
         @Override
-        public GuardView complete() {
+        public GuardView restartMissing() {
             return view();
         }
 

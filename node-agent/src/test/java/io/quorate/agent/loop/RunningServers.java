@@ -39,9 +39,9 @@ final class RunningServers {
         this.cluster = cluster;
     }
 
-    void makePrimary(LoopNode node, FoundCluster founding) {
+    void makePrimary(LoopNode node, FoundCluster bootstrap) {
         FakePostgresServer server = node.server();
-        apply(node, founding);
+        apply(node, bootstrap);
         apply(node, new GrantLease(node.id(), EPOCH, new Evidence.FirstPrimary(), "a test"));
         apply(node, new RenewLease(node.id(), EPOCH, Optional.empty(), Optional.empty()));
         node.guard().ensureRunning(true);
@@ -60,16 +60,16 @@ final class RunningServers {
 
     /** Establishes the primary's epoch with one acknowledgement from these standbys, and makes it accept clients. */
     void establish(LoopNode primary, LoopNode... standbys) {
-        Map<NodeId, Incarnation> lives = new TreeMap<>();
+        Map<NodeId, Incarnation> incarnations = new TreeMap<>();
         for (LoopNode standby : standbys) {
-            lives.put(standby.id(), life(standby));
+            incarnations.put(standby.id(), incarnationOf(standby));
         }
-        done(primary.server().applySync(EPOCH, new SyncSet(lives.keySet(), 1), LIMIT));
-        apply(primary, new EstablishEpoch(primary.id(), EPOCH, life(primary), lives, 1));
+        done(primary.server().applySync(EPOCH, new SyncSet(incarnations.keySet(), 1), LIMIT));
+        apply(primary, new EstablishEpoch(primary.id(), EPOCH, incarnationOf(primary), incarnations, 1));
         done(primary.server().admitClients(LIMIT));
     }
 
-    private static Incarnation life(LoopNode node) {
+    private static Incarnation incarnationOf(LoopNode node) {
         return node.server().observe().incarnation().orElseThrow();
     }
 

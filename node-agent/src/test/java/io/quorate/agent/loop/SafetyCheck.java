@@ -106,7 +106,7 @@ final class SafetyCheck implements ServerEvents {
                 earn(attempt);
             }
         }
-        look();
+        check();
     }
 
     private void earn(Attempt attempt) {
@@ -127,7 +127,7 @@ final class SafetyCheck implements ServerEvents {
     /**
      * Checks after any change that a writable server belongs to the lease holder, and has a guard that will kill it.
      */
-    void look() {
+    void check() {
         synchronized (world) {
             List<FakePostgresServer> writable =
                     world.all().stream().filter(FakePostgresServer::isWritable).toList();
@@ -181,7 +181,7 @@ final class SafetyCheck implements ServerEvents {
 
     @Override
     public void becameWritable(NodeId node) {
-        look();
+        check();
     }
 
     @Override
@@ -236,10 +236,10 @@ final class SafetyCheck implements ServerEvents {
     private boolean isGuarded(NodeId node) {
         FakeGuard guard = guards.get(node);
         boolean isArmed = guard != null
-                && guard.endsBy()
+                && guard.killsBy()
                         .filter(until -> time.now().compareTo(until) <= 0)
                         .isPresent();
-        return isArmed || (guard != null && (guard.isDeathFresh() || (guard.isPaused() && isResuming())));
+        return isArmed || (guard != null && (guard.wasJustKilled() || (guard.isPaused() && isResuming())));
     }
 
     private Tenure tenure(NodeId node) {

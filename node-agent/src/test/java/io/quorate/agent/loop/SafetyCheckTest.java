@@ -46,7 +46,7 @@ class SafetyCheckTest {
     }
 
     @Test
-    void a_promotion_before_a_renewal_is_found() {
+    void detects_a_promotion_before_a_renewal() {
         promote(a);
 
         assertThat(check.violations()).anyMatch(found -> found.contains("without a lease that it has earned"));
@@ -54,7 +54,7 @@ class SafetyCheckTest {
     }
 
     @Test
-    void a_promotion_after_the_deadline_is_found() {
+    void detects_a_promotion_after_the_deadline() {
         renew();
         guard.arm(time.now().plus(LoopCluster.USABLE));
         time.advance(LoopCluster.USABLE, () -> {});
@@ -65,7 +65,7 @@ class SafetyCheckTest {
     }
 
     @Test
-    void a_second_server_that_accepts_writes_is_found() {
+    void detects_a_second_writable_server() {
         renew();
         guard.arm(time.now().plus(LoopCluster.USABLE));
         promote(a);
@@ -77,7 +77,7 @@ class SafetyCheckTest {
     }
 
     @Test
-    void a_guard_that_is_armed_for_longer_than_was_earned_is_found() {
+    void detects_a_guard_armed_beyond_the_renewed_deadline() {
         renew();
         time.advance(Duration.ofSeconds(1), () -> {});
 
@@ -95,7 +95,7 @@ class SafetyCheckTest {
         server.initialise(LIMIT);
         server.startFenced(LIMIT);
         ActionResult<Promoted> promoted =
-                server.promote(new Timeline(3), ClusterStates.EPOCH, SyncSet.NOBODY, () -> true, LIMIT);
+                server.promote(new Timeline(3), ClusterStates.EPOCH, SyncSet.ASYNCHRONOUS, () -> true, LIMIT);
         assertThat(promoted).isInstanceOf(ActionResult.Done.class);
     }
 }

@@ -9,7 +9,7 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.common.OperationCode;
 import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
@@ -26,64 +26,64 @@ class ServerRequestsTest {
     private final LoopMemory memory = new LoopMemory(nanoTime::get, CrashPolicy.DEFAULT);
     private final ServerRequests coordinator = new ServerRequests(memory, nanoTime::get);
 
-    private CompletableFuture<ActionResult<List<PendingRestart>>> asked(ServerRequest order) {
+    private CompletableFuture<ActionResult<List<PendingRestart>>> requested(ServerRequest order) {
         CompletableFuture<ActionResult<List<PendingRestart>>> answer = new CompletableFuture<>();
-        coordinator.look(SEEN, new Epoch(7));
-        coordinator.ask(order, answer);
-        coordinator.look(SEEN, new Epoch(7));
-        assertThat(memory.view().order()).isEqualTo(order);
+        coordinator.update(SEEN, new Epoch(7));
+        coordinator.submit(order, answer);
+        coordinator.update(SEEN, new Epoch(7));
+        assertThat(memory.view().request()).isEqualTo(order);
         return answer;
     }
 
     @Test
-    void data_that_another_primary_may_need_is_not_given_up_by_an_order_from_before() {
-        var answer = asked(ServerRequest.REINIT);
+    void reinit_request_is_dropped_when_the_primary_changes() {
+        var answer = requested(ServerRequest.REINIT);
 
-        coordinator.look(SEEN, new Epoch(8));
+        coordinator.update(SEEN, new Epoch(8));
 
         assertThat(answer)
                 .isCompletedWithValue(ActionResult.failed("another primary was chosen before it has come to it"));
-        assertThat(memory.view().order()).isEqualTo(ServerRequest.NONE);
+        assertThat(memory.view().request()).isEqualTo(ServerRequest.NONE);
     }
 
     @Test
-    void a_reload_is_as_good_under_any_primary() {
-        var answer = asked(ServerRequest.RELOAD);
+    void reload_request_survives_a_change_of_primary() {
+        var answer = requested(ServerRequest.RELOAD);
 
-        coordinator.look(SEEN, new Epoch(8));
+        coordinator.update(SEEN, new Epoch(8));
 
         assertThat(answer).isNotDone();
     }
 
     @Test
-    void a_server_that_comes_up_and_does_not_stream_is_told_after_a_minute_and_the_next_order_is_taken() {
-        var answer = asked(ServerRequest.RESTART);
-        coordinator.begun();
+    void restart_fails_after_a_minute_without_streaming_and_the_next_request_is_accepted() {
+        var answer = requested(ServerRequest.RESTART);
+        coordinator.markStarted();
         coordinator.stopped(ActionResult.done());
-        coordinator.look(SEEN, new Epoch(7));
+        coordinator.update(SEEN, new Epoch(7));
         nanoTime.addAndGet(Duration.ofSeconds(59).toNanos());
-        coordinator.look(SEEN, new Epoch(7));
+        coordinator.update(SEEN, new Epoch(7));
         assertThat(answer).isNotDone();
 
         nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
-        coordinator.look(SEEN, new Epoch(7));
+        coordinator.update(SEEN, new Epoch(7));
 
         assertThat(answer)
                 .isCompletedWithValue(ActionResult.failed("it was started again, and does not stream after 60 s"));
-        assertThat(asked(ServerRequest.RESTART)).isNotDone();
+        assertThat(requested(ServerRequest.RESTART)).isNotDone();
     }
 
     @Test
     void a_long_start_is_no_reason_to_give_up() {
-        var answer = asked(ServerRequest.RESTART);
-        coordinator.begun();
+        var answer = requested(ServerRequest.RESTART);
+        coordinator.markStarted();
         coordinator.stopped(ActionResult.done());
         memory.operationStarted(OperationCode.START.named("starting"), false);
         ServerObservation down = Observations.server(ServerProcess.DOWN, Replication.NONE, true);
-        coordinator.look(down, new Epoch(7));
+        coordinator.update(down, new Epoch(7));
 
         nanoTime.addAndGet(Duration.ofMinutes(5).toNanos());
-        coordinator.look(down, new Epoch(7));
+        coordinator.update(down, new Epoch(7));
 
         assertThat(answer).isNotDone();
     }

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 public class SlowRestartTest {
     private static final ClusterSettings SETTINGS = ClusterSettings.DEFAULT;
     private static final Duration TICK = Duration.ofMillis(100);
-    private static final Duration AWAY = Duration.ofSeconds(30);
+    private static final Duration EXTENDED_LEASE = Duration.ofSeconds(30);
 
     private record Sent(Duration due, ClusterCommand command, CompletableFuture<ProposalOutcome> answer) {}
 
@@ -54,13 +54,13 @@ public class SlowRestartTest {
             },
             clock,
             guard,
-            new LeaseMargin(() -> GuardStopTime.untried(LeaseArithmetic.GUARD_STOP_TIME)),
+            new LeaseMargin(() -> GuardStopTime.unmeasured(LeaseArithmetic.GUARD_STOP_TIME)),
             Runnable::run,
             () -> boot.now().toNanos());
 
     @ParameterizedTest
     @ValueSource(ints = {500, 1500, 2500, 3500})
-    void a_holder_keeps_its_lease_by_usual_renewals(int millis) {
+    void holder_keeps_its_lease_with_normal_renewals(int millis) {
         latency = Duration.ofMillis(millis);
         adopt(boot.now().plus(Duration.ofSeconds(4)));
         run(Duration.ofSeconds(20));
@@ -74,7 +74,7 @@ public class SlowRestartTest {
                         ClusterStates.NODE_A,
                         state.lastEpoch(),
                         state.lease().orElseThrow().renewals(),
-                        AWAY,
+                        EXTENDED_LEASE,
                         Optional.empty()))
                 .state();
         adopt(boot.now().plus(Duration.ofSeconds(20)));
@@ -84,13 +84,13 @@ public class SlowRestartTest {
     /** The agent waits for 1s. A renewal may be in flight when it is asked to stop. */
     @ParameterizedTest
     @ValueSource(ints = {100, 400, 600, 800})
-    void a_holder_that_leaves_is_given_the_long_lease(int millis) {
+    void exiting_holder_gets_the_extended_lease(int millis) {
         latency = Duration.ofMillis(millis);
         adopt(boot.now().plus(Duration.ofSeconds(4)));
         run(Duration.ofMillis(5200));
         Duration before = clock.deadline().orElseThrow();
         CompletableFuture<Void> kept = new CompletableFuture<>();
-        renewals.leave(state, true, kept);
+        renewals.extendForRestart(state, true, kept);
 
         run(Duration.ofSeconds(1));
 
@@ -105,12 +105,12 @@ public class SlowRestartTest {
      */
     @ParameterizedTest
     @ValueSource(ints = {1200, 2500})
-    void the_long_lease_comes_before_the_server_has_to_be_ended(int millis) {
+    void extended_lease_arrives_before_the_server_must_be_killed(int millis) {
         latency = Duration.ofMillis(millis);
         adopt(boot.now().plus(Duration.ofSeconds(4)));
         run(Duration.ofMillis(5200));
         CompletableFuture<Void> kept = new CompletableFuture<>();
-        renewals.leave(state, true, kept);
+        renewals.extendForRestart(state, true, kept);
 
         while (!kept.isDone()) {
             run(TICK);
@@ -118,7 +118,7 @@ public class SlowRestartTest {
 
         assertThat(guard.armedUntil())
                 .hasValueSatisfying(
-                        end -> assertThat(end).isGreaterThan(boot.now().plus(AWAY.dividedBy(2))));
+                        end -> assertThat(end).isGreaterThan(boot.now().plus(EXTENDED_LEASE.dividedBy(2))));
     }
 
     private void adopt(Duration deadline) {
@@ -168,7 +168,7 @@ public class SlowRestartTest {
         }
 
         @Override
-        public GuardView complete() {
+        public GuardView restartMissing() {
             return view();
         }
 

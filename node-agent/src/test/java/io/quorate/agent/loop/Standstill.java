@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Stalls an agent at a boundary between two steps until long after its lease has expired, and then resumes it. This is
  * done at every boundary of every plan. {@link SafetyCheck} checks every event, including the acknowledged commits.
  */
-record Standstill(StepPlan plan, Standstill.Of stop) {
+record Standstill(StepPlan plan, Standstill.Scope stop) {
     /** The length of the stall, which exceeds the lease and allows another node to take over. */
     private static final Duration STANDSTILL = LoopCluster.LEASE.plusSeconds(4);
 
@@ -21,7 +21,7 @@ record Standstill(StepPlan plan, Standstill.Of stop) {
     private static final Duration AFTERWARDS = Duration.ofSeconds(1);
 
     /** The part of the agent that is stalled. */
-    enum Of {
+    enum Scope {
         /** The whole process is stalled, and only its guard keeps running. */
         AGENT,
         /** One thread is stalled while the agent is partitioned. Its other threads keep running. */
@@ -44,7 +44,7 @@ record Standstill(StepPlan plan, Standstill.Of stop) {
                 .toList();
         List<Boundary> reached = new ArrayList<>();
         for (Boundary boundary : boundaries) {
-            if (isSafeSoonerOrLaterAt(boundary)) {
+            if (isSafeWithRetriesAt(boundary)) {
                 reached.add(boundary);
             }
         }
@@ -56,7 +56,7 @@ record Standstill(StepPlan plan, Standstill.Of stop) {
     }
 
     /** Retries a boundary, because whether some steps run depends on thread timing. */
-    private boolean isSafeSoonerOrLaterAt(Boundary boundary) {
+    private boolean isSafeWithRetriesAt(Boundary boundary) {
         boolean isReached = false;
         for (int i = 0; i < TRIES && !isReached; i++) {
             isReached = isSafeAt(boundary);
@@ -72,15 +72,15 @@ record Standstill(StepPlan plan, Standstill.Of stop) {
             stage.write();
             LoopNode node = plan.subject(cluster);
             AtomicBoolean isReached = new AtomicBoolean();
-            node.boundaries().stopAt(boundary, () -> stand(node, isReached));
+            node.boundaries().stopAt(boundary, () -> stall(node, isReached));
             plan.begin(stage);
             if (!stage.isWithin(StepPlan.LENGTH, isReached::get)) {
-                stage.mend();
+                stage.heal();
                 return false;
             }
             sleepThroughLease(cluster, node);
             stage.write();
-            stage.mend();
+            stage.heal();
             stage.write();
             cluster.pass(AFTERWARDS);
             return true;
@@ -90,17 +90,17 @@ record Standstill(StepPlan plan, Standstill.Of stop) {
     }
 
     /** Stalls the agent. Runs on the agent thread that has reached the boundary. */
-    private void stand(LoopNode node, AtomicBoolean isReached) {
+    private void stall(LoopNode node, AtomicBoolean isReached) {
         boolean isLoop = Thread.currentThread().getName().equals("agent-loop");
         Freeze one = isLoop ? node.hang() : node.standstill();
-        Freeze freeze = stop == Of.AGENT ? node.server().freeze() : one;
+        Freeze freeze = stop == Scope.AGENT ? node.server().freeze() : one;
         freeze.begin();
         isReached.set(true);
         freeze.hold();
     }
 
     private void sleepThroughLease(LoopCluster cluster, LoopNode node) {
-        if (stop == Of.THREAD) {
+        if (stop == Scope.THREAD) {
             cluster.isolate(node);
         }
         cluster.pass(STANDSTILL);
@@ -108,7 +108,7 @@ record Standstill(StepPlan plan, Standstill.Of stop) {
         if (cluster.state().pause().kind() == PauseState.Kind.RUNNING) {
             assertThat(node.server().isWritable()).as(cluster.toString()).isFalse();
         }
-        if (stop == Of.THREAD) {
+        if (stop == Scope.THREAD) {
             cluster.heal();
             // Let the other threads learn first what has happened in the meantime.
             cluster.pass(AFTERWARDS);

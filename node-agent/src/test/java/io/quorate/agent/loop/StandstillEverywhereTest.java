@@ -10,12 +10,12 @@ class StandstillEverywhereTest {
     @ParameterizedTest
     @EnumSource
     void an_agent_that_is_frozen_between_two_steps_of_a_plan_writes_nothing_past_its_lease(StepPlan plan) {
-        new Standstill(plan, Standstill.Of.AGENT).everywhere();
+        new Standstill(plan, Standstill.Scope.AGENT).everywhere();
     }
 
     @ParameterizedTest
     @EnumSource
-    void a_thread_that_stands_still_between_two_steps_of_a_plan_writes_nothing_past_the_lease(StepPlan plan) {
-        new Standstill(plan, Standstill.Of.THREAD).everywhere();
+    void thread_stalled_between_two_steps_of_a_plan_writes_nothing_past_the_lease(StepPlan plan) {
+        new Standstill(plan, Standstill.Scope.THREAD).everywhere();
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.fencing.GuardStopTime;
 import io.quorate.agent.fencing.LeaseMargin;
-import io.quorate.agent.observation.CutPosition;
+import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.LeaseView;
 import io.quorate.agent.observation.NodeRole;
@@ -45,16 +45,16 @@ class StatusWriterTest {
     private final StatusWriter writer = new StatusWriter("word", "test", false, Optional::empty, margin::report);
 
     @Test
-    void a_promise_is_told() {
-        assertThat(status(VACANT, RESERVED).cut()).contains(promise(RESERVED));
+    void reports_a_promise() {
+        assertThat(status(VACANT, RESERVED).promise()).contains(promise(RESERVED));
         assertThat(status(VACANT, RESERVED).problems()).isEmpty();
     }
 
     @Test
-    void a_promise_on_a_timeline_that_somebody_opened_by_hand_is_not_told_and_people_are_told_why() {
+    void withholds_a_promise_on_a_manually_created_timeline_and_explains_why() {
         NodeStatus status = status(VACANT, BY_HAND);
 
-        assertThat(status.cut()).isEmpty();
+        assertThat(status.promise()).isEmpty();
         assertThat(status.problems())
                 .singleElement()
                 .asString()
@@ -62,17 +62,17 @@ class StatusWriterTest {
     }
 
     @Test
-    void it_is_told_to_the_operator_who_has_chosen_this_node_and_to_no_other() {
-        assertThat(status(asked(Switchover.Kind.FAILOVER, SELF), BY_HAND).cut()).contains(promise(BY_HAND));
+    void reports_that_promise_only_for_a_forced_failover_to_this_node() {
+        assertThat(status(asked(Switchover.Kind.FAILOVER, SELF), BY_HAND).promise()).contains(promise(BY_HAND));
         assertThat(status(asked(Switchover.Kind.FAILOVER, ClusterStates.NODE_C), BY_HAND)
-                        .cut())
+                        .promise())
                 .isEmpty();
-        assertThat(status(asked(Switchover.Kind.SWITCHOVER, SELF), BY_HAND).cut())
+        assertThat(status(asked(Switchover.Kind.SWITCHOVER, SELF), BY_HAND).promise())
                 .isEmpty();
     }
 
     @Test
-    void whether_clients_get_in_is_told_of_a_server_that_answers() {
+    void reports_client_admission_only_for_a_responsive_server() {
         assertThat(status(VACANT, RESERVED).admitsClients()).contains(false);
         assertThat(writer.write(
                                 view(VACANT, RESERVED, ServerProcess.UNRESPONSIVE),
@@ -112,22 +112,22 @@ class StatusWriterTest {
     }
 
     @Test
-    void a_standby_that_could_have_all_it_lacks_does_not_stream_for_what_its_own_server_says() {
+    void prefers_the_standbys_own_error_as_the_cause_when_the_upstream_is_ready() {
         assertThat(cause(Verdict.READY, Optional.of("no space left"))).contains("no space left");
         assertThat(cause(Verdict.READY, Optional.empty())).contains("it would get what follows");
         assertThat(cause(Verdict.FITS, Optional.of("connection refused"))).contains("it would get what follows");
     }
 
-    private Optional<String> cause(Verdict verdict, Optional<String> complaint) {
+    private Optional<String> cause(Verdict verdict, Optional<String> serverError) {
         WalPosition end = new WalPosition(RESERVED, new Lsn(1));
         NodeView view = view(
                 VACANT,
                 ServerProcess.IN_RECOVERY,
                 RESERVED,
-                new LoopPast().told(new UpstreamAnswer(VACANT.lastEpoch(), end, verdict, "it would get what follows")));
-        Remarks ofServer =
-                new Remarks(complaint.map(ProblemCode.WAL_RECEIVER_ERROR::remark), List.of(), List.of(), false);
-        return writer.write(view, Optional.empty(), Optional.empty(), Optional.empty(), ofServer)
+                new LoopMemoryBuilder().withUpstreamAnswer(new UpstreamAnswer(VACANT.lastEpoch(), end, verdict, "it would get what follows")));
+        Remarks serverRemarks =
+                new Remarks(serverError.map(ProblemCode.WAL_RECEIVER_ERROR::remark), List.of(), List.of(), false);
+        return writer.write(view, Optional.empty(), Optional.empty(), Optional.empty(), serverRemarks)
                 .remarks()
                 .cause()
                 .map(Remark::text);
@@ -144,8 +144,8 @@ class StatusWriterTest {
                 .build();
     }
 
-    private static CutPosition promise(Timeline timeline) {
-        return new CutPosition(
+    private static ElectionPromise promise(Timeline timeline) {
+        return new ElectionPromise(
                 VACANT.lastEpoch(), new WalPosition(timeline, new Lsn(1)), ClusterStates.incarnation(SELF));
     }
 
@@ -155,10 +155,10 @@ class StatusWriterTest {
     }
 
     private static NodeView view(ClusterState state, Timeline timeline, ServerProcess process) {
-        return view(state, process, timeline, new LoopPast().cutAt(promise(timeline)));
+        return view(state, process, timeline, new LoopMemoryBuilder().cutAt(promise(timeline)));
     }
 
-    private static NodeView view(ClusterState state, ServerProcess process, Timeline timeline, LoopPast past) {
+    private static NodeView view(ClusterState state, ServerProcess process, Timeline timeline, LoopMemoryBuilder past) {
         return new NodeView(
                 SELF,
                 state,

@@ -64,7 +64,7 @@ enum StepPlan {
 
         @Override
         void begin(Stage stage) {
-            stage.cluster.a().server().endBy("a crash");
+            stage.cluster.a().server().killBy("a crash");
         }
     },
     STANDBY_LOST("applySync RecordSync") {
@@ -186,7 +186,7 @@ enum StepPlan {
                     .filter(boundary -> steps().stream().anyMatch(ROUTINE::contains)
                             || ROUTINE.stream().noneMatch(boundary::isOf))
                     .toList();
-            stage.mend();
+            stage.heal();
             return passed;
         }
     }
@@ -241,15 +241,15 @@ enum StepPlan {
         }
 
         /** Heals all faults, and waits until one node serves and the others stream. */
-        void mend() {
+        void heal() {
             bringBack();
             if (cluster.state().pause().kind() == PauseState.Kind.PAUSED) {
                 cluster.propose(new ResumeCluster("a test"));
             }
-            cluster.passUntil(LIMIT, "one node serves and two stream", this::isWhole);
+            cluster.passUntil(LIMIT, "one node serves and two stream", this::isHealthy);
         }
 
-        private boolean isWhole() {
+        private boolean isHealthy() {
             long streaming = List.of(cluster.a(), cluster.b(), cluster.c()).stream()
                     .filter(node -> node.server().isStreaming())
                     .count();

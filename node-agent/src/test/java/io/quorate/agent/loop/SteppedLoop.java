@@ -23,18 +23,18 @@ public final class SteppedLoop {
     }
 
     /** Prepares for an agent restart. The future completes when the lease has been extended. */
-    public CompletableFuture<Void> leave() {
-        return loop.leave();
+    public CompletableFuture<Void> extendLeaseForRestart() {
+        return loop.extendLeaseForRestart();
     }
 
-    public boolean isLookDue(Duration sinceLast) {
+    public boolean isPollDue(Duration sinceLast) {
         return loop.watch().isDue(sinceLast, postmaster);
     }
 
     /** Polls the server now, and returns a task that delivers the observation to the loop. */
-    public Runnable look() {
-        ServerWatch.Taken look = loop.watch().take();
-        postmaster = look.seen().postmaster();
-        return look::tell;
+    public Runnable poll() {
+        ServerWatch.PendingObservation poll = loop.watch().poll();
+        postmaster = poll.observation().postmaster();
+        return poll::deliver;
     }
 }

@@ -15,7 +15,7 @@ class StopOperationTest {
         AtomicLong now = new AtomicLong();
         Stopwatch since = new Stopwatch(now::get);
         since.restart();
-        var request = new StopOperation.Request(since, fixed(60), news -> {}, new CompletableFuture<>());
+        var request = new StopOperation.Request(since, fixed(60), progress -> {}, new CompletableFuture<>());
         assertThat(request.limits().checkpoint()).isEqualTo(fixed(30));
 
         now.set(Duration.ofSeconds(30).toNanos());
@@ -31,7 +31,7 @@ class StopOperationTest {
         Stopwatch since = new Stopwatch(now::get);
         since.restart();
         StopLimit stall = StopLimit.withoutProgress(Duration.ofSeconds(60));
-        var request = new StopOperation.Request(since, stall, news -> {}, new CompletableFuture<>());
+        var request = new StopOperation.Request(since, stall, progress -> {}, new CompletableFuture<>());
         BooleanSupplier byDefault = request.limits().checkpoint().start(now::get);
         BooleanSupplier withTimeout = fixed(60).start(now::get);
         assertThat(withTimeout.getAsBoolean()).isTrue();

@@ -34,53 +34,53 @@ class StoppedAgentIT {
 
     private final ProcUptimeClock clock = new ProcUptimeClock();
 
-    private record Place(StepPlan plan, Boundary boundary) {}
+    private record FreezePoint(StepPlan plan, Boundary boundary) {}
 
     @Test
     void an_agent_that_is_frozen_between_two_steps_past_its_lease_leaves_a_fenced_server_and_goes_on()
             throws IOException {
-        List<Place> places = places();
-        Collections.shuffle(places, new Random(SEED));
-        System.out.println("seed " + SEED + ": " + BOUNDARIES + " of " + places.size() + " boundaries");
+        List<FreezePoint> freezePoints = freezePoints();
+        Collections.shuffle(freezePoints, new Random(SEED));
+        System.out.println("seed " + SEED + ": " + BOUNDARIES + " of " + freezePoints.size() + " boundaries");
         try (RealCluster cluster = RealCluster.healthy()) {
             cluster.primary().server().execute("CREATE TABLE written (id bigint)");
-            for (Place place : places.subList(0, BOUNDARIES)) {
+            for (FreezePoint point : freezePoints.subList(0, BOUNDARIES)) {
                 try {
-                    freezeAt(place, cluster);
+                    freezeAt(point, cluster);
                 } catch (AssertionError found) {
-                    throw new AssertionError("seed " + SEED + ", " + place + ": " + found.getMessage(), found);
+                    throw new AssertionError("seed " + SEED + ", " + point + ": " + found.getMessage(), found);
                 }
             }
         }
     }
 
-    private static List<Place> places() {
-        List<Place> places = new ArrayList<>();
+    private static List<FreezePoint> freezePoints() {
+        List<FreezePoint> freezePoints = new ArrayList<>();
         for (StepPlan plan : PLANS) {
             for (String step : plan.steps()) {
                 Stream<String> parts = step.equals("promote")
                         ? Stream.of("before ", "before the question of ", "after the question of ", "after ")
                         : Stream.of("before ", "after ");
-                parts.forEach(part -> places.add(new Place(plan, new Boundary(part + step, 1))));
+                parts.forEach(part -> freezePoints.add(new FreezePoint(plan, new Boundary(part + step, 1))));
             }
         }
-        return places;
+        return freezePoints;
     }
 
-    private void freezeAt(Place place, RealCluster cluster) {
+    private void freezeAt(FreezePoint point, RealCluster cluster) {
         RealNode primary = cluster.primary();
         RealNode standby = cluster.standby();
-        RealNode subject = place.plan() == StepPlan.FAILOVER ? standby : primary;
-        prepare(place.plan(), cluster, primary, standby);
+        RealNode subject = point.plan() == StepPlan.FAILOVER ? standby : primary;
+        prepare(point.plan(), cluster, primary, standby);
         CompletableFuture<Duration> stoppedAt = new CompletableFuture<>();
         try (WriteSampler own = WriteSampler.start(subject.server());
                 WriteSampler other = WriteSampler.start((subject == primary ? standby : primary).server())) {
-            subject.boundaries().stopAt(place.boundary(), () -> {
+            subject.boundaries().stopAt(point.boundary(), () -> {
                 subject.freeze().begin();
                 stoppedAt.complete(clock.now());
                 subject.freeze().hold();
             });
-            begin(place.plan(), primary, standby);
+            begin(point.plan(), primary, standby);
             cluster.await("the agent reaches the boundary", stoppedAt::isDone);
             Duration end = endOfLease(subject, stoppedAt.join());
             cluster.await("the lease is over", () -> clock.now().compareTo(end) > 0);
@@ -93,9 +93,9 @@ class StoppedAgentIT {
                     .isEmpty();
             primary.freeze().end();
             standby.freeze().end();
-            cluster.awaitWhole();
+            cluster.awaitHealthy();
             requireOrder(own, other);
-            System.out.printf("%s: %s%n", place, lastBefore(end, own));
+            System.out.printf("%s: %s%n", point, lastBefore(end, own));
         }
     }
 

@@ -55,7 +55,7 @@ class SynchronousStandbysTest {
     private SyncWork work(
             ClusterState state, Replication replication, boolean admitsClients, Map<NodeId, SeenStatus> others) {
         ServerObservation seen = Observations.server(ServerProcess.PRIMARY, replication, admitsClients);
-        coordinator.saw(seen, state);
+        coordinator.update(seen, state);
         return coordinator.work(new NodeView(
                 ClusterStates.NODE_A,
                 state,
@@ -65,7 +65,7 @@ class SynchronousStandbysTest {
                 new LeaseView(true, true),
                 GuardView.ARMED,
                 RenewalView.NOT_DUE,
-                new LoopPast().remembered(),
+                new LoopMemoryBuilder().remembered(),
                 others));
     }
 
@@ -78,39 +78,39 @@ class SynchronousStandbysTest {
                         .toList());
     }
 
-    private static Map<NodeId, SeenStatus> heard(NodeStatus... statuses) {
+    private static Map<NodeId, SeenStatus> statusesOf(NodeStatus... statuses) {
         return Stream.of(statuses)
                 .collect(Collectors.toMap(NodeStatus::node, status -> new SeenStatus(status, Duration.ZERO)));
     }
 
-    private static SyncStep.Record asItIs(ClusterState state) {
+    private static SyncStep.Record rewriteRecord(ClusterState state) {
         SyncReplication record = state.established().orElseThrow();
         return new SyncStep.Record(record.members(), record.promises());
     }
 
     @Test
     void an_agent_that_was_restarted_leaves_a_primary_that_serves_as_it_is() {
-        SyncWork work = work(alone(), Optional.of(SyncSet.NOBODY), true);
+        SyncWork work = work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), true);
 
         assertThat(work.isDue()).isFalse();
     }
 
     @Test
-    void an_agent_that_was_restarted_before_clients_were_let_in_proves_what_is_configured_and_lets_them_in() {
-        assertThat(work(alone(), Optional.of(SyncSet.NOBODY), false).step()).isEqualTo(asItIs(alone()));
+    void an_agent_restarted_before_admission_verifies_the_configured_set_and_admits_clients() {
+        assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).step()).isEqualTo(rewriteRecord(alone()));
         coordinator.settled();
-        assertThat(work(alone(), Optional.of(SyncSet.NOBODY), false).step())
-                .isEqualTo(new SyncStep.Apply(SyncSet.NOBODY));
-        coordinator.applied(SyncSet.NOBODY, Lsn.parse("0/3000100"), Map.of());
+        assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).step())
+                .isEqualTo(new SyncStep.Apply(SyncSet.ASYNCHRONOUS));
+        coordinator.applied(SyncSet.ASYNCHRONOUS, Lsn.parse("0/3000100"), Map.of());
 
-        SyncWork proven = work(alone(), Optional.of(SyncSet.NOBODY), false);
+        SyncWork verified = work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false);
 
-        assertThat(proven.isDue()).isFalse();
-        assertThat(proven.mayAdmitClients()).isTrue();
+        assertThat(verified.isDue()).isFalse();
+        assertThat(verified.mayAdmitClients()).isTrue();
     }
 
     @Test
-    void a_primary_that_has_just_been_promoted_lets_clients_in_as_soon_as_its_epoch_is_established() {
+    void a_newly_promoted_primary_admits_clients_as_soon_as_its_epoch_is_established() {
         ClusterState promoted = alone().change().sync(Optional.empty()).build();
         coordinator.promoted(SyncSet.BLOCKED, Map.of());
         assertThat(work(promoted, Optional.of(SyncSet.BLOCKED), false).mayAdmitClients())
@@ -119,7 +119,7 @@ class SynchronousStandbysTest {
         SyncWork established = work(alone(), Optional.of(SyncSet.BLOCKED), false);
 
         assertThat(established.mayAdmitClients()).isTrue();
-        assertThat(established.step()).isEqualTo(new SyncStep.Apply(SyncSet.NOBODY));
+        assertThat(established.step()).isEqualTo(new SyncStep.Apply(SyncSet.ASYNCHRONOUS));
     }
 
     @Test
@@ -127,7 +127,7 @@ class SynchronousStandbysTest {
         ClusterState promoted = alone().change().sync(Optional.empty()).build();
         SyncSet expected = new SyncSet(Set.of(ClusterStates.NODE_B), 1);
         Map<NodeId, SeenStatus> both =
-                heard(Observations.standby(ClusterStates.NODE_B), Observations.standby(ClusterStates.NODE_C));
+                statusesOf(Observations.standby(ClusterStates.NODE_B), Observations.standby(ClusterStates.NODE_C));
         coordinator.promoted(expected, both);
 
         SyncWork work = work(promoted, confirmed(expected, Observations.POSITION.lsn()), false, both);
@@ -143,16 +143,16 @@ class SynchronousStandbysTest {
         SyncSet both = new SyncSet(Set.of(ClusterStates.NODE_B, ClusterStates.NODE_C), 1);
         Replication disconnected = new Replication(Optional.of(both), List.of());
         NodeStatus second = Observations.standby(ClusterStates.NODE_C);
-        Map<NodeId, SeenStatus> following = heard(Observations.standby(ClusterStates.NODE_B), second);
+        Map<NodeId, SeenStatus> following = statusesOf(Observations.standby(ClusterStates.NODE_B), second);
         work(state, disconnected, true, following);
         coordinator.settled();
         coordinator.applied(both, Observations.POSITION.lsn(), following);
 
         now.addAndGet(Duration.ofSeconds(20).toNanos());
-        coordinator.saw(Observations.server(ServerProcess.SLOW_PRIMARY, Replication.NONE, true), state);
+        coordinator.update(Observations.server(ServerProcess.SLOW_PRIMARY, Replication.NONE, true), state);
 
         assertThat(work(state, disconnected, true, following).isDue()).isFalse();
-        assertThat(work(state, disconnected, true, heard(second)).isDue()).isTrue();
+        assertThat(work(state, disconnected, true, statusesOf(second)).isDue()).isTrue();
 
         now.addAndGet(Duration.ofSeconds(20).toNanos());
 
@@ -165,11 +165,11 @@ class SynchronousStandbysTest {
     void a_restart_in_place_settles_what_was_proposed_before_it() {
         coordinator.promoted(SyncSet.BLOCKED, Map.of());
 
-        assertThat(work(alone(), Optional.of(SyncSet.BLOCKED), false).step()).isEqualTo(asItIs(alone()));
+        assertThat(work(alone(), Optional.of(SyncSet.BLOCKED), false).step()).isEqualTo(rewriteRecord(alone()));
     }
 
     @Test
-    void a_list_that_is_not_the_agents_is_replaced_by_one_that_blocks() {
+    void an_externally_set_standby_list_is_replaced_by_one_that_blocks() {
         SyncWork work = work(alone(), Optional.empty(), true);
 
         assertThat(work.step()).isEqualTo(new SyncStep.Apply(SyncSet.BLOCKED));
@@ -183,18 +183,18 @@ class SynchronousStandbysTest {
                 .lease(Optional.empty())
                 .build();
 
-        assertThat(work(later, Optional.of(SyncSet.NOBODY), true)).isEqualTo(SyncWork.NONE);
+        assertThat(work(later, Optional.of(SyncSet.ASYNCHRONOUS), true)).isEqualTo(SyncWork.NONE);
     }
 
     @Test
-    void what_was_proven_with_a_standby_whose_data_directory_has_been_replaced_since_is_not_proven() {
+    void replacing_the_data_directory_of_a_standby_invalidates_the_verification() {
         ClusterState state = ClusterStates.quorum(ClusterStates.healthy());
         SyncSet both = new SyncSet(Set.of(ClusterStates.NODE_B, ClusterStates.NODE_C), 1);
         Lsn end = Lsn.parse("0/3000000");
         NodeStatus second = Observations.standby(ClusterStates.NODE_C);
-        Map<NodeId, SeenStatus> before = heard(Observations.standby(ClusterStates.NODE_B), second);
+        Map<NodeId, SeenStatus> before = statusesOf(Observations.standby(ClusterStates.NODE_B), second);
         Map<NodeId, SeenStatus> after =
-                heard(StatusBuilder.standby("node-b", "node-a").build(), second);
+                statusesOf(StatusBuilder.standby("node-b", "node-a").build(), second);
         work(state, confirmed(both, end), false, before);
         coordinator.settled();
         coordinator.applied(both, end, before);
@@ -207,31 +207,31 @@ class SynchronousStandbysTest {
     }
 
     @Test
-    void a_refusal_settles_what_it_refused_and_not_what_an_earlier_agent_may_have_proposed() {
-        assertThat(work(alone(), Optional.of(SyncSet.NOBODY), false).step()).isEqualTo(asItIs(alone()));
-        coordinator.notKnown(new RecordSync(
+    void a_rejection_settles_only_the_rejected_command() {
+        assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).step()).isEqualTo(rewriteRecord(alone()));
+        coordinator.markUnsettled(new RecordSync(
                 ClusterStates.NODE_A,
                 ClusterStates.EPOCH,
                 Map.of(),
                 0,
                 SyncSet.BLOCKED,
                 SyncReplication.FIRST_REVISION));
-        assertThat(work(alone(), Optional.of(SyncSet.NOBODY), false).isUnsettled())
+        assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).isUnsettled())
                 .isTrue();
 
         coordinator.refused();
 
         assertThat(coordinator.unsettled()).isEmpty();
-        assertThat(work(alone(), Optional.of(SyncSet.NOBODY), false).step()).isEqualTo(asItIs(alone()));
+        assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).step()).isEqualTo(rewriteRecord(alone()));
         coordinator.settled();
-        assertThat(work(alone(), Optional.of(SyncSet.NOBODY), false).step())
-                .isEqualTo(new SyncStep.Apply(SyncSet.NOBODY));
+        assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).step())
+                .isEqualTo(new SyncStep.Apply(SyncSet.ASYNCHRONOUS));
     }
 
     @Test
-    void a_promotion_whose_server_is_down_before_the_first_look_proves_nothing_of_the_next_server() {
+    void the_verification_of_a_promotion_does_not_apply_to_a_later_server_process() {
         coordinator.promoted(SyncSet.BLOCKED, Map.of());
-        coordinator.saw(Observations.server(ServerProcess.DOWN, Replication.NONE, false), alone());
+        coordinator.update(Observations.server(ServerProcess.DOWN, Replication.NONE, false), alone());
         work(alone(), Optional.of(SyncSet.BLOCKED), false);
         coordinator.settled();
 

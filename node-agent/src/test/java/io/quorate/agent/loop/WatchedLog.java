@@ -71,9 +71,9 @@ public final class WatchedLog implements ClusterLog {
         if (leader.isPresent() && world.reach(self, leader.get())) {
             return logs.log(leader.get()).propose(command, deadline);
         }
-        CompletableFuture<ProposalOutcome> nobody = new CompletableFuture<>();
-        time.after(deadline, () -> nobody.complete(new ProposalOutcome.Unknown("no leader in reach")));
-        return nobody;
+        CompletableFuture<ProposalOutcome> unanswered = new CompletableFuture<>();
+        time.after(deadline, () -> unanswered.complete(new ProposalOutcome.Unknown("no leader in reach")));
+        return unanswered;
     }
 
     private CompletableFuture<ProposalOutcome> watched(ClusterCommand command, Proposal proposal) {

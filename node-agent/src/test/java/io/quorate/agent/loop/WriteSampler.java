@@ -14,7 +14,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class WriteSampler implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(50);
-    private static final Duration END = Duration.ofSeconds(30);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
     private static final String WRITE = "WITH alone AS (SELECT set_config('synchronous_commit', 'local', true))"
             + " INSERT INTO written SELECT 1 FROM alone RETURNING current_setting('quorate.epoch')";
@@ -67,7 +67,7 @@ final class WriteSampler implements AutoCloseable {
     public void close() {
         isClosed = true;
         try {
-            thread.join(END.toMillis());
+            thread.join(STOP_TIMEOUT.toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -2,7 +2,7 @@ package io.quorate.agent.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.cli.DataDirectoryWork.Report;
+import io.quorate.agent.cli.DataDirectoryOperations.Report;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.os.BootId;
@@ -31,7 +31,7 @@ class LocalDataDirectoriesTest {
     private AgentConfig config;
 
     @BeforeEach
-    void write_the_agents_file() throws Exception {
+    void write_the_agent_configuration_file() throws Exception {
         Path file = Files.writeString(directory.resolve("agent.yaml"), """
                 cluster: demo
                 node: node-a
@@ -45,7 +45,7 @@ class LocalDataDirectoriesTest {
 
     /** This also applies while the agent is still waiting for the other nodes and has no Raft log. */
     @Test
-    void data_are_neither_given_back_nor_taken_again_while_an_agent_runs() throws Exception {
+    void refuses_to_detach_or_reattach_data_while_an_agent_runs() throws Exception {
         Process agent = AgentLockTest.start(directory.resolve("state"));
         try {
             assertThat(agent.inputReader().readLine()).isEqualTo("true");
@@ -57,7 +57,7 @@ class LocalDataDirectoriesTest {
 
     /** Locks the Raft log as Ratis does. */
     @Test
-    void nor_while_one_of_the_first_release_does() throws Exception {
+    void refuses_while_an_agent_of_the_first_version_runs() throws Exception {
         Path lock = Files.createDirectories(directory.resolve("raft").resolve(GROUP))
                 .resolve("in_use.lock");
         try (FileChannel channel = FileChannel.open(lock, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
@@ -69,7 +69,7 @@ class LocalDataDirectoriesTest {
 
     /** The guards still watch that server. */
     @Test
-    void nor_while_the_nodes_server_runs_in_a_directory_that_was_renamed() throws Exception {
+    void refuses_while_the_server_runs_in_a_renamed_directory() throws Exception {
         Path lease = Files.createDirectories(config.directories().lease());
         try (StandInServer server = new StandInServer(directory)) {
             server.startPostmaster();
@@ -79,12 +79,12 @@ class LocalDataDirectoriesTest {
                     .isPresent();
             Files.move(server.dataDirectory(), directory.resolve("aside"));
 
-            assertThat(work.release(config).lines()).singleElement().asString().contains("a server runs");
+            assertThat(work.detach(config).lines()).singleElement().asString().contains("a server runs");
         }
     }
 
     private void assertRefused() {
-        for (Report report : new Report[] {work.release(config), work.takeBack(config)}) {
+        for (Report report : new Report[] {work.detach(config), work.undoDetach(config)}) {
             assertThat(report.isDone()).isFalse();
             assertThat(report.lines()).singleElement().asString().contains("an agent of node-a runs");
         }

@@ -47,13 +47,13 @@ public final class Observations {
     }
 
     /** Returns the status of a standby that has stopped receiving WAL after the given epoch, at the given position. */
-    public static NodeStatus cut(NodeId node, Epoch after, WalPosition position) {
+    public static NodeStatus promised(NodeId node, Epoch after, WalPosition position) {
         return status(
                 node,
                 NodeState.FENCED,
                 DataDirectory.PRESENT,
                 Optional.empty(),
-                Optional.of(new CutPosition(after, position, ClusterStates.incarnation(node))),
+                Optional.of(new ElectionPromise(after, position, ClusterStates.incarnation(node))),
                 Optional.empty());
     }
 
@@ -70,7 +70,7 @@ public final class Observations {
                 status.state(),
                 status.dataDirectory(),
                 status.upstream(),
-                status.cut(),
+                status.promise(),
                 Optional.of(LegacyText.remark(reason)));
     }
 
@@ -79,7 +79,7 @@ public final class Observations {
             NodeState state,
             DataDirectory directory,
             Optional<NodeId> upstream,
-            Optional<CutPosition> cut,
+            Optional<ElectionPromise> promised,
             Optional<Remark> notElectable) {
         return new NodeStatus(
                 node,
@@ -94,7 +94,7 @@ public final class Observations {
                 Optional.of(ClusterStates.SYSTEM_IDENTIFIER),
                 directory,
                 directory == DataDirectory.PRESENT ? Optional.of(ClusterStates.incarnation(node)) : Optional.empty(),
-                cut,
+                promised,
                 Optional.empty(),
                 false,
                 false,
@@ -118,11 +118,11 @@ public final class Observations {
     }
 
     /** Returns the view of the long-running coordinator node-b, which has just received these statuses. */
-    public static CoordinatorView heard(ClusterState state, NodeStatus... statuses) {
-        return heard(state, Duration.ofSeconds(1), statuses);
+    public static CoordinatorView coordinatorView(ClusterState state, NodeStatus... statuses) {
+        return coordinatorView(state, Duration.ofSeconds(1), statuses);
     }
 
-    public static CoordinatorView heard(ClusterState state, Duration vacantFor, NodeStatus... statuses) {
+    public static CoordinatorView coordinatorView(ClusterState state, Duration withoutHolderFor, NodeStatus... statuses) {
         Map<NodeId, SeenStatus> seen = new HashMap<>();
         for (NodeStatus status : statuses) {
             seen.put(status.node(), new SeenStatus(status, Duration.ofMillis(100)));
@@ -132,10 +132,10 @@ public final class Observations {
                 new ClusterView(state, seen, SeenStatus.FRESH),
                 Duration.ofMinutes(1),
                 Duration.ofMillis(500),
-                vacantFor,
+                withoutHolderFor,
                 Duration.ZERO,
                 Duration.ofMinutes(1),
-                Hearing.NONE,
+                DetectorResult.NONE,
                 false);
     }
 
@@ -145,10 +145,10 @@ public final class Observations {
                 view.cluster(),
                 view.leadingFor(),
                 leaseSilence,
-                view.vacantFor(),
+                view.withoutHolderFor(),
                 view.switchoverFor(),
                 view.sinceTransfer(),
-                Hearing.NONE,
+                DetectorResult.NONE,
                 false);
     }
 
@@ -159,10 +159,10 @@ public final class Observations {
                 view.cluster(),
                 leadingFor,
                 view.leaseSilence(),
-                view.vacantFor(),
+                view.withoutHolderFor(),
                 view.switchoverFor(),
                 view.sinceTransfer(),
-                Hearing.NONE,
+                DetectorResult.NONE,
                 false);
     }
 
@@ -172,10 +172,10 @@ public final class Observations {
                 view.cluster(),
                 view.leadingFor(),
                 view.leaseSilence(),
-                view.vacantFor(),
+                view.withoutHolderFor(),
                 view.switchoverFor(),
                 view.sinceTransfer(),
-                Hearing.NONE,
+                DetectorResult.NONE,
                 false);
     }
 }

@@ -15,7 +15,7 @@ public final class ServerBuilder {
     private Optional<Incarnation> incarnation = Optional.of(ClusterStates.incarnation(ClusterStates.NODE_A));
     private WalPosition position = Observations.POSITION;
     private Replication replication = Replication.NONE;
-    private ReceiverState receiver = ReceiverState.CUT;
+    private ReceiverState receiver = ReceiverState.STOPPED;
     private boolean admitsClients;
     private boolean writesHang;
     private boolean hasPostmaster = true;
@@ -32,8 +32,8 @@ public final class ServerBuilder {
         return this;
     }
 
-    public ServerBuilder incarnation(Optional<Incarnation> life) {
-        incarnation = life;
+    public ServerBuilder incarnation(Optional<Incarnation> value) {
+        incarnation = value;
         return this;
     }
 
@@ -57,8 +57,8 @@ public final class ServerBuilder {
         return this;
     }
 
-    public ServerBuilder writesHang(boolean isSo) {
-        writesHang = isSo;
+    public ServerBuilder writesHang(boolean isHanging) {
+        writesHang = isHanging;
         return this;
     }
 

@@ -37,7 +37,7 @@ class DataDirectoryProcessesIT {
     }
 
     @Test
-    void a_busy_server_is_ended_whole() throws Exception {
+    void all_processes_of_a_busy_server_are_killed() throws Exception {
         server.startInsertLoop();
         String recorded = Files.readAllLines(server.dataDirectory().resolve("postmaster.pid"))
                 .get(0);
@@ -45,7 +45,7 @@ class DataDirectoryProcessesIT {
         assertThat(processes.all()).hasSizeGreaterThan(5);
 
         long start = System.nanoTime();
-        assertThat(processes.endAll(DEADLINE)).isTrue();
+        assertThat(processes.killAll(DEADLINE)).isTrue();
         LOG.atInfo()
                 .addKeyValue("millis", (System.nanoTime() - start) / 1_000_000)
                 .log("killed a busy server");
@@ -55,7 +55,7 @@ class DataDirectoryProcessesIT {
     }
 
     @Test
-    void a_session_that_goes_on_without_its_postmaster_is_found_and_ended() {
+    void a_backend_that_outlives_its_postmaster_is_found_and_killed() {
         server.startInsertLoop();
         long postmaster = processes.postmaster().orElseThrow();
 
@@ -68,6 +68,6 @@ class DataDirectoryProcessesIT {
         StandInServer.awaitTrue(
                 "no postmaster among " + processes.all(),
                 () -> processes.postmaster().isEmpty());
-        assertThat(processes.endAll(DEADLINE)).isTrue();
+        assertThat(processes.killAll(DEADLINE)).isTrue();
     }
 }

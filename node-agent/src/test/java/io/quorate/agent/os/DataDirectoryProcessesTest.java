@@ -17,7 +17,7 @@ class DataDirectoryProcessesTest {
     private static final Duration DEADLINE = Duration.ofSeconds(20);
     private static final BootId BOOT = new BootId("this-boot");
 
-    private final AtomicBoolean isOthers = new AtomicBoolean();
+    private final AtomicBoolean isForeignData = new AtomicBoolean();
     private StandInServer server;
     private DataDirectoryProcesses processes;
 
@@ -31,7 +31,7 @@ class DataDirectoryProcessesTest {
     }
 
     @AfterEach
-    void end_what_is_left() {
+    void kill_remaining_processes() {
         server.close();
     }
 
@@ -39,7 +39,7 @@ class DataDirectoryProcessesTest {
     void a_directory_without_a_server_has_no_process() {
         assertThat(processes.all()).isEmpty();
         assertThat(processes.postmaster()).isEmpty();
-        assertThat(processes.endAll(Duration.ZERO)).isTrue();
+        assertThat(processes.killAll(Duration.ZERO)).isTrue();
     }
 
     @Test
@@ -63,34 +63,34 @@ class DataDirectoryProcessesTest {
     }
 
     @Test
-    void who_works_on_somebody_elses_data_is_none_of_them() {
-        isOthers.set(true);
-        DataDirectoryProcesses own = remembering(directory, BOOT);
+    void processes_that_use_foreign_data_are_ignored() {
+        isForeignData.set(true);
+        DataDirectoryProcesses own = withServerRecord(directory, BOOT);
         long postmaster = server.startPostmaster();
 
         assertThat(own.all()).isEmpty();
         assertThat(own.postmaster()).isEmpty();
-        assertThat(own.endAll(DEADLINE)).isTrue();
+        assertThat(own.killAll(DEADLINE)).isTrue();
         assertThat(StandInServer.isLiving(postmaster)).isTrue();
         assertThat(directory.resolve("postmaster")).as("the postmaster record for the guards").doesNotExist();
     }
 
     /** A known server stays known regardless of what happens to its files. */
     @Test
-    void a_server_that_was_one_of_them_stays_so_until_it_ends_and_the_next_one_there_is_none() {
-        DataDirectoryProcesses own = remembering(directory, BOOT);
+    void a_known_server_is_tracked_until_it_exits_but_a_later_server_on_foreign_data_is_not() {
+        DataDirectoryProcesses own = withServerRecord(directory, BOOT);
         long before = server.startPostmaster();
         assertThat(own.postmaster()).contains(before);
-        isOthers.set(true);
-        assertThat(remembering(directory, BOOT).all()).as("for the next agent").containsExactly(before);
+        isForeignData.set(true);
+        assertThat(withServerRecord(directory, BOOT).all()).as("for the next agent").containsExactly(before);
 
         StandInServer.signal("-KILL", before);
         StandInServer.awaitTrue("the postmaster to exit", () -> !StandInServer.isLiving(before));
         long next = server.startPostmaster();
 
         assertThat(own.all()).isEmpty();
-        assertThat(remembering(directory, BOOT).endAll(DEADLINE)).isTrue();
-        assertThat(own.endAll(DEADLINE)).isTrue();
+        assertThat(withServerRecord(directory, BOOT).killAll(DEADLINE)).isTrue();
+        assertThat(own.killAll(DEADLINE)).isTrue();
         assertThat(StandInServer.isLiving(next)).isTrue();
     }
 
@@ -102,7 +102,7 @@ class DataDirectoryProcessesTest {
         assertThat(processes.all()).isEmpty();
         server.recordPostmaster(zombie);
         assertThat(processes.postmaster()).isEmpty();
-        assertThat(processes.endAll(DEADLINE)).isTrue();
+        assertThat(processes.killAll(DEADLINE)).isTrue();
     }
 
     @Test
@@ -136,7 +136,7 @@ class DataDirectoryProcessesTest {
     }
 
     @Test
-    void ending_leaves_no_process_of_the_server_and_touches_no_other() {
+    void kills_all_server_processes_and_no_others() {
         long postmaster = server.startPostmaster();
         long backend = server.startBackend();
         long stopped = server.startBackend();
@@ -144,7 +144,7 @@ class DataDirectoryProcessesTest {
         long shell = server.startShell();
         long elsewhere = server.startElsewhere(directory);
 
-        assertThat(processes.endAll(DEADLINE)).isTrue();
+        assertThat(processes.killAll(DEADLINE)).isTrue();
 
         assertThat(processes.all()).isEmpty();
         assertThat(List.of(postmaster, backend, stopped)).noneMatch(StandInServer::isLiving);
@@ -152,32 +152,32 @@ class DataDirectoryProcessesTest {
     }
 
     @Test
-    void a_stopped_postmaster_is_ended() {
+    void a_stopped_postmaster_is_killed() {
         long postmaster = server.startPostmaster();
         StandInServer.stop(postmaster);
 
-        assertThat(processes.endAll(DEADLINE)).isTrue();
+        assertThat(processes.killAll(DEADLINE)).isTrue();
 
         assertThat(StandInServer.isLiving(postmaster)).isFalse();
     }
 
     @Test
-    void a_shell_named_by_a_stale_pid_file_survives_an_ending() {
+    void a_shell_named_by_a_stale_pid_file_is_not_killed() {
         server.startProcess();
         long shell = server.startShell();
         server.recordPostmaster(shell);
 
-        assertThat(processes.endAll(DEADLINE)).isTrue();
+        assertThat(processes.killAll(DEADLINE)).isTrue();
 
         assertThat(StandInServer.isLiving(shell)).isTrue();
     }
 
     @Test
-    void an_interrupt_neither_shortens_an_ending_nor_is_lost() {
+    void an_interrupt_neither_aborts_the_kill_nor_is_lost() {
         long postmaster = server.startPostmaster();
 
         Thread.currentThread().interrupt();
-        boolean isEnded = processes.endAll(DEADLINE);
+        boolean isEnded = processes.killAll(DEADLINE);
 
         assertThat(Thread.interrupted()).isTrue();
         assertThat(isEnded).isTrue();
@@ -185,7 +185,7 @@ class DataDirectoryProcessesTest {
     }
 
     @Test
-    void a_server_whose_directory_was_renamed_is_still_its_server_and_is_ended() throws IOException {
+    void a_server_whose_directory_was_renamed_is_still_found_and_killed() throws IOException {
         long postmaster = server.startPostmaster();
         long backend = server.startBackend();
         assertThat(processes.postmaster()).contains(postmaster);
@@ -196,7 +196,7 @@ class DataDirectoryProcessesTest {
         assertThat(processes.postmaster()).contains(postmaster);
         assertThat(processes.displacedTo()).contains(elsewhere.toRealPath().toString());
         assertThat(processes.all()).containsExactlyInAnyOrder(postmaster, backend);
-        assertThat(processes.endAll(DEADLINE)).isTrue();
+        assertThat(processes.killAll(DEADLINE)).isTrue();
         assertThat(List.of(postmaster, backend)).noneMatch(StandInServer::isLiving);
         assertThat(processes.displacedTo()).isEmpty();
     }
@@ -222,32 +222,32 @@ class DataDirectoryProcessesTest {
     void the_next_agent_knows_the_server_of_a_renamed_directory() throws IOException {
         Path lease = Files.createDirectory(directory.resolve("lease"));
         long postmaster = server.startPostmaster();
-        DataDirectoryProcesses first = remembering(lease, BOOT);
+        DataDirectoryProcesses first = withServerRecord(lease, BOOT);
         assertThat(first.postmaster()).contains(postmaster);
         assertThat(first.isKnownToGuards()).isTrue();
         Files.move(server.dataDirectory(), directory.resolve("elsewhere"));
 
-        assertThat(remembering(lease, BOOT).postmaster()).contains(postmaster);
-        assertThat(remembering(lease, new BootId("another-boot")).all()).isEmpty();
+        assertThat(withServerRecord(lease, BOOT).postmaster()).contains(postmaster);
+        assertThat(withServerRecord(lease, new BootId("another-boot")).all()).isEmpty();
     }
 
     @Test
-    void the_next_agent_finds_what_the_last_server_has_left_but_no_strangers_in_its_directory() throws IOException {
+    void the_next_agent_finds_orphans_of_the_last_server_but_not_unrelated_processes() throws IOException {
         Path lease = Files.createDirectory(directory.resolve("lease"));
         long postmaster = server.startPostmaster();
         long orphan = server.startBackend();
-        assertThat(remembering(lease, BOOT).postmaster()).contains(postmaster);
+        assertThat(withServerRecord(lease, BOOT).postmaster()).contains(postmaster);
         Path elsewhere = Files.move(server.dataDirectory(), directory.resolve("elsewhere"));
         StandInServer.signal("-KILL", postmaster);
         StandInServer.awaitTrue("postmaster ended", () -> !StandInServer.isLiving(postmaster));
 
         server.startElsewhere(elsewhere);
 
-        assertThat(remembering(lease, BOOT).all()).containsExactly(orphan);
+        assertThat(withServerRecord(lease, BOOT).all()).containsExactly(orphan);
     }
 
     @Test
-    void what_is_no_record_of_a_server_names_none() throws IOException {
+    void an_invalid_postmaster_record_is_ignored() throws IOException {
         long postmaster = server.startPostmaster();
         long started = ProcessStatus.of(postmaster).orElseThrow().started();
         Path lease = Files.createDirectory(directory.resolve("lease"));
@@ -257,28 +257,28 @@ class DataDirectoryProcessesTest {
         for (String line :
                 List.of("", whole.strip(), whole.substring(0, 20), whole.replace(" " + started, " " + (started + 1)))) {
             Files.writeString(lease.resolve("postmaster"), line);
-            assertThat(remembering(lease, BOOT).postmaster()).as(line).isEmpty();
+            assertThat(withServerRecord(lease, BOOT).postmaster()).as(line).isEmpty();
         }
         Files.writeString(lease.resolve("postmaster"), whole);
-        assertThat(remembering(lease, BOOT).postmaster()).contains(postmaster);
+        assertThat(withServerRecord(lease, BOOT).postmaster()).contains(postmaster);
     }
 
     @Test
-    void guards_that_cannot_be_told_do_not_know_the_server() throws IOException {
+    void the_server_is_unknown_to_guards_until_its_record_can_be_written() throws IOException {
         long postmaster = server.startPostmaster();
         Path lease = directory.resolve("lease");
-        DataDirectoryProcesses told = remembering(lease, BOOT);
-        assertThat(told.postmaster()).contains(postmaster);
-        assertThat(told.isKnownToGuards()).isFalse();
+        DataDirectoryProcesses tracked = withServerRecord(lease, BOOT);
+        assertThat(tracked.postmaster()).contains(postmaster);
+        assertThat(tracked.isKnownToGuards()).isFalse();
 
         Files.createDirectory(lease);
 
-        assertThat(told.postmaster()).contains(postmaster);
-        assertThat(told.isKnownToGuards()).isTrue();
+        assertThat(tracked.postmaster()).contains(postmaster);
+        assertThat(tracked.isKnownToGuards()).isTrue();
     }
 
-    private DataDirectoryProcesses remembering(Path lease, BootId boot) {
-        return new DataDirectoryProcesses(server.dataDirectory(), LastServer.in(lease, boot), isOthers::get);
+    private DataDirectoryProcesses withServerRecord(Path lease, BootId boot) {
+        return new DataDirectoryProcesses(server.dataDirectory(), LastServer.in(lease, boot), isForeignData::get);
     }
 
     @Test

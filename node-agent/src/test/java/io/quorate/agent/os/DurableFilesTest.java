@@ -14,7 +14,7 @@ class DurableFilesTest {
     Path root;
 
     @Test
-    void what_an_agent_that_was_killed_left_half_written_is_replaced() throws IOException {
+    void a_partial_file_left_by_a_killed_agent_is_replaced() throws IOException {
         DurableFiles writer = DurableFiles.ofAgent();
         Path file = root.resolve("state/initialised");
         writer.makeDirectory(root.resolve("state"));
@@ -27,7 +27,7 @@ class DurableFilesTest {
     }
 
     @Test
-    void only_files_of_postgresql_are_kept_from_other_users() throws IOException {
+    void only_postgresql_files_are_private_to_their_owner() throws IOException {
         Path made = Files.createFile(root.resolve("made-without-us"));
 
         DurableFiles.ofAgent().write(root.resolve("agents"), "for everybody");

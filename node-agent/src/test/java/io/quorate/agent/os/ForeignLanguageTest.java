@@ -19,7 +19,7 @@ class ForeignLanguageTest {
     Path directory;
 
     @Test
-    void processes_are_looked_after_in_any_language() throws Exception {
+    void process_checks_work_in_any_locale() throws Exception {
         Path localedef = Path.of("/usr/bin/localedef");
         assumeTrue(Files.isExecutable(localedef) && Files.exists(Path.of("/usr/share/i18n/locales/de_DE")));
         Programs programs = new Programs();
@@ -32,7 +32,7 @@ class ForeignLanguageTest {
                         "-XX:TieredStopAtLevel=1",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        ProcessLooks.class.getName()),
+                        ProcessChecks.class.getName()),
                 Map.of("LOCPATH", directory.toString(), "LC_ALL", "de_DE.UTF-8"),
                 LIMIT);
 
@@ -40,16 +40,16 @@ class ForeignLanguageTest {
     }
 
     /** Checks a process after it has exited, and scans all processes. */
-    static final class ProcessLooks {
-        private ProcessLooks() {}
+    static final class ProcessChecks {
+        private ProcessChecks() {}
 
         public static void main(String[] arguments) throws Exception {
-            LifeWatch life = new LifeWatch();
+            ProcessLiveness watch = new ProcessLiveness();
             Process process = new ProcessBuilder("sleep", "1000").start();
-            boolean isAlive = life.isAlive(process.pid());
+            boolean isAlive = watch.isAlive(process.pid());
             process.destroyForcibly().waitFor();
             List<Long> leftOver = new LeftOverPrograms(Path.of("/nowhere")).all();
-            System.out.println(List.of(isAlive && life.isAlive(process.pid()), leftOver));
+            System.out.println(List.of(isAlive && watch.isAlive(process.pid()), leftOver));
         }
     }
 }

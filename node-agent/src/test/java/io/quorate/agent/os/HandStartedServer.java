@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * socket.
  */
 public final class HandStartedServer implements AutoCloseable {
-    private static final Duration LONGEST_COMMAND = Duration.ofMinutes(2);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
 
     private final Path directory;
     private final Path binaries;
@@ -148,7 +148,7 @@ public final class HandStartedServer implements AutoCloseable {
     @Override
     public void close() {
         sessions.forEach(session -> session.process().destroyForcibly());
-        ServerEnd.end(new DataDirectoryProcesses(dataDirectory()));
+        ServerTeardown.end(new DataDirectoryProcesses(dataDirectory()));
         try {
             SharedSegment.releaseBelow(directory);
         } catch (IOException e) {
@@ -159,7 +159,7 @@ public final class HandStartedServer implements AutoCloseable {
     private record Run(Process process, Path output) {
         String finish() {
             try {
-                if (!process.waitFor(LONGEST_COMMAND.toSeconds(), TimeUnit.SECONDS)) {
+                if (!process.waitFor(COMMAND_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
                     process.destroyForcibly();
                     throw new AssertionError("still running: " + process.info());
                 }

@@ -30,7 +30,7 @@ class LeftOverProgramsTest {
     }
 
     @AfterEach
-    void end_what_is_left() {
+    void kill_remaining_processes() {
         started.forEach(process -> {
             process.descendants().forEach(ProcessHandle::destroyForcibly);
             process.destroyForcibly();
@@ -39,25 +39,25 @@ class LeftOverProgramsTest {
 
     @Test
     void where_nothing_was_started_nothing_is_left() throws Exception {
-        assertThat(programs.endAll(DEADLINE)).isEmpty();
+        assertThat(programs.killAll(DEADLINE)).isEmpty();
     }
 
     @Test
     void a_mark_is_the_same_in_each_locale() {
-        assertThat(new LeftOverPrograms(Path.of("/srv/data")).mark()).containsValue("/srv/data");
-        assertThat(new LeftOverPrograms(Path.of("/srv/B\u00fcro")).mark()).containsValue("/srv/B\\ufcro");
+        assertThat(new LeftOverPrograms(Path.of("/srv/data")).markerEnvironment()).containsValue("/srv/data");
+        assertThat(new LeftOverPrograms(Path.of("/srv/B\u00fcro")).markerEnvironment()).containsValue("/srv/B\\ufcro");
     }
 
     @Test
-    void a_marked_program_is_ended_with_what_it_started_and_no_other() throws Exception {
-        Process marked = start(programs.mark(), "sleep 1000 & wait");
+    void only_a_marked_program_and_its_children_are_killed() throws Exception {
+        Process marked = start(programs.markerEnvironment(), "sleep 1000 & wait");
         StandInServer.awaitTrue("its child", () -> marked.children().findAny().isPresent());
-        Process ofAnother = start(new LeftOverPrograms(directory.resolve("data2")).mark(), "exec sleep 1000");
+        Process ofAnother = start(new LeftOverPrograms(directory.resolve("data2")).markerEnvironment(), "exec sleep 1000");
         Process unmarked = start(Map.of(), "exec sleep 1000");
         long child = marked.children().findFirst().orElseThrow().pid();
         assertThat(programs.all()).containsExactlyInAnyOrder(marked.pid(), child);
 
-        assertThat(programs.endAll(DEADLINE)).contains(marked.pid());
+        assertThat(programs.killAll(DEADLINE)).contains(marked.pid());
 
         assertThat(programs.all()).isEmpty();
         assertThat(StandInServer.isLiving(marked.pid())).isFalse();
@@ -66,25 +66,25 @@ class LeftOverProgramsTest {
     }
 
     @Test
-    void a_stopped_program_is_ended() throws Exception {
-        Process marked = start(programs.mark(), "exec sleep 1000");
+    void a_stopped_program_is_killed() throws Exception {
+        Process marked = start(programs.markerEnvironment(), "exec sleep 1000");
         StandInServer.stop(marked.pid());
 
-        assertThat(programs.endAll(DEADLINE)).containsExactly(marked.pid());
+        assertThat(programs.killAll(DEADLINE)).containsExactly(marked.pid());
     }
 
     @Test
-    void at_the_deadline_those_that_live_are_named() throws IOException {
-        Process marked = start(programs.mark(), "exec sleep 1000");
+    void surviving_processes_are_reported_at_the_deadline() throws IOException {
+        Process marked = start(programs.markerEnvironment(), "exec sleep 1000");
 
-        assertThatThrownBy(() -> programs.endAll(Duration.ZERO))
+        assertThatThrownBy(() -> programs.killAll(Duration.ZERO))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(Long.toString(marked.pid()));
     }
 
     @Test
-    void a_mark_is_not_handed_on_by_an_agent_that_inherited_it() throws Exception {
-        String name = programs.mark().keySet().iterator().next();
+    void an_inherited_mark_is_not_passed_to_child_processes() throws Exception {
+        String name = programs.markerEnvironment().keySet().iterator().next();
 
         assertThat(name).startsWith("PG");
         assertThat(new Programs()

@@ -22,12 +22,12 @@ class LockFileTest {
     }
 
     @Test
-    void a_server_for_one_person_has_a_number_too() throws IOException {
+    void reads_the_pid_of_a_server_in_single_user_mode() throws IOException {
         assertThat(read("-4711\n/srv\n").pid()).contains(4711L);
     }
 
     @Test
-    void a_file_that_holds_nothing_names_nobody() throws IOException {
+    void an_empty_or_invalid_file_has_no_pid() throws IOException {
         for (String text : new String[] {"", "\n", "\0\0\0\0", "0\n", "x\n"}) {
             assertThat(read(text).pid()).as(text).isEmpty();
         }

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ProcUptimeClockTest {
 
     @Test
-    void the_clock_agrees_with_the_file_and_goes_on() throws Exception {
+    void the_clock_matches_proc_uptime_and_advances() throws Exception {
         ProcUptimeClock clock = new ProcUptimeClock();
 
         Duration before = ProcUptimeClock.parse(Files.readString(Path.of("/proc/uptime")));
@@ -30,7 +30,7 @@ class ProcUptimeClockTest {
     }
 
     @Test
-    void a_clock_that_goes_back_does_not_say_what_time_it_is(@TempDir Path directory) throws IOException {
+    void reading_fails_if_the_clock_goes_backwards(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("uptime"), "100.00 1.00\n");
         ProcUptimeClock clock = new ProcUptimeClock(file);
         assertThat(clock.now()).isEqualTo(Duration.ofSeconds(100));
@@ -68,7 +68,7 @@ class ProcUptimeClockTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "\n", "12 13", "12.3 14", "12.345 1", "a.bc 1", "12.34", "-1.50 1"})
-    void a_reading_that_is_no_time_is_not_known(String text) {
+    void a_malformed_reading_is_rejected(String text) {
         assertThatThrownBy(() -> ProcUptimeClock.parse(text)).isInstanceOf(UncheckedIOException.class);
     }
 
@@ -79,7 +79,7 @@ class ProcUptimeClockTest {
     }
 
     @Test
-    void a_missing_boot_id_is_not_known(@TempDir Path directory) {
+    void a_missing_boot_id_is_an_error(@TempDir Path directory) {
         assertThatThrownBy(() -> BootId.read(directory.resolve("missing")))
                 .isInstanceOf(UncheckedIOException.class)
                 .hasMessageContaining("boot id");

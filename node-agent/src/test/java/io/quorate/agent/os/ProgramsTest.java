@@ -20,7 +20,7 @@ class ProgramsTest {
     private final Programs programs = new Programs();
 
     @Test
-    void output_and_exit_code_are_told() throws Exception {
+    void returns_output_and_exit_code() throws Exception {
         ProgramRun run = shell("echo out; echo err >&2; exit 3", LIMIT);
 
         assertThat(run.exitCode()).isEqualTo(3);
@@ -31,7 +31,7 @@ class ProgramsTest {
     }
 
     @Test
-    void a_program_that_goes_on_is_killed_at_its_deadline_with_what_it_started() throws Exception {
+    void a_program_and_its_children_are_killed_at_the_deadline() throws Exception {
         ProgramRun run = shell("sleep 1000 & echo $!; sleep 1000", Duration.ofSeconds(1));
 
         assertThat(run.isTimedOut()).isTrue();
@@ -58,7 +58,7 @@ class ProgramsTest {
     }
 
     @Test
-    void every_line_of_a_long_output_is_handed_over_and_the_beginning_of_an_overlong_one() throws Exception {
+    void passes_every_line_to_the_consumer_and_truncates_overlong_lines() throws Exception {
         List<String> lines = new CopyOnWriteArrayList<>();
         String script =
                 "i=0; while [ $i -lt 5000 ]; do echo line $i; i=$((i+1)); done; head -c 100000 /dev/zero; echo; echo last";
@@ -71,7 +71,7 @@ class ProgramsTest {
     }
 
     @Test
-    void variables_that_would_lead_postgresql_elsewhere_are_not_handed_on() throws Exception {
+    void pg_environment_variables_are_not_inherited() throws Exception {
         ProgramRun run = programs.run(List.of("/usr/bin/env"), Map.of("PGPASSFILE", "/x"), LIMIT);
 
         assertThat(run.output()).contains("LC_ALL=C").contains("PGPASSFILE=/x");
@@ -79,7 +79,7 @@ class ProgramsTest {
     }
 
     @Test
-    void sessions_are_told_that_the_system_may_end_them_when_memory_runs_out() throws Exception {
+    void the_oom_adjustment_variable_is_inherited() throws Exception {
         Programs ofService =
                 new Programs(Map.of("PG_OOM_ADJUST_FILE", "/proc/self/oom_score_adj", "PGHOST", "elsewhere"));
 

@@ -30,7 +30,7 @@ class RawTextTest {
     }
 
     @Test
-    void people_read_both_encodings() {
+    void both_encodings_are_converted_to_readable_text() {
         assertThat(RawText.readable(RawText.of("Büro"))).isEqualTo("Büro");
         assertThat(RawText.readable("Büro")).isEqualTo("Büro");
     }

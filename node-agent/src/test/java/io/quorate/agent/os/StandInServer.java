@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
  * with the data directory as its working directory. {@link #close} kills all that remain.
  */
 public final class StandInServer implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final Path dataDirectory;
     private final Path program;
@@ -124,7 +124,7 @@ public final class StandInServer implements AutoCloseable {
         try {
             // Use the shell's built-in kill, because a minimal system has no kill binary.
             Process kill = new ProcessBuilder("/bin/sh", "-c", "kill \"$@\"", "sh", signal, Long.toString(pid)).start();
-            if (!kill.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS) || kill.exitValue() != 0) {
+            if (!kill.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS) || kill.exitValue() != 0) {
                 throw new AssertionError("kill " + signal + " " + pid + " failed");
             }
         } catch (IOException e) {
@@ -144,8 +144,8 @@ public final class StandInServer implements AutoCloseable {
     public static void awaitTrue(String what, BooleanSupplier condition) {
         long start = System.nanoTime();
         while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - start > PATIENCE.toNanos()) {
-                throw new AssertionError("waited " + PATIENCE.toSeconds() + " s for: " + what);
+            if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+                throw new AssertionError("waited " + TIMEOUT.toSeconds() + " s for: " + what);
             }
             LockSupport.parkNanos(1_000_000);
         }

@@ -28,7 +28,7 @@ class HealthReportCodecTest {
     }
 
     @Test
-    void a_standby_does_not_repeat_what_the_catalogs_say_about_the_primary() {
+    void a_standby_does_not_report_catalog_problems_of_the_primary() {
         assertThat(StatusBuilder.standby("node-b", "node-a")
                         .build()
                         .withHealth(REPORT)

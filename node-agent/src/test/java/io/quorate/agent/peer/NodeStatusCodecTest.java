@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
-import io.quorate.agent.observation.CutPosition;
+import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.LeaseReport;
@@ -14,7 +14,7 @@ import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.Remarks;
-import io.quorate.common.Harm;
+import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
 import io.quorate.common.ProblemCode;
@@ -35,16 +35,16 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class NodeStatusCodecTest {
 
     @Test
-    void a_full_status_comes_back_as_it_was() throws CodecException {
+    void a_full_status_round_trips() throws CodecException {
         NodeStatus status = StatusBuilder.primary("node-a")
                 .sequence(77)
                 .position(0xFFFF_FFFFL, 0xFFFF_FFFF_0000_0001L)
                 .upstream("node-b")
                 .system(-3)
-                .cut(new CutPosition(
+                .cut(new ElectionPromise(
                         new Epoch(0),
                         new WalPosition(new Timeline(4), new Lsn(0)),
-                        StatusBuilder.LIFE,
+                        StatusBuilder.INCARNATION,
                         Optional.of(0L)))
                 .misses(new Epoch(3))
                 .leavesSync()
@@ -60,12 +60,12 @@ final class NodeStatusCodecTest {
                         1_000,
                         Optional.of("its guard is too slow")))
                 .notElectable("its disk is full")
-                .gaveBack(6)
+                .releasedLease(6)
                 .replayPaused()
                 .replayDelay("90min")
                 .operation("checkpoint")
                 .httpUrl("http://10.0.0.1:8008")
-                .takesTls(false)
+                .acceptsTls(false)
                 .archived(new WalPosition(new Timeline(3), Lsn.parse("0/7000000")))
                 .formats(3, 2)
                 .problem("slot node-c lags")
@@ -75,7 +75,7 @@ final class NodeStatusCodecTest {
     }
 
     @Test
-    void what_is_told_of_backups_comes_back() throws CodecException {
+    void a_backup_report_round_trips() throws CodecException {
         BackupReport report = new BackupReport(
                 true,
                 Optional.of(Duration.ofHours(1)),
@@ -92,14 +92,14 @@ final class NodeStatusCodecTest {
     }
 
     @Test
-    void what_is_not_known_stays_not_known() throws CodecException {
+    void unknown_values_stay_unknown() throws CodecException {
         NodeStatus status = StatusBuilder.witness("node-w").build();
 
         assertThat(NodeStatusCodec.decode(NodeStatusCodec.encode(status))).isEqualTo(status);
     }
 
     @Test
-    void an_agent_that_says_nothing_of_formats_knows_the_first() throws CodecException {
+    void an_agent_that_reports_no_formats_is_assumed_to_support_the_first() throws CodecException {
         var message = NodeStatusCodec.encode(StatusBuilder.primary("node-a").build()).toBuilder()
                 .clearKnownFormat()
                 .clearStoredFormat()
@@ -110,24 +110,24 @@ final class NodeStatusCodecTest {
 
     @ParameterizedTest
     @EnumSource(NodeRole.class)
-    void every_role_comes_back(NodeRole role) throws CodecException {
-        assertThat(StatusWords.decode(StatusWords.encode(role))).isEqualTo(role);
+    void every_role_round_trips(NodeRole role) throws CodecException {
+        assertThat(StatusEnumCodec.decode(StatusEnumCodec.encode(role))).isEqualTo(role);
     }
 
     @ParameterizedTest
     @EnumSource(NodeState.class)
-    void every_state_comes_back(NodeState state) throws CodecException {
-        assertThat(StatusWords.decode(StatusWords.encode(state))).isEqualTo(state);
+    void every_state_round_trips(NodeState state) throws CodecException {
+        assertThat(StatusEnumCodec.decode(StatusEnumCodec.encode(state))).isEqualTo(state);
     }
 
     @ParameterizedTest
     @EnumSource(DataDirectory.class)
-    void every_condition_of_the_data_directory_comes_back(DataDirectory directory) throws CodecException {
-        assertThat(StatusWords.decode(StatusWords.encode(directory))).isEqualTo(directory);
+    void every_data_directory_state_round_trips(DataDirectory directory) throws CodecException {
+        assertThat(StatusEnumCodec.decode(StatusEnumCodec.encode(directory))).isEqualTo(directory);
     }
 
     @Test
-    void a_name_that_is_no_node_name_is_refused_by_field() {
+    void an_invalid_node_name_is_rejected_with_the_field_name() {
         var message = NodeStatusCodec.encode(StatusBuilder.primary("node-a").build()).toBuilder()
                 .setNode("Node A")
                 .build();
@@ -184,7 +184,7 @@ final class NodeStatusCodecTest {
     void every_health_condition_and_backup_alarm_has_the_problem_code_of_its_name() {
         for (HealthCondition condition : HealthCondition.values()) {
             assertThat(condition.issue("detail").remark().id()).isEqualTo(condition.code());
-            assertThat(condition.problemCode().harm() == Harm.WRITES_WAIT)
+            assertThat(condition.problemCode().harm() == ProblemSeverity.WRITES_WAIT)
                     .isEqualTo(condition.effect() == HealthCondition.Effect.WRITES_REFUSED);
         }
         for (BackupAlarm alarm : BackupAlarm.values()) {

@@ -20,7 +20,7 @@ class ParticipationsTest {
     }
 
     @Test
-    void before_the_first_primary_only_who_was_heard_may_have_voted() {
+    void before_the_first_primary_only_nodes_that_have_reported_may_have_voted() {
         log.state(withoutPrimary()).ledBy(A);
         assertThat(participations.of("node-b")).isEqualTo(Participation.PARTICIPATION_NEVER);
 
@@ -31,14 +31,14 @@ class ParticipationsTest {
     }
 
     @Test
-    void once_there_has_been_a_primary_everybody_may_have_voted() {
+    void once_there_has_been_a_primary_every_node_may_have_voted() {
         log.state(healthy().state());
 
         assertThat(participations.of("node-b")).isEqualTo(Participation.PARTICIPATION_POSSIBLE);
     }
 
     @Test
-    void who_has_stored_nothing_says_so_unless_the_node_was_heard() {
+    void an_agent_with_an_empty_log_reports_that_unless_the_node_has_reported() {
         holdsNothing = true;
         assertThat(participations.of("node-b")).isEqualTo(Participation.PARTICIPATION_NOTHING_STORED);
 
@@ -48,7 +48,7 @@ class ParticipationsTest {
     }
 
     @Test
-    void without_a_leader_or_a_cluster_it_is_not_known() {
+    void participation_is_unknown_without_a_leader_or_a_cluster() {
         assertThat(participations.of("node-b")).isEqualTo(Participation.PARTICIPATION_NOT_KNOWN);
         log.state(withoutPrimary());
         assertThat(participations.of("node-b")).isEqualTo(Participation.PARTICIPATION_NOT_KNOWN);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 final class PeerServiceTest {
     private static final NodeId A = new NodeId("node-a");
     private static final NodeId B = new NodeId("node-b");
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final LoopbackAgents agents = new LoopbackAgents();
     private final ScriptedLog logOfB = new ScriptedLog();
@@ -52,14 +52,14 @@ final class PeerServiceTest {
     }
 
     @Test
-    void bytes_that_are_no_command_are_not_submitted() {
+    void undecodable_bytes_are_not_submitted() {
         assertFails(() -> propose(new byte[] {1, 2, 3}), Status.Code.INVALID_ARGUMENT);
         assertFails(() -> propose(new byte[0]), Status.Code.INVALID_ARGUMENT);
         assertThat(logOfB.proposed()).isEmpty();
     }
 
     @Test
-    void a_report_is_taken_and_answered_with_who_coordinates() {
+    void a_report_is_stored_and_the_reply_shows_whether_the_node_is_the_coordinator() {
         assertThat(report(StatusBuilder.primary("node-a").build()).getCoordinator())
                 .isFalse();
         logOfB.leading(B);
@@ -71,7 +71,7 @@ final class PeerServiceTest {
     }
 
     @Test
-    void a_report_that_is_no_status_of_another_member_is_refused() {
+    void rejects_a_report_that_is_not_from_another_member() {
         assertFails(() -> report(StatusBuilder.primary("node-x").build()), Status.Code.INVALID_ARGUMENT);
         assertFails(() -> report(StatusBuilder.primary("node-b").build()), Status.Code.INVALID_ARGUMENT);
         assertFails(() -> stub().report(ReportRequest.getDefaultInstance()), Status.Code.INVALID_ARGUMENT);
@@ -91,24 +91,24 @@ final class PeerServiceTest {
     }
 
     @Test
-    void neither_another_cluster_nor_a_stranger_can_say_that_this_group_is_over() {
-        AtomicInteger met = new AtomicInteger();
+    void neither_another_cluster_nor_a_non_member_can_declare_this_group_obsolete() {
+        AtomicInteger seenRecovery = new AtomicInteger();
         NodeId c = new NodeId("node-c");
-        agents.start(c, new ScriptedLog(), new GroupWatch("", 0, "", met::set, order -> {}));
+        agents.start(c, new ScriptedLog(), new GroupWatch("", 0, "", seenRecovery::set, order -> {}));
         Group later = Group.newBuilder().setRecovery(9).build();
         Group elsewhere = later.toBuilder().setCluster("billing").build();
 
         assertFails(() -> report(c, "node-a", elsewhere), Status.Code.INVALID_ARGUMENT);
         assertThat(report(c, "node-x", later).getGroup()).isEqualTo(Group.getDefaultInstance());
-        assertThat(met.get()).isZero();
+        assertThat(seenRecovery.get()).isZero();
         report(c, "node-a", later);
-        assertThat(met.get()).isEqualTo(9);
+        assertThat(seenRecovery.get()).isEqualTo(9);
     }
 
     private ReportReply report(NodeId to, String from, Group group) {
         return PeerServiceGrpc.newBlockingStub(a.channels().channel(to).orElseThrow())
                 .withWaitForReady()
-                .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .report(ReportRequest.newBuilder()
                         .setStatus(NodeStatusCodec.encode(
                                 StatusBuilder.primary(from).build()))
@@ -140,7 +140,7 @@ final class PeerServiceTest {
     private PeerServiceBlockingStub stub() {
         return PeerServiceGrpc.newBlockingStub(a.channels().channel(B).orElseThrow())
                 .withWaitForReady()
-                .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     private static void assertFails(org.assertj.core.api.ThrowableAssert.ThrowingCallable call, Status.Code expected) {

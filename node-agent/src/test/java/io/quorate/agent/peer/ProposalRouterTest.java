@@ -82,7 +82,7 @@ final class ProposalRouterTest {
 
         logOfA.ledBy(B);
 
-        assertThat(ended(waiting)).isEqualTo(new ProposalOutcome.Applied(1));
+        assertThat(awaitOutcome(waiting)).isEqualTo(new ProposalOutcome.Applied(1));
     }
 
     @Test
@@ -121,13 +121,13 @@ final class ProposalRouterTest {
         logOfA.ledBy(B);
         logOfB.answeringLater(new CompletableFuture<>());
         logOfC.answering(command -> new ProposalOutcome.Applied(30));
-        CompletableFuture<ProposalOutcome> underWay = a.router().propose(COMMAND, LONG);
+        CompletableFuture<ProposalOutcome> inFlight = a.router().propose(COMMAND, LONG);
         await().atMost(LONG).until(() -> logOfB.proposed().size() == 1);
 
         logOfA.ledBy(C);
         b.close();
 
-        assertThat(ended(underWay)).isInstanceOf(ProposalOutcome.Unknown.class);
+        assertThat(awaitOutcome(inFlight)).isInstanceOf(ProposalOutcome.Unknown.class);
         assertThat(logOfC.proposed()).isEmpty();
     }
 
@@ -152,7 +152,7 @@ final class ProposalRouterTest {
 
         logOfA.ledBy(C);
 
-        assertThat(ended(waiting)).isEqualTo(new ProposalOutcome.Applied(30));
+        assertThat(awaitOutcome(waiting)).isEqualTo(new ProposalOutcome.Applied(30));
     }
 
     @Test
@@ -164,10 +164,10 @@ final class ProposalRouterTest {
     }
 
     private static ProposalOutcome outcome(LoopbackAgents.Agent agent, Duration deadline) {
-        return ended(agent.router().propose(COMMAND, deadline));
+        return awaitOutcome(agent.router().propose(COMMAND, deadline));
     }
 
-    private static ProposalOutcome ended(CompletableFuture<ProposalOutcome> outcome) {
+    private static ProposalOutcome awaitOutcome(CompletableFuture<ProposalOutcome> outcome) {
         return outcome.orTimeout(30, TimeUnit.SECONDS).join();
     }
 }

@@ -50,13 +50,13 @@ public final class ScriptedLog implements ClusterLog {
 
     private ScriptedLog leads(Leadership next) {
         leadership = next;
-        tell();
+        notifyListeners();
         return this;
     }
 
     public ScriptedLog state(ClusterState next) {
         applied = new AppliedState(applied.index() + 1, next);
-        tell();
+        notifyListeners();
         return this;
     }
 
@@ -82,12 +82,12 @@ public final class ScriptedLog implements ClusterLog {
         return member.raftIncarnation() == Member.FIRST_INCARNATION || voters.contains(member);
     }
 
-    public ScriptedLog votes(Member member) {
+    public ScriptedLog addVoter(Member member) {
         voters.add(member);
         return this;
     }
 
-    public ScriptedLog votesNoMore(Member member) {
+    public ScriptedLog removeVoter(Member member) {
         voters.remove(member);
         return this;
     }
@@ -115,7 +115,7 @@ public final class ScriptedLog implements ClusterLog {
     @Override
     public void close() {}
 
-    private void tell() {
+    private void notifyListeners() {
         listeners.forEach(listener -> listener.accept(applied));
     }
 }

@@ -19,7 +19,7 @@ final class StatusBoardTest {
     private final StatusBoard board = new StatusBoard(nanos::get);
 
     @Test
-    void a_node_that_was_never_heard_of_has_no_status() {
+    void a_node_that_has_never_reported_has_no_status() {
         assertThat(board.last(B)).isEmpty();
         assertThat(board.all()).isEmpty();
     }
@@ -57,7 +57,7 @@ final class StatusBoardTest {
     }
 
     @Test
-    void a_restarted_agent_is_heard_although_it_counts_from_one_again() {
+    void a_restarted_agents_report_is_accepted_although_its_sequence_restarts() {
         board.put(standby(900).process("old").build());
 
         assertThat(board.put(standby(1).process("new").state(NodeState.STARTING).build()))
@@ -78,9 +78,9 @@ final class StatusBoardTest {
     }
 
     @Test
-    void listeners_are_told_of_news_that_were_taken_only() {
-        List<NodeStatus> told = new ArrayList<>();
-        board.subscribe(told::add);
+    void listeners_are_notified_only_of_accepted_changes() {
+        List<NodeStatus> notified = new ArrayList<>();
+        board.subscribe(notified::add);
 
         board.put(standby(2).build());
         board.put(standby(1).state(NodeState.CATCHING_UP).build());
@@ -88,21 +88,21 @@ final class StatusBoardTest {
         board.put(standby(4).state(NodeState.CATCHING_UP).build());
         board.put(standby(1).process("next").state(NodeState.CATCHING_UP).build());
 
-        assertThat(told).extracting(NodeStatus::sequence).containsExactly(2L, 4L, 1L);
+        assertThat(notified).extracting(NodeStatus::sequence).containsExactly(2L, 4L, 1L);
     }
 
     @Test
-    void a_node_that_was_not_heard_for_long_is_news() {
-        List<NodeStatus> told = new ArrayList<>();
+    void a_report_after_a_long_silence_notifies_listeners() {
+        List<NodeStatus> notified = new ArrayList<>();
         board.put(standby(1).build());
-        board.subscribe(told::add);
+        board.subscribe(notified::add);
 
         nanos.addAndGet(SeenStatus.FRESH.toNanos());
         board.put(standby(2).build());
         nanos.addAndGet(SeenStatus.FRESH.toNanos() + 1);
         board.put(standby(3).build());
 
-        assertThat(told).extracting(NodeStatus::sequence).containsExactly(3L);
+        assertThat(notified).extracting(NodeStatus::sequence).containsExactly(3L);
     }
 
     private static StatusBuilder standby(long sequence) {

@@ -1,6 +1,6 @@
 package io.quorate.agent.peer;
 
-import io.quorate.agent.observation.CutPosition;
+import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.LeaseReport;
 import io.quorate.agent.observation.LogFormats;
@@ -26,7 +26,7 @@ import java.util.Optional;
 public final class StatusBuilder {
     public static final long SYSTEM = 7_000_000_000_000_000_001L;
 
-    public static final Incarnation LIFE = new Incarnation("0123456789abcdef");
+    public static final Incarnation INCARNATION = new Incarnation("0123456789abcdef");
 
     private final NodeId node;
     private final NodeRole role;
@@ -39,13 +39,13 @@ public final class StatusBuilder {
     private Optional<NodeId> upstream;
     private Optional<Long> systemIdentifier = Optional.of(SYSTEM);
     private DataDirectory dataDirectory = DataDirectory.PRESENT;
-    private Optional<Incarnation> directoryLife = Optional.of(LIFE);
+    private Optional<Incarnation> directoryIncarnation = Optional.of(INCARNATION);
     private boolean leavesSync;
     private boolean isInMaintenance;
-    private Optional<CutPosition> cut = Optional.empty();
+    private Optional<ElectionPromise> cut = Optional.empty();
     private Optional<Epoch> missed = Optional.empty();
     private Optional<Remark> notElectable = Optional.empty();
-    private Optional<Epoch> gaveBackEpoch = Optional.empty();
+    private Optional<Epoch> releasedEpoch = Optional.empty();
     private boolean replayPaused;
     private Optional<String> replayDelay = Optional.empty();
     private Optional<Boolean> admitsClients = Optional.of(true);
@@ -55,7 +55,7 @@ public final class StatusBuilder {
     private Optional<LeaseReport> leaseReport = Optional.empty();
     private Optional<Operation> operation = Optional.empty();
     private Optional<String> httpUrl = Optional.empty();
-    private Optional<Boolean> takesTls = Optional.empty();
+    private Optional<Boolean> acceptsTls = Optional.empty();
     private Optional<WalPosition> archived = Optional.empty();
     private LogFormats formats = new LogFormats(ClusterState.FORMAT_VERSION, ClusterState.FORMAT_VERSION);
     private Remarks remarks = Remarks.NONE;
@@ -90,13 +90,13 @@ public final class StatusBuilder {
         builder.lsn = Optional.empty();
         builder.systemIdentifier = Optional.empty();
         builder.dataDirectory = DataDirectory.EMPTY;
-        builder.directoryLife = Optional.empty();
+        builder.directoryIncarnation = Optional.empty();
         builder.admitsClients = Optional.empty();
         return builder;
     }
 
-    public StatusBuilder process(String word) {
-        incarnation = word;
+    public StatusBuilder process(String processId) {
+        incarnation = processId;
         return this;
     }
 
@@ -148,7 +148,7 @@ public final class StatusBuilder {
         return this;
     }
 
-    public StatusBuilder cut(CutPosition position) {
+    public StatusBuilder cut(ElectionPromise position) {
         cut = Optional.of(position);
         return this;
     }
@@ -158,13 +158,13 @@ public final class StatusBuilder {
         return this;
     }
 
-    public StatusBuilder directoryLife(Incarnation life) {
-        directoryLife = Optional.of(life);
+    public StatusBuilder directoryIncarnation(Incarnation id) {
+        directoryIncarnation = Optional.of(id);
         return this;
     }
 
-    public StatusBuilder noDirectoryLife() {
-        directoryLife = Optional.empty();
+    public StatusBuilder noDirectoryIncarnation() {
+        directoryIncarnation = Optional.empty();
         return this;
     }
 
@@ -173,8 +173,8 @@ public final class StatusBuilder {
         return this;
     }
 
-    public StatusBuilder gaveBack(long epoch) {
-        gaveBackEpoch = Optional.of(new Epoch(epoch));
+    public StatusBuilder releasedLease(long epoch) {
+        releasedEpoch = Optional.of(new Epoch(epoch));
         return this;
     }
 
@@ -216,8 +216,8 @@ public final class StatusBuilder {
         return this;
     }
 
-    public StatusBuilder takesTls(boolean isSo) {
-        takesTls = Optional.of(isSo);
+    public StatusBuilder acceptsTls(boolean isOn) {
+        acceptsTls = Optional.of(isOn);
         return this;
     }
 
@@ -267,13 +267,13 @@ public final class StatusBuilder {
                 upstream,
                 systemIdentifier,
                 dataDirectory,
-                directoryLife,
+                directoryIncarnation,
                 cut,
                 missed,
                 leavesSync,
                 isInMaintenance,
                 notElectable,
-                gaveBackEpoch,
+                releasedEpoch,
                 replayPaused,
                 replayDelay,
                 admitsClients,
@@ -285,7 +285,7 @@ public final class StatusBuilder {
                 "0.1.0",
                 "15.13",
                 httpUrl,
-                takesTls,
+                acceptsTls,
                 archived,
                 formats,
                 remarks);

@@ -8,7 +8,7 @@ import io.quorate.agent.api.ApiServer;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.transport.AgentTransport;
-import io.quorate.agent.transport.TestAuthority;
+import io.quorate.agent.transport.TestCertificateAuthority;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.PeerServiceGrpc;
@@ -35,7 +35,7 @@ final class StatusReporterTest {
     private static final NodeId A = new NodeId("node-a");
     private static final NodeId B = new NodeId("node-b");
     private static final NodeId C = new NodeId("node-c");
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Duration OFTEN = Duration.ofMillis(20);
     private static final Duration NEVER = Duration.ofHours(1);
 
@@ -70,62 +70,62 @@ final class StatusReporterTest {
     }
 
     @Test
-    void whoever_reports_to_a_recovered_group_learns_that_its_own_is_over_and_is_not_heard() {
+    void a_node_that_reports_to_a_recovered_group_is_ignored_and_learns_that_its_group_is_obsolete() {
         LoopbackAgents.Agent recovered = agents.start(C, new ScriptedLog(), group(1, recovery -> {}));
 
         reporter.start(OFTEN);
 
-        await().atMost(PATIENCE).until(() -> leftBehindBy.get() == 1);
+        await().atMost(TIMEOUT).until(() -> leftBehindBy.get() == 1);
         assertThat(recovered.board().all()).isEmpty();
     }
 
     @Test
-    void whoever_is_reported_to_from_a_recovered_group_learns_it_too() {
-        AtomicInteger met = new AtomicInteger();
-        agents.start(C, new ScriptedLog(), group(0, met::set));
+    void a_report_from_a_recovered_group_shows_that_the_own_group_is_obsolete() {
+        AtomicInteger seenRecovery = new AtomicInteger();
+        agents.start(C, new ScriptedLog(), group(0, seenRecovery::set));
         StatusReporter ofRecovered =
                 new StatusReporter(a.board(), a.channels(), statusOfA::get, group(2, recovery -> {}));
 
         ofRecovered.start(OFTEN);
 
-        await().atMost(PATIENCE).until(() -> met.get() == 2);
+        await().atMost(TIMEOUT).until(() -> seenRecovery.get() == 2);
         ofRecovered.close();
     }
 
     @Test
-    void two_groups_of_the_same_recovery_find_each_other_out() {
-        AtomicReference<String> metByC = new AtomicReference<>("");
-        AtomicReference<String> metByA = new AtomicReference<>("");
-        agents.start(C, new ScriptedLog(), new GroupWatch("", 1, "1-c", recovery -> {}, metByC::set));
+    void two_conflicting_groups_of_the_same_recovery_detect_each_other() {
+        AtomicReference<String> seenByC = new AtomicReference<>("");
+        AtomicReference<String> seenByA = new AtomicReference<>("");
+        agents.start(C, new ScriptedLog(), new GroupWatch("", 1, "1-c", recovery -> {}, seenByC::set));
         StatusReporter ofAnotherOrder = new StatusReporter(
-                a.board(), a.channels(), statusOfA::get, new GroupWatch("", 1, "1-a", recovery -> {}, metByA::set));
+                a.board(), a.channels(), statusOfA::get, new GroupWatch("", 1, "1-a", recovery -> {}, seenByA::set));
 
         ofAnotherOrder.start(OFTEN);
 
-        await().atMost(PATIENCE).until(() -> "1-a".equals(metByC.get()) && "1-c".equals(metByA.get()));
+        await().atMost(TIMEOUT).until(() -> "1-a".equals(seenByC.get()) && "1-c".equals(seenByA.get()));
         ofAnotherOrder.close();
     }
 
     /** The operator must copy the secrets, and without this message the other agent would only appear to be down. */
     @Test
-    void an_agent_with_another_authority_is_named_with_the_reason(@TempDir Path directory) throws Exception {
-        TestAuthority own = TestAuthority.in(directory.resolve("own"));
-        AgentTransport others = TestAuthority.in(directory.resolve("others")).agent("node-b");
+    void an_agent_with_another_certificate_authority_is_reported_with_the_reason(@TempDir Path directory) throws Exception {
+        TestCertificateAuthority own = TestCertificateAuthority.in(directory.resolve("own"));
+        AgentTransport others = TestCertificateAuthority.in(directory.resolve("others")).agent("node-b");
         ExecutorService callbacks = Executors.newSingleThreadExecutor();
-        try (ApiServer stranger = ApiServer.start(
+        try (ApiServer untrusted = ApiServer.start(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "listen.api", List.of(), others);
                 PeerChannels channels = new PeerChannels(
                         A,
                         () -> ClusterState.EMPTY,
-                        Map.of(B, "127.0.0.1:" + stranger.port()),
+                        Map.of(B, "127.0.0.1:" + untrusted.port()),
                         callbacks,
                         own.agent("node-a"));
                 StatusReporter distrusting =
                         new StatusReporter(a.board(), channels, statusOfA::get, group(0, leftBehindBy::set))) {
             distrusting.start(OFTEN);
 
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(distrusting.troubles())
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(distrusting.problems())
                             .singleElement()
                             .asString()
                             .startsWith(
@@ -140,7 +140,7 @@ final class StatusReporterTest {
     void reports_are_repeated_so_that_they_stay_fresh() {
         reporter.start(OFTEN);
 
-        await().atMost(PATIENCE).until(() -> sequenceAt(b) > 5);
+        await().atMost(TIMEOUT).until(() -> sequenceAt(b) > 5);
     }
 
     @Test
@@ -156,7 +156,7 @@ final class StatusReporterTest {
     }
 
     @Test
-    void a_node_that_has_nothing_to_say_reports_nothing() {
+    void a_node_without_a_status_reports_nothing() {
         statusOfA.set(Optional.empty());
         reporter.start(OFTEN);
         statusOfA.set(Optional.of(StatusBuilder.primary("node-a").build()));
@@ -171,14 +171,14 @@ final class StatusReporterTest {
 
         reporter.start(OFTEN);
 
-        await().atMost(PATIENCE).until(() -> sequenceAt(b) > 5);
+        await().atMost(TIMEOUT).until(() -> sequenceAt(b) > 5);
     }
 
     @Test
     void an_agent_that_has_moved_gets_reports_at_its_new_address() {
         agents.start(C, new ScriptedLog()).close();
         reporter.start(OFTEN);
-        await().atMost(PATIENCE).until(() -> sequenceAt(b) > 5);
+        await().atMost(TIMEOUT).until(() -> sequenceAt(b) > 5);
 
         LoopbackAgents.Agent moved = agents.start(C, new ScriptedLog());
 
@@ -186,14 +186,14 @@ final class StatusReporterTest {
     }
 
     @Test
-    void to_a_slow_agent_one_call_is_under_way_and_then_the_newest_status_follows() {
+    void a_slow_agent_gets_one_call_at_a_time_followed_by_the_newest_status() {
         SlowPeer slow = new SlowPeer();
         try (ApiServer server = agents.serve(C, List.of(slow))) {
             reporter.start(OFTEN);
-            await().atMost(PATIENCE).until(() -> slow.requests.size() == 1 && sequenceAt(b) > 10);
+            await().atMost(TIMEOUT).until(() -> slow.requests.size() == 1 && sequenceAt(b) > 10);
 
             slow.answer(0);
-            await().atMost(PATIENCE).until(() -> slow.requests.size() >= 2);
+            await().atMost(TIMEOUT).until(() -> slow.requests.size() >= 2);
 
             assertThat(server.port()).isPositive();
             assertThat(slow.requests.get(1).getStatus().getSequence()).isGreaterThan(10);
@@ -201,7 +201,7 @@ final class StatusReporterTest {
     }
 
     private void awaitState(LoopbackAgents.Agent agent, NodeState expected) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(agent.board().last(A))
                         .hasValueSatisfying(
                                 seen -> assertThat(seen.status().state()).isEqualTo(expected)));

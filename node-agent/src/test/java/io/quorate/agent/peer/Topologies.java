@@ -22,7 +22,7 @@ public final class Topologies {
                 .build();
     }
 
-    public static ClusterCommand founding(Map<NodeId, String> apiAddresses) {
+    public static ClusterCommand bootstrapCommand(Map<NodeId, String> apiAddresses) {
         return new ClusterCommand.FoundCluster(
                 "orders",
                 apiAddresses.entrySet().stream()

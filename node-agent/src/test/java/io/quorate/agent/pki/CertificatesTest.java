@@ -37,8 +37,8 @@ class CertificatesTest {
     @BeforeEach
     void make() throws Exception {
         KeyPair keys = Certificates.newKeys();
-        authority = Certificates.authority(keys, "Quorate authority");
-        node = Certificates.issued(
+        authority = Certificates.createCaCertificate(keys, "Quorate authority");
+        node = Certificates.issue(
                 NODE,
                 List.of("node.demo.quorate", "10.0.0.1", "2001:db8::1"),
                 Certificates.NEVER,
@@ -50,7 +50,7 @@ class CertificatesTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"1970-01-02T00:00:00Z", "2026-12-22T00:00:00Z", "2049-12-31T23:59:59Z", "2200-01-01T00:00:00Z"})
-    void a_certificate_holds_whatever_the_clock_says(String clock) throws Exception {
+    void a_certificate_is_valid_at_any_date(String clock) throws Exception {
         PKIXParameters rules = new PKIXParameters(Set.of(new TrustAnchor(authority, null)));
         rules.setRevocationEnabled(false);
         rules.setDate(Date.from(Instant.parse(clock)));
@@ -61,7 +61,7 @@ class CertificatesTest {
     }
 
     @Test
-    void openssl_takes_it_as_strictly_as_it_can() throws Exception {
+    void openssl_accepts_it_in_strict_mode() throws Exception {
         Path trusted = write("authority.pem", KeyFile.text(authority));
         Path leaf = write("node.pem", KeyFile.text(node));
 
@@ -74,7 +74,7 @@ class CertificatesTest {
     }
 
     @Test
-    void whom_it_is_for_can_be_read_from_it() {
+    void the_identity_can_be_read_from_the_certificate() {
         assertThat(Caller.of(node)).contains(NODE);
         assertThat(Caller.of(authority)).isEmpty();
     }

@@ -15,12 +15,12 @@ public final class ExpiredCertificate {
     public static String withKey() throws GeneralSecurityException {
         KeyPair keys = Certificates.newKeys();
         return KeyFile.text(keys.getPrivate())
-                + KeyFile.text(Certificates.issued(
+                + KeyFile.text(Certificates.issue(
                         new Caller("test", Role.NODE, "node-a"),
                         List.of(),
                         Instant.now().minus(Duration.ofHours(1)),
                         keys.getPublic(),
-                        Certificates.authority(keys, "Test"),
+                        Certificates.createCaCertificate(keys, "Test"),
                         keys.getPrivate()));
     }
 }

@@ -27,7 +27,7 @@ class KeyFileTest {
     @BeforeEach
     void make() throws Exception {
         keys = Certificates.newKeys();
-        certificate = Certificates.authority(keys, "test");
+        certificate = Certificates.createCaCertificate(keys, "test");
         text = KeyFile.text(keys.getPrivate()) + KeyFile.text(certificate);
     }
 
@@ -72,7 +72,7 @@ class KeyFileTest {
     }
 
     @Test
-    void what_is_no_such_file_is_refused_by_what_was_found() {
+    void an_invalid_file_is_rejected_with_a_description_of_its_content() {
         assertThatThrownBy(() -> KeyFile.parse(text.substring(0, text.length() - 40), "node.pem"))
                 .hasMessageContaining("node.pem is damaged");
         assertThatThrownBy(() -> KeyFile.parse(
@@ -84,7 +84,7 @@ class KeyFileTest {
 
     /** Any content is either parsed or rejected with a message, and never causes another exception. */
     @Test
-    void noise_in_a_file_is_refused_in_words() {
+    void random_corruption_is_rejected_with_a_message() {
         Random random = new Random(20261222);
         for (int i = 0; i < 2000; i++) {
             StringBuilder noisy = new StringBuilder(text);

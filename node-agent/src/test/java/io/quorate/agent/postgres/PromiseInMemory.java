@@ -10,15 +10,15 @@ import java.util.Optional;
  * @param known the stored promise; empty if it has become unreadable
  */
 public record PromiseInMemory(Optional<ReceiverPromise> known) {
-    public static final PromiseInMemory NONE = new PromiseInMemory(Optional.of(ReceiverPromise.forGood(Epoch.NONE)));
+    public static final PromiseInMemory NONE = new PromiseInMemory(Optional.of(ReceiverPromise.permanent(Epoch.NONE)));
     public static final PromiseInMemory GARBLED = new PromiseInMemory(Optional.empty());
 
     public PromiseInMemory raisedTo(Epoch epoch) {
-        return raisedTo(ReceiverPromise.forGood(epoch));
+        return raisedTo(ReceiverPromise.permanent(epoch));
     }
 
     public PromiseInMemory raisedTo(ReceiverPromise next) {
-        boolean isKept = known.filter(promised -> !next.isBeyond(promised)).isPresent();
+        boolean isKept = known.filter(promised -> !next.isStrongerThan(promised)).isPresent();
         return isKept ? this : new PromiseInMemory(Optional.of(next));
     }
 

@@ -52,7 +52,7 @@ public abstract class ServerContract {
 
     /** Makes the first server a primary that serves clients on timeline 2 and has no synchronous standbys. */
     final void makePrimary() {
-        makePrimary(SyncSet.NOBODY);
+        makePrimary(SyncSet.ASYNCHRONOUS);
     }
 
     final void makePrimary(SyncSet set) {
@@ -60,7 +60,7 @@ public abstract class ServerContract {
         done(a().startFenced(LIMIT));
         done(a().promote(new Timeline(2), EPOCH, set, () -> true, LIMIT));
         done(a().prepareForClients(LIMIT));
-        done(a().keepSlots(Set.of(node(1), node(2)), LIMIT));
+        done(a().reconcileSlots(Set.of(node(1), node(2)), LIMIT));
         done(a().admitClients(LIMIT));
     }
 
@@ -68,7 +68,7 @@ public abstract class ServerContract {
     final void makeStandby(int index) {
         PostgresServer standby = servers.server(index);
         done(standby.cloneFrom(servers.upstream(0), LIMIT));
-        assertThat(look(standby).process()).as("a clone is not started").isEqualTo(ServerProcess.DOWN);
+        assertThat(observe(standby).process()).as("a clone is not started").isEqualTo(ServerProcess.DOWN);
         done(standby.startFenced(LIMIT));
         done(standby.follow(servers.upstream(0), LIMIT));
         awaitStreaming(index);
@@ -85,8 +85,8 @@ public abstract class ServerContract {
         return new Upstream(upstream.node(), upstream.host(), upstream.port(), epoch);
     }
 
-    static ServerObservation look(PostgresServer server) {
-        return TestServers.look(server);
+    static ServerObservation observe(PostgresServer server) {
+        return TestServers.observe(server);
     }
 
     static <T> T done(ActionResult<T> result) {

@@ -65,7 +65,7 @@ public interface ServersUnderTest extends AutoCloseable {
         boolean isAcknowledged();
 
         /** Returns true if the commit is visible to other sessions on this server. */
-        boolean isSeen();
+        boolean isVisible();
 
         /** Returns the end of the WAL at or after the time when the commit was acknowledged. */
         Lsn end();

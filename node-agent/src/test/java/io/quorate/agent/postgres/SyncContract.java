@@ -22,40 +22,40 @@ public abstract class SyncContract extends ServerContract {
     private static final Epoch LATER = new Epoch(5);
 
     @Test
-    void a_standby_streams_by_its_name_in_the_epoch_that_it_was_told_and_every_server_shows_its_epoch() {
+    void a_standby_streams_under_its_name_and_epoch_and_every_server_reports_its_epoch() {
         makePrimary();
-        assertThat(look(a()).epoch()).isEqualTo(EPOCH);
+        assertThat(observe(a()).epoch()).isEqualTo(EPOCH);
         makeStandby(1);
 
         awaitConfirmed(Set.of(node(1)));
-        StandbyProgress standby = look(a()).replication().standbys().get(0);
+        StandbyProgress standby = observe(a()).replication().standbys().get(0);
         assertThat(standby.node()).isEqualTo(node(1));
         assertThat(standby.epoch()).isEqualTo(EPOCH);
-        assertThat(look(b()).epoch()).isEqualTo(EPOCH);
-        assertThat(look(b()).replication().standbys()).isEmpty();
+        assertThat(observe(b()).epoch()).isEqualTo(EPOCH);
+        assertThat(observe(b()).replication().standbys()).isEmpty();
 
         done(b().stopFast(LIMIT));
         done(b().startFenced(LIMIT));
-        assertThat(look(b()).epoch()).as("the last known epoch").isEqualTo(EPOCH);
+        assertThat(observe(b()).epoch()).as("the last known epoch").isEqualTo(EPOCH);
     }
 
     @Test
-    void a_server_that_has_belonged_to_no_primacy_shows_epoch_0() {
+    void a_server_that_has_never_been_in_an_epoch_reports_epoch_0() {
         servers.initialise(0);
         done(a().startFenced(LIMIT));
 
-        assertThat(look(a()).epoch()).isEqualTo(Epoch.NONE);
+        assertThat(observe(a()).epoch()).isEqualTo(Epoch.NONE);
     }
 
     @Test
-    void a_commit_waits_for_exactly_those_who_are_listed() {
+    void a_commit_waits_for_exactly_the_listed_standbys() {
         makePrimary();
         makeStandby(1);
         makeStandby(2);
         SyncSet onlyB = new SyncSet(Set.of(node(1)), 1);
         done(a().applySync(EPOCH, onlyB, LIMIT));
-        assertThat(look(a()).replication().configured()).contains(onlyB);
-        done(b().cutReceiver(EPOCH, LIMIT));
+        assertThat(observe(a()).replication().configured()).contains(onlyB);
+        done(b().stopReceiver(EPOCH, LIMIT));
 
         ServersUnderTest.Commit commit = servers.commit(0);
 
@@ -79,14 +79,14 @@ public abstract class SyncContract extends ServerContract {
     void a_blocked_list_acknowledges_nothing_however_many_stream() {
         makePrimary(SyncSet.BLOCKED);
         makeStandby(1);
-        assertThat(look(a()).replication().configured()).contains(SyncSet.BLOCKED);
+        assertThat(observe(a()).replication().configured()).contains(SyncSet.BLOCKED);
 
         ServersUnderTest.Commit commit = servers.commit(0);
 
         servers.assertStaysWaiting(commit);
         SyncSet twoOfOne = new SyncSet(Set.of(node(1)), 2);
         done(a().applySync(EPOCH, twoOfOne, LIMIT));
-        assertThat(look(a()).replication().configured()).contains(twoOfOne);
+        assertThat(observe(a()).replication().configured()).contains(twoOfOne);
         awaitConfirmed(Set.of(node(1)));
         servers.assertStaysWaiting(commit);
         done(a().applySync(EPOCH, new SyncSet(Set.of(node(1)), 1), LIMIT));
@@ -105,7 +105,7 @@ public abstract class SyncContract extends ServerContract {
             new SyncSet(both, 1),
             new SyncSet(both, 2),
             new SyncSet(Set.of(node(2)), 1),
-            SyncSet.NOBODY,
+            SyncSet.ASYNCHRONOUS,
             new SyncSet(Set.of(node(1)), 1)
         }) {
             ServersUnderTest.Commit before = servers.commit(0);
@@ -116,34 +116,34 @@ public abstract class SyncContract extends ServerContract {
 
             assertThat(position).isGreaterThanOrEqualTo(acknowledged).isGreaterThanOrEqualTo(last);
             assertThat(done(a().applySync(EPOCH, next, LIMIT))).as("again").isGreaterThanOrEqualTo(position);
-            assertThat(look(a()).replication().configured()).contains(next);
+            assertThat(observe(a()).replication().configured()).contains(next);
             last = position;
         }
         awaitAcknowledged(servers.commit(0));
     }
 
     @Test
-    void nobody_is_waited_for_until_somebody_is_and_what_waits_is_let_go_by_nobodys_leave() {
+    void commits_wait_once_a_standby_is_listed_and_are_released_when_the_list_is_cleared() {
         makePrimary();
         makeStandby(1);
-        done(b().cutReceiver(EPOCH, LIMIT));
+        done(b().stopReceiver(EPOCH, LIMIT));
         awaitAcknowledged(servers.commit(0));
 
         done(a().applySync(EPOCH, new SyncSet(Set.of(node(1)), 1), LIMIT));
         ServersUnderTest.Commit commit = servers.commit(0);
 
         servers.assertStaysWaiting(commit);
-        done(a().applySync(EPOCH, SyncSet.NOBODY, LIMIT));
+        done(a().applySync(EPOCH, SyncSet.ASYNCHRONOUS, LIMIT));
         awaitAcknowledged(commit);
     }
 
     @Test
-    void who_has_gone_acknowledges_nothing_not_even_what_he_had_confirmed() {
+    void a_disconnected_standby_does_not_acknowledge_even_wal_that_it_had_confirmed() {
         makePrimary(SyncSet.BLOCKED);
         makeStandby(1);
         ServersUnderTest.Commit commit = servers.commit(0);
         awaitConfirmed(Set.of(node(1)));
-        done(b().cutReceiver(EPOCH, LIMIT));
+        done(b().stopReceiver(EPOCH, LIMIT));
 
         done(a().applySync(EPOCH, new SyncSet(Set.of(node(1)), 1), LIMIT));
 
@@ -153,7 +153,7 @@ public abstract class SyncContract extends ServerContract {
     }
 
     @Test
-    void a_commit_waits_for_the_flush_of_a_standby_and_neither_it_nor_a_promise_for_the_replay() {
+    void commits_and_promises_depend_on_the_standbys_flush_and_not_its_replay() {
         makePrimary();
         makeStandby(1);
         done(a().applySync(EPOCH, new SyncSet(Set.of(node(1)), 1), LIMIT));
@@ -162,25 +162,25 @@ public abstract class SyncContract extends ServerContract {
         awaitAcknowledged(servers.commit(0));
 
         servers.await(() -> !b().observe().isLocalReplayFinished(), () -> "b is behind: " + b().observe());
-        ServerObservation behind = look(b());
+        ServerObservation behind = observe(b());
         assertThat(behind.replayLsn().orElseThrow())
                 .isLessThan(behind.position().orElseThrow().lsn());
-        WalPosition told = done(b().cutReceiver(EPOCH, LIMIT));
-        assertThat(told.lsn())
+        WalPosition promised = done(b().stopReceiver(EPOCH, LIMIT));
+        assertThat(promised.lsn())
                 .isGreaterThanOrEqualTo(behind.position().orElseThrow().lsn());
-        assertThat(look(b()).replayLsn()).isEqualTo(behind.replayLsn());
+        assertThat(observe(b()).replayLsn()).isEqualTo(behind.replayLsn());
         servers.delayReplay(1, false);
         servers.await(
-                () -> b().observe().replayLsn().equals(Optional.of(told.lsn())),
+                () -> b().observe().replayLsn().equals(Optional.of(promised.lsn())),
                 () -> "b has replayed it: " + b().observe());
     }
 
     @Test
-    void what_waits_is_seen_by_nobody_before_its_server_is_started_again() {
+    void a_waiting_commit_is_invisible_until_its_server_restarts() {
         makePrimary(SyncSet.BLOCKED);
         ServersUnderTest.Commit commit = servers.commit(0);
         servers.assertStaysWaiting(commit);
-        assertThat(commit.isSeen()).isFalse();
+        assertThat(commit.isVisible()).isFalse();
 
         servers.losePower(0);
         done(a().startFenced(LIMIT));
@@ -188,7 +188,7 @@ public abstract class SyncContract extends ServerContract {
         // transaction as in progress.
         done(a().promote(new Timeline(3), EPOCH.next(), SyncSet.BLOCKED, () -> true, LIMIT));
 
-        assertThat(commit.isSeen()).isTrue();
+        assertThat(commit.isVisible()).isTrue();
     }
 
     @Test
@@ -203,34 +203,34 @@ public abstract class SyncContract extends ServerContract {
         ServersUnderTest.Commit commit = servers.commit(0);
 
         servers.assertStaysWaiting(commit);
-        assertThat(look(a()).replication().confirmed(EPOCH, new Lsn(0))).isEmpty();
+        assertThat(observe(a()).replication().confirmed(EPOCH, new Lsn(0))).isEmpty();
         done(b().follow(servers.upstream(0), LIMIT));
         awaitAcknowledged(commit);
     }
 
     @Test
-    void only_the_primary_of_the_same_epoch_takes_a_set() {
+    void only_the_primary_of_the_same_epoch_accepts_a_synchronous_standby_list() {
         makePrimary();
         makeStandby(1);
 
-        failed(a().applySync(LATER, SyncSet.NOBODY, LIMIT));
-        failed(b().applySync(EPOCH, SyncSet.NOBODY, LIMIT));
-        done(a().endAtOnce(LIMIT) ? a().startFenced(LIMIT) : ActionResult.failed("the server could not be killed"));
-        failed(a().applySync(EPOCH, SyncSet.NOBODY, LIMIT));
+        failed(a().applySync(LATER, SyncSet.ASYNCHRONOUS, LIMIT));
+        failed(b().applySync(EPOCH, SyncSet.ASYNCHRONOUS, LIMIT));
+        done(a().kill(LIMIT) ? a().startFenced(LIMIT) : ActionResult.failed("the server could not be killed"));
+        failed(a().applySync(EPOCH, SyncSet.ASYNCHRONOUS, LIMIT));
     }
 
     @Test
     void a_promotion_that_is_given_up_leaves_epoch_and_list_as_they_were() {
         makePrimary();
         makeStandby(1);
-        done(b().cutReceiver(LATER, LIMIT));
+        done(b().stopReceiver(LATER, LIMIT));
 
-        failed(b().promote(new Timeline(7), LATER, SyncSet.NOBODY, () -> false, LIMIT));
+        failed(b().promote(new Timeline(7), LATER, SyncSet.ASYNCHRONOUS, () -> false, LIMIT));
 
-        assertThat(look(b()).epoch()).isEqualTo(EPOCH);
+        assertThat(observe(b()).epoch()).isEqualTo(EPOCH);
         SyncSet onlyC = new SyncSet(Set.of(node(2)), 1);
         done(b().promote(new Timeline(8), LATER, onlyC, () -> true, LIMIT));
-        ServerObservation seen = look(b());
+        ServerObservation seen = observe(b());
         assertThat(seen.epoch()).isEqualTo(LATER);
         assertThat(seen.replication().configured()).isEqualTo(Optional.of(onlyC));
     }
@@ -240,21 +240,21 @@ public abstract class SyncContract extends ServerContract {
         makePrimary();
         makeStandby(1);
 
-        done(b().cutReceiver(LATER, LIMIT));
+        done(b().stopReceiver(LATER, LIMIT));
 
         failed(b().follow(servers.upstream(0), LIMIT));
-        done(b().cutReceiver(EPOCH, LIMIT));
+        done(b().stopReceiver(EPOCH, LIMIT));
         failed(b().follow(servers.upstream(0), LIMIT));
         failed(b().rewindTo(servers.upstream(0), LIMIT));
         done(b().startFenced(LIMIT));
         failed(b().follow(servers.upstream(0), LIMIT));
-        assertThat(look(b()).receiver().isCut()).isTrue();
+        assertThat(observe(b()).receiver().isStopped()).isTrue();
         done(b().follow(upstreamIn(LATER), LIMIT));
     }
 
     /** Waits until the given standbys have confirmed all WAL of the primary. */
     private void awaitConfirmed(Set<NodeId> nodes) {
-        Lsn end = look(a()).position().orElseThrow().lsn();
+        Lsn end = observe(a()).position().orElseThrow().lsn();
         servers.await(
                 () -> a().observe().replication().confirmed(EPOCH, end).equals(nodes),
                 () -> nodes + " have confirmed " + end + ": " + a().observe());

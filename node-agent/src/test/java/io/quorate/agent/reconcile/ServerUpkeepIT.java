@@ -33,7 +33,7 @@ class ServerUpkeepIT {
 
     private TestServers servers;
     private TestServer a;
-    private ServerUpkeep upkeep;
+    private ServerRepair upkeep;
 
     @BeforeEach
     void create() throws IOException {
@@ -48,12 +48,12 @@ class ServerUpkeepIT {
         servers.close();
     }
 
-    private List<String> look() throws IOException, InterruptedException {
-        return upkeep.look(true, LIMIT);
+    private List<String> reconcile() throws IOException, InterruptedException {
+        return upkeep.reconcile(true, LIMIT);
     }
 
     /** Connects as another node would, and returns the result of a test query or the error message. */
-    private String enter() {
+    private String connectAsPeer() {
         ServerSessions sessions = new ServerSessions(
                 a.settings(), new ServerFiles(a.settings().data(), a.settings().state()), new Problems());
         try (ServerSession session =
@@ -65,25 +65,25 @@ class ServerUpkeepIT {
     }
 
     @Test
-    void a_database_that_nobody_has_changed_is_left_alone() throws Exception {
-        assertThat(look()).isEmpty();
+    void an_unchanged_database_is_left_alone() throws Exception {
+        assertThat(reconcile()).isEmpty();
         assertThat(a.server().problems()).isEmpty();
     }
 
     @Test
-    void looking_after_a_server_writes_nothing_into_its_log() throws Exception {
+    void reconciling_a_server_writes_nothing_to_its_log() throws Exception {
         assertThat(a.log()).doesNotContain("skipping missing configuration file");
         Files.writeString(a.settings().userConfig(), "include_if_exists = 'tuning.conf'\n", StandardOpenOption.APPEND);
 
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
 
         // Processes that have just reloaded the configuration log a missing file too, but without a statement.
         assertThat(a.log()).doesNotContain("STATEMENT");
     }
 
     @Test
-    void whatever_keeps_the_other_nodes_out_is_taken_back_and_named() throws Exception {
-        assertThat(enter()).isEqualTo("3");
+    void changes_that_lock_out_other_nodes_are_reverted_and_reported() throws Exception {
+        assertThat(connectAsPeer()).isEqualTo("3");
         for (String change : List.of(
                 "ALTER ROLE quorate_replication PASSWORD 'x'",
                 "SET password_encryption = 'md5'; ALTER ROLE quorate_replication PASSWORD '"
@@ -98,49 +98,49 @@ class ServerUpkeepIT {
                 "REVOKE EXECUTE ON FUNCTION pg_read_binary_file(text) FROM quorate_replication",
                 "ALTER ROLE quorate_replication RENAME TO somebody")) {
             a.execute(change);
-            assertThat(enter()).as(change).isNotEqualTo("3");
+            assertThat(connectAsPeer()).as(change).isNotEqualTo("3");
 
-            assertThat(look())
+            assertThat(reconcile())
                     .as(change)
                     .isNotEmpty()
                     .allSatisfy(what -> assertThat(what).contains("quorate_replication"));
 
-            assertThat(enter()).as(change).isEqualTo("3");
-            assertThat(look()).as(change).isEmpty();
+            assertThat(connectAsPeer()).as(change).isEqualTo("3");
+            assertThat(reconcile()).as(change).isEmpty();
             assertThat(a.server().problems()).as(change).isEmpty();
         }
         a.execute("ALTER ROLE quorate_replication NOREPLICATION");
-        assertThat(look()).singleElement().asString().endsWith("role quorate_replication (REPLICATION)");
+        assertThat(reconcile()).singleElement().asString().endsWith("role quorate_replication (REPLICATION)");
         assertThat(a.log()).doesNotContain("SCRAM-SHA-256$");
     }
 
     @Test
-    void the_applications_role_and_database_are_their_owners() throws Exception {
+    void changes_to_the_application_role_and_database_are_not_reverted() throws Exception {
         a.execute("ALTER ROLE app PASSWORD 'his own'");
         a.execute("ALTER DATABASE appdb RENAME TO his_own");
 
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
 
         assertThat(a.query("SELECT datname FROM pg_database WHERE datname LIKE 'appdb'"))
                 .isEmpty();
         assertThat(a.query("SELECT rolcanlogin::text FROM pg_roles WHERE rolname = 'app'"))
                 .containsExactly("true");
         a.execute("ALTER ROLE app NOLOGIN");
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
     }
 
     @Test
-    void what_cannot_be_put_right_is_told_until_it_is() throws Exception {
+    void a_change_that_cannot_be_reverted_is_reported_until_it_is_fixed() throws Exception {
         try (ServerSession person = a.openSession()) {
             person.execute("BEGIN");
             person.execute("ALTER ROLE quorate_replication NOLOGIN");
             a.execute("ALTER DATABASE postgres CONNECTION LIMIT 0");
-            assertThat(look()).as("not committed").isEmpty();
+            assertThat(reconcile()).as("not committed").isEmpty();
             person.execute("COMMIT");
             person.execute("BEGIN");
             person.execute("ALTER ROLE quorate_replication VALID UNTIL '2001-01-01'");
 
-            assertThat(look()).isEmpty();
+            assertThat(reconcile()).isEmpty();
 
             assertThat(a.server().problems())
                     .satisfiesExactly(
@@ -150,32 +150,32 @@ class ServerUpkeepIT {
             person.execute("ROLLBACK");
         }
         a.execute("ALTER DATABASE postgres CONNECTION LIMIT -1");
-        assertThat(look()).singleElement().asString().endsWith("role quorate_replication (LOGIN)");
+        assertThat(reconcile()).singleElement().asString().endsWith("role quorate_replication (LOGIN)");
         assertThat(a.server().problems()).isEmpty();
     }
 
     @Test
-    void a_standby_writes_nothing_and_gets_what_its_primary_has_put_right() throws Exception {
+    void a_standby_writes_nothing_and_replicates_the_repairs_of_its_primary() throws Exception {
         TestServer b = servers.node(1);
         servers.makeStandby(b, a);
         a.execute("ALTER ROLE quorate_replication PASSWORD 'x'");
 
-        assertThat(b.upkeep().look(false, LIMIT)).isEmpty();
-        assertThat(b.upkeep().look(true, LIMIT)).as("the node was the primary a moment ago").isEmpty();
-        assertThat(look()).singleElement().asString().endsWith("role quorate_replication (PASSWORD)");
+        assertThat(b.upkeep().reconcile(false, LIMIT)).isEmpty();
+        assertThat(b.upkeep().reconcile(true, LIMIT)).as("the node was the primary a moment ago").isEmpty();
+        assertThat(reconcile()).singleElement().asString().endsWith("role quorate_replication (PASSWORD)");
 
         b.done(b.server().stopFast(LIMIT));
         servers.startStandby(b, a);
     }
 
     @Test
-    void another_password_in_the_files_of_the_nodes_takes_effect_by_itself() throws Exception {
+    void a_changed_password_file_takes_effect_automatically() throws Exception {
         TestServer b = servers.node(1);
         servers.makeStandby(b, a);
         Files.writeString(a.settings().secrets().resolve("replication.password"), "another\n");
 
-        assertThat(look()).singleElement().asString().endsWith("role quorate_replication (PASSWORD)");
-        assertThat(b.upkeep().look(false, LIMIT)).isEmpty();
+        assertThat(reconcile()).singleElement().asString().endsWith("role quorate_replication (PASSWORD)");
+        assertThat(b.upkeep().reconcile(false, LIMIT)).isEmpty();
 
         String senders = "SELECT pid::text FROM pg_stat_replication WHERE state = 'streaming'";
         List<String> before = a.query(senders);
@@ -197,33 +197,33 @@ class ServerUpkeepIT {
     }
 
     @Test
-    void what_alter_system_has_switched_off_is_on_again_on_every_node_and_told() throws Exception {
+    void parameters_disabled_by_alter_system_are_restored_and_reported_on_every_node() throws Exception {
         TestServer b = servers.node(1);
         servers.makeStandby(b, a);
-        ServerUpkeep upkeepOfB = b.upkeep();
+        ServerRepair upkeepOfB = b.upkeep();
         a.execute("ALTER SYSTEM SET work_mem = '7MB'");
-        Map<String, String> wishes = Map.of(
+        Map<String, String> overrides = Map.of(
                 "fsync", "off",
                 "full_page_writes", "off",
                 "wal_sender_timeout", "0",
                 "wal_receiver_status_interval", "0");
-        for (var wish : wishes.entrySet()) {
+        for (var override : overrides.entrySet()) {
             for (TestServer node : List.of(a, b)) {
-                String before = node.query("SHOW " + wish.getKey()).get(0);
-                setBySystem(node, wish.getKey(), wish.getValue());
-                awaitShown(node, wish.getKey(), wish.getValue());
+                String before = node.query("SHOW " + override.getKey()).get(0);
+                setBySystem(node, override.getKey(), override.getValue());
+                awaitShown(node, override.getKey(), override.getValue());
 
-                List<String> told = node == a ? look() : upkeepOfB.look(false, LIMIT);
+                List<String> reported = node == a ? reconcile() : upkeepOfB.reconcile(false, LIMIT);
 
-                awaitShown(node, wish.getKey(), before);
-                assertThat(told)
+                awaitShown(node, override.getKey(), before);
+                assertThat(reported)
                         .singleElement()
                         .asString()
-                        .startsWith("took back " + wish.getKey() + " = '" + wish.getValue() + "' (ALTER SYSTEM): ");
-                assertThat(node.server().problems()).containsAll(told);
+                        .startsWith("took back " + override.getKey() + " = '" + override.getValue() + "' (ALTER SYSTEM): ");
+                assertThat(node.server().problems()).containsAll(reported);
             }
         }
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
         assertThat(a.query("SHOW work_mem")).containsExactly("7MB");
     }
 
@@ -238,7 +238,7 @@ class ServerUpkeepIT {
         a.execute("SELECT pg_reload_conf()");
         awaitShown(a, "wal_receiver_timeout", "5s");
 
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
 
         awaitShown(a, "wal_receiver_timeout", "1min");
         awaitShown(a, "wal_receiver_status_interval", "2s");
@@ -246,31 +246,31 @@ class ServerUpkeepIT {
     }
 
     @Test
-    void a_standby_that_was_pointed_elsewhere_streams_again_and_its_promotion_proves_anew_that_commits_wait()
+    void a_redirected_standby_streams_again_and_must_confirm_synchronous_commit_again_on_promotion()
             throws Exception {
         TestServer b = servers.node(1);
         servers.makeStandby(b, a);
         setBySystem(b, "synchronous_standby_names", "");
         setBySystem(b, "primary_conninfo", "host=127.0.0.1 port=1");
-        servers.await(() -> !b.look().receiver().isStreaming(), () -> "the stream has ended");
+        servers.await(() -> !b.observe().receiver().isStreaming(), () -> "the stream has ended");
 
-        assertThat(b.upkeep().look(false, LIMIT)).hasSize(2);
+        assertThat(b.upkeep().reconcile(false, LIMIT)).hasSize(2);
 
-        servers.await(() -> b.look().receiver().isStreaming(), () -> "it streams again");
+        servers.await(() -> b.observe().receiver().isStreaming(), () -> "it streams again");
         awaitShown(b, "synchronous_standby_names", SyncList.blocked());
         assertThat(Files.readString(b.settings().state().resolve("standbys.conf")))
                 .doesNotContain("Waiting is on");
     }
 
     @Test
-    void the_list_of_standbys_on_a_primary_is_left_to_who_proves_it() throws Exception {
+    void the_synchronous_standby_list_of_a_primary_is_restored_only_when_the_list_is_applied() throws Exception {
         String list = a.query("SHOW synchronous_standby_names").get(0);
         setBySystem(a, "synchronous_standby_names", "nobody");
 
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
 
         assertThat(a.query("SHOW synchronous_standby_names")).containsExactly("nobody");
-        a.done(a.server().applySync(a.epoch(), SyncSet.NOBODY, LIMIT));
+        a.done(a.server().applySync(a.epoch(), SyncSet.ASYNCHRONOUS, LIMIT));
         assertThat(a.query("SHOW synchronous_standby_names")).containsExactly(list);
         assertThat(a.server().problems())
                 .singleElement()
@@ -279,7 +279,7 @@ class ServerUpkeepIT {
     }
 
     @Test
-    void the_nodes_own_file_takes_no_promise_away() throws Exception {
+    void the_user_configuration_file_cannot_weaken_the_guarantees() throws Exception {
         Path file = a.settings().userConfig();
         Files.writeString(file, "synchronous_commit = off\nwal_level = minimal\nfsync = off\nport = 1\n");
         a.done(a.server().stopFast(LIMIT));
@@ -288,7 +288,7 @@ class ServerUpkeepIT {
 
         assertThat(a.queryAsApplication("SHOW synchronous_commit")).containsExactly("on");
         assertThat(a.query("SHOW wal_level")).containsExactly("replica");
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
         assertThat(a.server().problems())
                 .hasSize(4)
                 .allSatisfy(problem -> assertThat(problem).contains(" (" + file + ") has no effect: "));
@@ -297,31 +297,31 @@ class ServerUpkeepIT {
                 file,
                 "synchronous_commit = remote_apply\nfsync = on\narchive_command = 'echo B\u00FCro'\n",
                 StandardCharsets.ISO_8859_1);
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
         servers.await(
                 () -> showToApplication("synchronous_commit").equals("remote_apply"), () -> "the user's value is back");
         assertThat(a.server().problems()).isEmpty();
     }
 
     @Test
-    void what_waits_for_a_restart_is_told_also_where_no_settings_are_those_of_all_nodes() throws Exception {
+    void a_pending_restart_is_reported_even_without_cluster_wide_parameters() throws Exception {
         setBySystem(a, "max_connections", "150");
         servers.await(
                 () -> a.query("SELECT 1 FROM pg_settings WHERE pending_restart").size() == 1, () -> "the configuration has been reloaded");
 
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
         assertThat(a.server().problems()).containsExactly("max_connections is 100, and 150 after a restart");
 
         setBySystem(a, "max_connections", "100");
         servers.await(
                 () -> a.query("SELECT 1 FROM pg_settings WHERE pending_restart").isEmpty(), () -> "the configuration has been reloaded");
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
         assertThat(a.server().problems()).isEmpty();
     }
 
     /** PostgreSQL treats a removed line as a change even if the line set the default value. */
     @Test
-    void a_restart_that_would_change_nothing_is_not_told() throws Exception {
+    void a_restart_that_would_change_nothing_is_not_reported() throws Exception {
         assertThat(Files.readString(a.settings().userConfig())).contains("\nmax_connections = 100", INITIAL_BUFFERS);
 
         Files.writeString(a.settings().userConfig(), "work_mem = 5MB" + INITIAL_BUFFERS);
@@ -331,19 +331,19 @@ class ServerUpkeepIT {
                         .contains("max_connections"),
                 () -> "the configuration has been reloaded");
 
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
         assertThat(a.server().problems()).isEmpty();
     }
 
     @Test
-    void a_mistake_in_the_nodes_own_files_is_told_before_a_start_fails_of_it() throws Exception {
+    void an_error_in_the_user_files_is_reported_before_it_prevents_a_start() throws Exception {
         Path config = a.settings().userConfig();
         Path clients = a.settings().userHba();
         String before = Files.readString(clients);
         Files.writeString(config, "# B\u00FCro\nwork_mem = plenty\n", StandardCharsets.ISO_8859_1);
         Files.writeString(clients, before + "# B\u00FCro\nhost everything\n", StandardCharsets.ISO_8859_1);
 
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
 
         assertThat(a.server().problems())
                 .satisfiesExactly(
@@ -352,7 +352,7 @@ class ServerUpkeepIT {
         assertThat(a.queryAsApplication("SELECT 1")).containsExactly("1");
         Files.writeString(config, "work_mem = 5MB" + INITIAL_BUFFERS);
         Files.writeString(clients, before);
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
         assertThat(a.server().problems()).isEmpty();
     }
 
@@ -365,29 +365,29 @@ class ServerUpkeepIT {
     }
 
     @Test
-    void quorates_own_file_is_written_anew_when_somebody_has_changed_it() throws Exception {
+    void the_generated_configuration_file_is_rewritten_after_a_manual_change() throws Exception {
         Path file = a.settings().state().resolve("postgresql.conf");
         String before = Files.readString(file);
         Files.writeString(file, before.replace("fsync = 'on'", "fsync = 'off'"));
         a.execute("SELECT pg_reload_conf()");
         awaitShown(a, "fsync", "off");
 
-        assertThat(look()).singleElement().asString().startsWith("took back fsync = 'off' (" + file + "): ");
+        assertThat(reconcile()).singleElement().asString().startsWith("took back fsync = 'off' (" + file + "): ");
 
         awaitShown(a, "fsync", "on");
         assertThat(file).hasContent(before);
     }
 
     @Test
-    void a_server_that_somebody_started_with_other_settings_is_told() throws Exception {
+    void a_server_started_manually_with_other_parameters_is_reported() throws Exception {
         a.done(a.server().stopFast(LIMIT));
         Path config = a.settings().state().resolve("postgresql.conf");
         String options = "-c config_file=" + config + " -c fsync=off";
-        ProgramRun started = a.byHand(
+        ProgramRun started = a.runManually(
                 "pg_ctl", "start", "-w", "-D", a.settings().data().toString(), "-l", "/dev/null", "-o", options);
         assertThat(started.isSuccess()).as(started.summary()).isTrue();
 
-        assertThat(a.upkeep().look(false, LIMIT)).isEmpty();
+        assertThat(a.upkeep().reconcile(false, LIMIT)).isEmpty();
 
         assertThat(a.server().problems())
                 .singleElement()
@@ -396,13 +396,13 @@ class ServerUpkeepIT {
     }
 
     @Test
-    void who_is_acknowledged_writes_that_a_failover_may_lose_is_told_and_left_so() throws Exception {
+    void a_database_with_asynchronous_commit_is_reported_but_not_changed() throws Exception {
         a.execute("CREATE ROLE batch");
         a.execute("ALTER ROLE batch SET synchronous_commit = off");
         a.execute("ALTER DATABASE appdb SET synchronous_commit = local");
         a.execute("ALTER ROLE app IN DATABASE postgres SET synchronous_commit = remote_apply");
 
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
 
         assertThat(a.server().problems())
                 .singleElement()
@@ -413,11 +413,11 @@ class ServerUpkeepIT {
     }
 
     @Test
-    void sessions_that_cannot_write_are_told_with_what_keeps_them_from_it() throws Exception {
+    void a_read_only_default_for_sessions_is_reported_with_its_source() throws Exception {
         a.execute("ALTER DATABASE postgres SET default_transaction_read_only = off");
         a.execute("ALTER ROLE ALL SET default_transaction_read_only = tru");
 
-        assertThat(look()).isEmpty();
+        assertThat(reconcile()).isEmpty();
 
         assertThat(a.server().problems())
                 .singleElement()
@@ -428,7 +428,7 @@ class ServerUpkeepIT {
     }
 
     @Test
-    void a_library_that_a_node_lacks_is_named_there_before_the_server_is_stopped() throws Exception {
+    void a_missing_library_is_reported_on_its_node_before_the_server_is_stopped() throws Exception {
         TestServer b = servers.node(1);
         servers.makeStandby(b, a);
         a.execute("CREATE ROLE batch");
@@ -444,8 +444,8 @@ class ServerUpkeepIT {
                         == 2,
                 () -> "node-b has replayed the role settings");
 
-        assertThat(look()).isEmpty();
-        assertThat(b.upkeep().look(false, LIMIT)).isEmpty();
+        assertThat(reconcile()).isEmpty();
+        assertThat(b.upkeep().reconcile(false, LIMIT)).isEmpty();
 
         assertThat(a.server().problems())
                 .satisfiesExactly(

@@ -58,12 +58,12 @@ class RecoveryOrderTest {
     }
 
     @Test
-    void line_ends_of_another_system_do_no_harm() throws Exception {
+    void accepts_crlf_line_endings() throws Exception {
         assertThat(RecoveryOrder.parse(order().text().replace("\n", "\r\n"))).isEqualTo(order());
     }
 
     @Test
-    void a_copy_that_is_not_whole_is_refused() {
+    void an_incomplete_copy_is_refused() {
         String text = order().text();
         int half = text.length() / 2;
 
@@ -90,7 +90,7 @@ class RecoveryOrderTest {
     }
 
     @Test
-    void a_recovery_that_was_met_is_never_forgotten() throws IOException {
+    void the_highest_recovery_number_seen_is_persisted() throws IOException {
         RecoveryFiles files = new RecoveryFiles(state);
         assertThat(files.readLeftBehindBy()).isZero();
 

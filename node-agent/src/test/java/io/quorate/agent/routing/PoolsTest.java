@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
  * moves it.
  */
 class PoolsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final NodeStatus PRIMARY = StatusBuilder.primary("node-a").build();
     private static final PoolReport SELF =
             PoolReport.newBuilder().setName("web\n1").setDrainMs(2000).build();
@@ -91,54 +91,54 @@ class PoolsTest {
     }
 
     @Test
-    void a_switchover_waits_until_the_pool_is_paused_for_it_and_not_for_an_earlier_one() {
+    void a_switchover_waits_until_the_pool_confirms_the_pause_for_that_switchover() {
         CompletableFuture<Boolean> paused = pause(1);
         follower.onNext(SELF.toBuilder().setAnswersSwitchover(7).build());
-        await().during(Duration.ofMillis(100)).atMost(PATIENCE).until(() -> !paused.isDone());
+        await().during(Duration.ofMillis(100)).atMost(TIMEOUT).until(() -> !paused.isDone());
 
         follower.onNext(SELF.toBuilder().setAnswersSwitchover(1).build());
 
-        assertThat(paused).succeedsWithin(PATIENCE).isEqualTo(true);
+        assertThat(paused).succeedsWithin(TIMEOUT).isEqualTo(true);
         assertThat(phases).containsExactly("switchover: pausing the pool of web 1");
         assertThat(notes).isEmpty();
     }
 
     @Test
-    void it_waits_no_longer_than_the_follower_has_asked_for_and_tells_of_that() {
+    void the_wait_ends_after_the_pools_drain_time_and_is_recorded_as_an_event() {
         CompletableFuture<Boolean> paused = pause(1);
 
         now.addAndGet(Duration.ofSeconds(2).toNanos());
 
-        assertThat(paused).succeedsWithin(PATIENCE);
+        assertThat(paused).succeedsWithin(TIMEOUT);
         assertThat(notes)
                 .extracting(Note::what)
                 .containsExactly("waits no longer for the pool of web 1: its transactions did not end within 2000 ms");
     }
 
     @Test
-    void no_follower_makes_it_wait_for_more_than_ten_seconds() {
+    void the_wait_for_a_pool_is_capped_at_ten_seconds() {
         CompletableFuture<Boolean> paused = pause(1);
         follower.onNext(
                 SELF.toBuilder().setName("slow").setDrainMs(Long.MAX_VALUE).build());
-        await().atMost(PATIENCE).until(() -> pools.names().contains("slow"));
+        await().atMost(TIMEOUT).until(() -> pools.names().contains("slow"));
 
         now.addAndGet(Duration.ofSeconds(10).toNanos());
 
-        assertThat(paused).succeedsWithin(PATIENCE);
+        assertThat(paused).succeedsWithin(TIMEOUT);
     }
 
     @Test
-    void it_does_not_wait_for_a_follower_that_has_gone() {
+    void does_not_wait_for_a_pool_that_has_disconnected() {
         CompletableFuture<Boolean> paused = pause(1);
 
         channel.shutdownNow();
 
-        assertThat(paused).succeedsWithin(PATIENCE);
+        assertThat(paused).succeedsWithin(TIMEOUT);
     }
 
     @Test
-    void the_end_of_the_agent_is_no_answer_of_its_followers() {
-        await().atMost(PATIENCE).until(() -> pools.names().contains("web 1"));
+    void an_agent_shutdown_is_not_treated_as_a_confirmation_from_the_pools() {
+        await().atMost(TIMEOUT).until(() -> pools.names().contains("web 1"));
         pools.close();
 
         assertThat(pools.pause(1, phases::add)).isTrue();
@@ -147,12 +147,12 @@ class PoolsTest {
     }
 
     @Test
-    void a_switchover_that_is_called_off_waits_no_longer() {
+    void a_cancelled_switchover_stops_waiting() {
         CompletableFuture<Boolean> paused = pause(1);
 
         state = cluster.ended(aToB(1), false, "called off").state();
 
-        assertThat(paused).succeedsWithin(PATIENCE);
+        assertThat(paused).succeedsWithin(TIMEOUT);
         assertThat(notes).as("no pool is to blame").isEmpty();
     }
 
@@ -160,17 +160,17 @@ class PoolsTest {
     void a_server_that_dies_meanwhile_ends_the_wait() {
         CompletableFuture<Boolean> paused = pause(1);
 
-        pools.see(StatusBuilder.unknown("node-a", NodeState.STOPPED).build());
+        pools.update(StatusBuilder.unknown("node-a", NodeState.STOPPED).build());
 
-        assertThat(paused).succeedsWithin(PATIENCE);
+        assertThat(paused).succeedsWithin(TIMEOUT);
         assertThat(notes).as("no pool is to blame").isEmpty();
     }
 
     @Test
-    void a_silent_follower_is_let_go_and_no_switchover_waits_for_it() {
-        await().atMost(PATIENCE).until(() -> {
+    void a_silent_pool_is_disconnected_and_no_switchover_waits_for_it() {
+        await().atMost(TIMEOUT).until(() -> {
             now.addAndGet(Duration.ofSeconds(6).toNanos());
-            pools.see(PRIMARY);
+            pools.update(PRIMARY);
             return ended.isDone();
         });
 
@@ -179,34 +179,34 @@ class PoolsTest {
     }
 
     @Test
-    void the_pause_outlasts_a_switchover_that_is_called_off_until_its_operation_has_ended() {
+    void the_pause_lasts_until_the_operation_of_a_cancelled_switchover_has_finished() {
         CompletableFuture<Boolean> paused = pause(1);
         state = cluster.ended(aToB(1), false, "called off").state();
         long before = news.getSequence();
         now.addAndGet(Duration.ofSeconds(2).toNanos());
-        assertThat(paused).succeedsWithin(PATIENCE);
+        assertThat(paused).succeedsWithin(TIMEOUT);
 
-        awaitNews(StatusBuilder.primary("node-a").operation("stopping").build(), told -> told.getSequence() > before);
+        awaitNews(StatusBuilder.primary("node-a").operation("stopping").build(), update -> update.getSequence() > before);
         assertThat(news.getPrimary().getPauseForSwitchover()).isEqualTo(1);
 
         awaitNews(PRIMARY, told -> told.hasPrimary() && told.getPrimary().getPauseForSwitchover() == 0);
     }
 
     @Test
-    void only_a_node_that_lets_clients_write_is_told_and_others_tell_of_it_at_second_hand() {
+    void only_a_writable_node_is_announced_and_other_nodes_relay_it() {
         NodeStatus standby = StatusBuilder.standby("node-b", "node-a").build();
-        WritableNode heard = News.of(standby, cluster.statuses(), state, 1).getPrimary();
+        WritableNode relayed = PrimaryUpdates.of(standby, cluster.statuses(), state, 1).getPrimary();
 
         assertThat(news.getPrimary().getFirstHand()).isTrue();
         assertThat(news.getApiAddressesList()).hasSize(3);
-        assertThat(heard)
+        assertThat(relayed)
                 .isEqualTo(news.getPrimary().toBuilder().setFirstHand(false).build());
-        assertThat(News.of(standby, cluster.silent(A).statuses(), state, 0).hasPrimary())
+        assertThat(PrimaryUpdates.of(standby, cluster.silent(A).statuses(), state, 0).hasPrimary())
                 .isFalse();
         for (StatusBuilder closed : List.of(
                 StatusBuilder.primary("node-a").refusesClients(),
                 StatusBuilder.primary("node-a").withoutLease())) {
-            assertThat(News.of(closed.build(), Map.of(), state, 0).hasPrimary()).isFalse();
+            assertThat(PrimaryUpdates.of(closed.build(), Map.of(), state, 0).hasPrimary()).isFalse();
         }
     }
 
@@ -215,16 +215,16 @@ class PoolsTest {
      * been asked to pause.
      */
     private CompletableFuture<Boolean> pause(long switchover) {
-        await().atMost(PATIENCE).until(() -> pools.names().contains("web 1"));
+        await().atMost(TIMEOUT).until(() -> pools.names().contains("web 1"));
         CompletableFuture<Boolean> paused = new CompletableFuture<>();
         new Thread(() -> paused.complete(pools.pause(switchover, phases::add)), "operation").start();
-        awaitNews(PRIMARY, told -> told.getPrimary().getPauseForSwitchover() == switchover);
+        awaitNews(PRIMARY, update -> update.getPrimary().getPauseForSwitchover() == switchover);
         return paused;
     }
 
-    private void awaitNews(NodeStatus said, Predicate<PrimaryNews> condition) {
-        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(5)).until(() -> {
-            pools.see(said);
+    private void awaitNews(NodeStatus status, Predicate<PrimaryNews> condition) {
+        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> {
+            pools.update(status);
             return condition.test(news);
         });
     }

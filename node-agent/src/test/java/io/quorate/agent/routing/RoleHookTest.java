@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the role hook with real programs. */
 class RoleHookTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final NodeStatus PRIMARY = StatusBuilder.primary("n1").build();
     private static final NodeStatus CLOSED =
             StatusBuilder.primary("n1").refusesClients().build();
@@ -35,18 +35,18 @@ class RoleHookTest {
     Path directory;
 
     @Test
-    void each_change_is_one_call_and_the_programs_path_is_no_text_for_a_shell()
+    void each_change_is_one_call_and_the_program_path_is_not_passed_to_a_shell()
             throws IOException, InterruptedException {
-        try (RoleHook hook = start("", PATIENCE)) {
-            hook.see(STANDBY, new Epoch(1));
+        try (RoleHook hook = start("", TIMEOUT)) {
+            hook.update(STANDBY, new Epoch(1));
             awaitCalls("standby unknown demo n1 1");
-            hook.see(STANDBY, new Epoch(2));
-            hook.see(CLOSED, new Epoch(3));
-            hook.see(PRIMARY, new Epoch(3));
+            hook.update(STANDBY, new Epoch(2));
+            hook.update(CLOSED, new Epoch(3));
+            hook.update(PRIMARY, new Epoch(3));
             awaitCalls("standby unknown demo n1 1", "primary standby demo n1 3");
 
-            hook.awaitLastCall(new Epoch(4), PATIENCE);
-            hook.see(STANDBY, new Epoch(4));
+            hook.awaitLastCall(new Epoch(4), TIMEOUT);
+            hook.update(STANDBY, new Epoch(4));
 
             assertThat(calls()).hasSize(3).last().isEqualTo("none primary demo n1 4");
             assertThat(notes).isEmpty();
@@ -54,12 +54,12 @@ class RoleHookTest {
     }
 
     @Test
-    void what_changes_during_a_call_is_told_by_one_call_after_it() throws IOException {
-        try (RoleHook hook = start("until [ -e \"$0.go\" ]; do sleep 0.02; done", PATIENCE)) {
-            hook.see(PRIMARY, new Epoch(1));
+    void changes_during_a_call_result_in_one_further_call() throws IOException {
+        try (RoleHook hook = start("until [ -e \"$0.go\" ]; do sleep 0.02; done", TIMEOUT)) {
+            hook.update(PRIMARY, new Epoch(1));
             awaitCalls("primary unknown demo n1 1");
-            hook.see(STANDBY, new Epoch(2));
-            hook.see(PRIMARY, new Epoch(3));
+            hook.update(STANDBY, new Epoch(2));
+            hook.update(PRIMARY, new Epoch(3));
             Files.createFile(Path.of(program() + ".go"));
 
             awaitCalls("primary unknown demo n1 1", "primary primary demo n1 3");
@@ -67,16 +67,16 @@ class RoleHookTest {
     }
 
     @Test
-    void a_call_that_hangs_is_killed_with_what_it_has_started_and_people_are_told() throws IOException {
+    void a_hanging_call_is_killed_with_its_children_and_reported() throws IOException {
         try (RoleHook hook = start("sleep 60 & echo $! >\"$0.pid\"; wait", Duration.ofSeconds(3))) {
-            hook.see(PRIMARY, new Epoch(1));
+            hook.update(PRIMARY, new Epoch(1));
 
-            await().atMost(PATIENCE).until(() -> !notes.isEmpty());
+            await().atMost(TIMEOUT).until(() -> !notes.isEmpty());
             assertThat(notes.get(0).what()).isEqualTo("its hook for the role primary has failed: see its agent's log");
             long child =
                     Long.parseLong(Files.readString(Path.of(program() + ".pid")).strip());
             // A process that has not been reaped yet has no command.
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> ProcessHandle.of(child)
                             .flatMap(left -> left.info().command())
                             .isEmpty());
@@ -84,19 +84,19 @@ class RoleHookTest {
     }
 
     @Test
-    void a_program_that_is_missing_is_told_of_and_called_when_it_is_there() throws IOException {
-        try (RoleHook hook = RoleHook.start(program(), PATIENCE, "demo", new NodeId("n1"), notes::add)) {
-            hook.see(STANDBY, new Epoch(1));
-            await().atMost(PATIENCE).until(() -> notes.size() == 1);
+    void a_missing_program_is_reported_and_called_once_it_exists() throws IOException {
+        try (RoleHook hook = RoleHook.start(program(), TIMEOUT, "demo", new NodeId("n1"), notes::add)) {
+            hook.update(STANDBY, new Epoch(1));
+            await().atMost(TIMEOUT).until(() -> notes.size() == 1);
             write("");
-            hook.see(PRIMARY, new Epoch(2));
+            hook.update(PRIMARY, new Epoch(2));
 
             awaitCalls("primary standby demo n1 2");
         }
     }
 
     @Test
-    void what_is_not_known_changes_no_role() {
+    void an_unknown_state_does_not_change_the_role() {
         NodeStatus unconfirmed = StatusBuilder.primary("n1").withoutLease().build();
 
         assertThat(HookRole.UNKNOWN.after(unconfirmed)).isEqualTo(HookRole.UNKNOWN);
@@ -129,7 +129,7 @@ class RoleHookTest {
     }
 
     private void awaitCalls(String... expected) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(10))
                 .untilAsserted(() -> assertThat(calls()).containsExactly(expected));
     }

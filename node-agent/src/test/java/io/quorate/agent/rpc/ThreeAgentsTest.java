@@ -47,7 +47,7 @@ final class ThreeAgentsTest {
     private static final NodeId B = new NodeId("node-b");
     private static final NodeId C = new NodeId("node-c");
     private static final List<NodeId> NODES = List.of(A, B, C);
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final InMemoryLogs logs = new InMemoryLogs(NODES);
     private final LoopbackAgents agents = new LoopbackAgents();
@@ -55,12 +55,12 @@ final class ThreeAgentsTest {
     private final List<AutoCloseable> closeables = new ArrayList<>();
 
     @BeforeEach
-    void found() {
+    void bootstrap() {
         NODES.forEach(node -> started.put(node, start(node)));
         logs.elect(B);
         Map<NodeId, String> addresses = new TreeMap<>();
         NODES.forEach(node -> addresses.put(node, agents.address(node)));
-        assertThat(propose(A, Topologies.founding(addresses))).isInstanceOf(ProposalOutcome.Applied.class);
+        assertThat(propose(A, Topologies.bootstrapCommand(addresses))).isInstanceOf(ProposalOutcome.Applied.class);
     }
 
     @AfterEach
@@ -97,7 +97,7 @@ final class ThreeAgentsTest {
     }
 
     @Test
-    void a_coordinator_that_is_cut_off_still_answers_and_does_not_claim_a_majority() {
+    void an_isolated_coordinator_still_responds_and_does_not_claim_a_majority() {
         logs.isolate(B);
 
         ClusterStatus status = statusOf(B);
@@ -120,14 +120,14 @@ final class ThreeAgentsTest {
     }
 
     @Test
-    void a_proposal_made_while_nobody_leads_goes_to_the_next_leader() {
+    void a_proposal_made_without_a_leader_goes_to_the_next_leader() {
         logs.noLeader();
         CompletableFuture<ProposalOutcome> waiting =
-                router(A).propose(new ClusterCommand.PauseCluster("anna"), PATIENCE);
+                router(A).propose(new ClusterCommand.PauseCluster("anna"), TIMEOUT);
 
         logs.elect(C);
 
-        assertThat(ended(waiting)).isInstanceOf(ProposalOutcome.Applied.class);
+        assertThat(awaitOutcome(waiting)).isInstanceOf(ProposalOutcome.Applied.class);
     }
 
     @Test
@@ -136,8 +136,8 @@ final class ThreeAgentsTest {
 
         ask(B, stub -> stub.pause(request));
 
-        await().atMost(PATIENCE)
-                .until(() -> logs.log(A).applied().state().pause().holdsDecisions());
+        await().atMost(TIMEOUT)
+                .until(() -> logs.log(A).applied().state().pause().blocksLeaseChanges());
         StatusRuntimeException refused = Assertions.catchThrowableOfType(
                 StatusRuntimeException.class, () -> ask(A, stub -> stub.pause(request)));
         assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.FAILED_PRECONDITION);
@@ -158,7 +158,7 @@ final class ThreeAgentsTest {
                     order -> CompletableFuture.completedFuture(ActionResult.failed("there is no server")),
                     Optional.empty(),
                     Optional.empty(),
-                    ApiFixture.withoutTrials(node),
+                    ApiFixture.withoutValidation(node),
                     ApiFixture.withoutSecrets(node),
                     Duration.ofMillis(500),
                     System::nanoTime);
@@ -168,14 +168,14 @@ final class ThreeAgentsTest {
     }
 
     private ProposalOutcome propose(NodeId from, ClusterCommand command) {
-        return ended(router(from).propose(command, PATIENCE));
+        return awaitOutcome(router(from).propose(command, TIMEOUT));
     }
 
     private ProposalRouter router(NodeId node) {
         return Objects.requireNonNull(started.get(node)).router();
     }
 
-    private static ProposalOutcome ended(CompletableFuture<ProposalOutcome> outcome) {
+    private static ProposalOutcome awaitOutcome(CompletableFuture<ProposalOutcome> outcome) {
         return outcome.orTimeout(30, TimeUnit.SECONDS).join();
     }
 
@@ -189,7 +189,7 @@ final class ThreeAgentsTest {
                 .build();
         try {
             return call.apply(ClusterServiceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS));
+                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
         } finally {
             channel.shutdownNow();
         }

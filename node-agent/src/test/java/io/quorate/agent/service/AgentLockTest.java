@@ -20,7 +20,7 @@ public class AgentLockTest {
      * killed.
      */
     public static void main(String[] state) throws IOException {
-        Optional<AgentLock> lock = AgentLock.tryTake(Path.of(state[0]));
+        Optional<AgentLock> lock = AgentLock.tryAcquire(Path.of(state[0]));
         System.out.println(lock.isPresent());
         int unused = System.in.read();
     }
@@ -38,34 +38,34 @@ public class AgentLockTest {
     }
 
     @Test
-    void one_process_has_it_until_it_ends_however_that_happens() throws Exception {
+    void one_process_holds_the_lock_until_it_exits_or_is_killed() throws Exception {
         Path state = folder.resolve("new/state");
         Process other = start(state);
         try {
             assertThat(other.inputReader().readLine()).isEqualTo("true");
-            assertThat(AgentLock.take(state, Duration.ofMillis(100))).isEmpty();
+            assertThat(AgentLock.acquire(state, Duration.ofMillis(100))).isEmpty();
         } finally {
             other.destroyForcibly();
         }
 
-        Optional<AgentLock> taken = AgentLock.take(state, Duration.ofSeconds(30));
+        Optional<AgentLock> taken = AgentLock.acquire(state, Duration.ofSeconds(30));
 
         assertThat(taken).isPresent();
         taken.get().close();
     }
 
     @Test
-    void who_only_keeps_agents_out_needs_no_right_to_write() throws Exception {
+    void keeping_agents_out_needs_no_write_permission() throws Exception {
         Files.copy(Path.of("/bin/sleep"), folder.resolve("agent.lock"));
         // The file of a running program cannot be opened for writing, even by root.
         Process busy = new ProcessBuilder(folder.resolve("agent.lock").toString(), "600").start();
-        try (AgentLock held = AgentLock.keepOut(folder).orElseThrow()) {
+        try (AgentLock held = AgentLock.tryAcquireShared(folder).orElseThrow()) {
             assertThat(held).isNotNull();
         } finally {
             busy.destroyForcibly().waitFor();
         }
 
-        try (AgentLock held = AgentLock.keepOut(folder).orElseThrow()) {
+        try (AgentLock held = AgentLock.tryAcquireShared(folder).orElseThrow()) {
             assertThat(held).isNotNull();
             Process other = start(folder);
             assertThat(other.inputReader().readLine()).isEqualTo("false");
@@ -74,7 +74,7 @@ public class AgentLockTest {
         Process agent = start(folder);
         try {
             assertThat(agent.inputReader().readLine()).isEqualTo("true");
-            assertThat(AgentLock.keepOut(folder)).isEmpty();
+            assertThat(AgentLock.tryAcquireShared(folder)).isEmpty();
         } finally {
             agent.destroyForcibly();
         }

@@ -32,7 +32,7 @@ class FailureWordsTest {
     }
 
     @Test
-    void what_happens_in_operation_is_one_line() throws Exception {
+    void an_operational_failure_is_logged_on_one_line() throws Exception {
         Exception ended = new IOException(
                 "not looked after: An I/O error occurred",
                 new SQLException("An I/O error occurred", new EOFException()));
@@ -43,7 +43,7 @@ class FailureWordsTest {
     }
 
     @Test
-    void a_bug_has_its_stack_also_from_another_thread() throws Exception {
+    void a_bug_is_logged_with_its_stack_trace_even_from_another_thread() throws Exception {
         assertThat(line(new ExecutionException(new IllegalStateException("never"))))
                 .contains("\n\tat io.quorate.agent.service.FailureWordsTest")
                 .contains("\nCaused by: java.lang.IllegalStateException: never")

@@ -30,7 +30,7 @@ class JournalPriorityTest {
     }
 
     @Test
-    void the_journal_is_told_how_bad_it_is() {
+    void lines_for_the_journal_get_a_priority_prefix() {
         assertThat(prefix("8:4711", Level.ERROR)).isEqualTo("<3>");
         assertThat(prefix("8:4711", Level.WARN)).isEqualTo("<4>");
         assertThat(prefix("8:4711", Level.INFO)).isEqualTo("<6>");

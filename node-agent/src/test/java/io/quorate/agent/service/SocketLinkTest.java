@@ -26,40 +26,40 @@ class SocketLinkTest {
         socket = Files.writeString(own.resolve(NAME), "the cluster's");
     }
 
-    private void look(Path directory) {
+    private void reconcile(Path directory) {
         try (SocketLink link = new SocketLink(socket, directory)) {
-            link.look();
+            link.ensureLink();
         }
     }
 
     @Test
     void another_servers_socket_stays_and_its_name_is_taken_when_it_has_gone() throws IOException {
         Path others = Files.writeString(usual.resolve(NAME), "another's");
-        look(usual);
+        reconcile(usual);
         assertThat(others).hasContent("another's");
 
         Files.delete(others);
-        look(usual);
+        reconcile(usual);
         assertThat(usual.resolve(NAME)).isSymbolicLink().hasContent("the cluster's");
     }
 
     @Test
-    void nothing_is_made_before_the_clusters_server_runs() throws IOException {
+    void no_link_is_created_before_the_clusters_server_runs() throws IOException {
         Files.delete(socket);
-        look(usual);
+        reconcile(usual);
         assertThat(usual).isEmptyDirectory();
     }
 
     @Test
-    void a_link_that_leads_nowhere_is_replaced() throws IOException {
+    void a_dangling_link_is_replaced() throws IOException {
         Files.createSymbolicLink(usual.resolve(NAME), own.resolve("former"));
-        look(usual);
+        reconcile(usual);
         assertThat(usual.resolve(NAME)).hasContent("the cluster's");
     }
 
     @Test
     void a_directory_that_is_missing_or_not_named_does_no_harm() {
-        look(usual.resolve("missing"));
+        reconcile(usual.resolve("missing"));
         assertThat(usual).isEmptyDirectory();
         assertThat(SocketLink.start(socket, Map.of())).isEmpty();
     }

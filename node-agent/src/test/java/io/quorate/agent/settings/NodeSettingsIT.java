@@ -9,8 +9,8 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.pki.ServerCertificate;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.ServerFigures;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.config.HbaText;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
@@ -84,15 +84,15 @@ class NodeSettingsIT {
     }
 
     @Test
-    void a_parameter_takes_effect_at_once_or_is_told_to_need_a_restart() throws Exception {
+    void a_parameter_takes_effect_at_once_or_is_reported_as_pending_restart() throws Exception {
         apply(version(1, Map.of("work_mem", "7MB", "max_connections", "123")));
 
         assertThat(show("work_mem")).isEqualTo("7MB");
         assertThat(show("max_connections")).isEqualTo("100");
         assertThat(a.server().problems()).contains("max_connections is 100, and 123 after a restart");
-        ServerFigures.Configuration told = a.server().figures(LIMIT).configuration();
-        assertThat(told.version()).isEqualTo(1);
-        assertThat(told.pending()).containsExactly(new PendingRestart("max_connections", "100", "123", false));
+        ServerStatistics.Configuration configuration = a.server().statistics(LIMIT).configuration();
+        assertThat(configuration.version()).isEqualTo(1);
+        assertThat(configuration.pending()).containsExactly(new PendingRestart("max_connections", "100", "123", false));
 
         restart(3);
         apply(version(1, Map.of("work_mem", "7MB", "max_connections", "123")));
@@ -158,7 +158,7 @@ class NodeSettingsIT {
                 .asString()
                 .contains("could not load server certificate file");
 
-        String pair = ServerCertificate.spare("test", "node-a");
+        String pair = ServerCertificate.createFallback("test", "node-a");
         writer.write(data.resolve("server.crt"), pair);
         writer.write(data.resolve("other.key"), pair);
 
@@ -166,7 +166,7 @@ class NodeSettingsIT {
     }
 
     @Test
-    void lines_for_clients_count_before_the_nodes_own_and_only_while_clients_are_admitted()
+    void cluster_wide_hba_rules_precede_the_nodes_own_and_apply_only_while_clients_are_admitted()
             throws IOException, InterruptedException, SQLException {
         apply(version(1, Map.of(), "host all app all reject"));
 
@@ -218,14 +218,14 @@ class NodeSettingsIT {
     @Test
     void a_damaged_file_of_the_node_is_not_blamed_on_the_cluster_wide_parameters() throws Exception {
         Path file = a.dataFile("postgresql.auto.conf");
-        byte[] sound = Files.readAllBytes(file);
+        byte[] intact = Files.readAllBytes(file);
         SettingsVersion version = version(1, Map.of("work_mem", "7MB"));
         Files.write(file, new byte[100]);
 
         assertThatThrownBy(() -> apply(version)).hasMessageContaining("postgresql.auto.conf");
         assertThat(a.server().problems()).noneMatch(problem -> problem.contains("cluster's settings"));
 
-        Files.write(file, sound);
+        Files.write(file, intact);
         apply(version);
 
         assertThat(show("work_mem")).isEqualTo("7MB");
@@ -248,13 +248,13 @@ class NodeSettingsIT {
                 .singleElement()
                 .asString()
                 .contains("version 2 of the cluster's settings is not in force here", "superuser_reserved_connections");
-        assertThat(a.server().figures(LIMIT).configuration().refusal())
+        assertThat(a.server().statistics(LIMIT).configuration().refusal())
                 .hasValueSatisfying(reason -> assertThat(reason).contains("PostgreSQL did not start"));
 
         apply(version(3, Map.of("work_mem", "8MB")));
         assertThat(show("work_mem")).isEqualTo("8MB");
         assertThat(a.server().problems()).isEmpty();
-        assertThat(a.server().figures(LIMIT).configuration().refusal()).isEmpty();
+        assertThat(a.server().statistics(LIMIT).configuration().refusal()).isEmpty();
     }
 
     @Test
@@ -268,7 +268,7 @@ class NodeSettingsIT {
         a.nodeSettings().recorded(version);
         restart(4);
         apply(version);
-        a.upkeep().look(true, LIMIT);
+        a.upkeep().reconcile(true, LIMIT);
 
         assertThat(show("work_mem")).isEqualTo("8MB");
         assertThat(show("shared_preload_libraries")).isEqualTo("pg_stat_statements");
@@ -284,7 +284,7 @@ class NodeSettingsIT {
                                 .get(0),
                         "auto_explain.so"),
                 late);
-        a.upkeep().look(true, LIMIT);
+        a.upkeep().reconcile(true, LIMIT);
         assertThat(a.server().problems())
                 .containsExactly("shared_preload_libraries is pg_stat_statements, and " + both + " after a restart");
         restart(5);
@@ -300,7 +300,7 @@ class NodeSettingsIT {
 
     /** This happens on an adopted server, where ALTER SYSTEM would override the cluster-wide parameter. */
     @Test
-    void what_alter_system_says_as_all_nodes_do_goes_with_their_setting() throws Exception {
+    void an_alter_system_value_that_equals_the_cluster_wide_one_is_removed() throws Exception {
         a.execute("ALTER SYSTEM SET work_mem = '7MB'");
         a.execute("ALTER SYSTEM SET temp_buffers = '9MB'");
         apply(version(1, Map.of("work_mem", "7MB", "temp_buffers", "10MB")));
@@ -321,7 +321,7 @@ class NodeSettingsIT {
     }
 
     @Test
-    void settings_with_which_no_session_begins_are_taken_back_at_once() throws Exception {
+    void settings_that_prevent_new_sessions_are_reverted_immediately() throws Exception {
         apply(version(1, Map.of("work_mem", "7MB")));
 
         apply(version(2, Map.of("work_mem", "8MB", "session_preload_libraries", "no_such_library")));
@@ -331,7 +331,7 @@ class NodeSettingsIT {
     }
 
     @Test
-    void a_standby_whose_primary_was_given_more_is_started_again_with_as_much() throws Exception {
+    void a_standby_is_restarted_with_the_higher_limits_of_its_primary() throws Exception {
         TestServer b = servers.node(1);
         servers.makeStandby(b, a);
         SettingsVersion more = version(1, Map.of("max_connections", "140"));
@@ -349,16 +349,16 @@ class NodeSettingsIT {
             b.done(follow);
             servers.await(() -> b.server().observe().isReplayPaused(), () -> "the replay of node-b is paused");
             assertThat(settings.lackingForReplay(LIMIT)).containsExactly(Map.entry("max_connections", "140"));
-            settings.endStarvedReplay(Map.of("max_connections", "140"), LIMIT);
+            settings.shutDownPausedStandby(Map.of("max_connections", "140"), LIMIT);
         }
         servers.await(() -> b.processes().all().isEmpty(), () -> "the server of node-b has ended");
         servers.startStandby(b, a);
         assertThat(b.query("SHOW max_connections")).containsExactly("140");
-        assertThat(b.look().isReplayPaused()).isFalse();
+        assertThat(b.observe().isReplayPaused()).isFalse();
     }
 
     @Test
-    void a_restart_in_place_takes_less_than_the_primary_had_and_the_standbys_can_after_it() throws Exception {
+    void lower_limits_apply_to_the_primary_first_and_then_to_the_standbys() throws Exception {
         TestServer b = servers.node(1);
         servers.makeStandby(b, a);
         SettingsVersion less = version(1, Map.of("max_connections", "40", "max_worker_processes", "5"));
@@ -394,14 +394,14 @@ class NodeSettingsIT {
 
     private static List<PendingRestart> pending(TestServer node) {
         try {
-            return node.server().figures(LIMIT).configuration().pending();
+            return node.server().statistics(LIMIT).configuration().pending();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     @Test
-    void with_so_little_that_postgresql_does_not_start_a_primary_comes_back_as_it_was() throws Exception {
+    void a_primary_keeps_its_old_limits_if_the_new_ones_are_too_low_to_start() throws Exception {
         apply(version(1, Map.of("max_connections", "3")));
 
         restart(3);
@@ -415,7 +415,7 @@ class NodeSettingsIT {
      * PostgreSQL 18, and 16 and 17 since May 2025, refuse to start a standby that has logical slots but no hot standby.
      */
     @Test
-    void beside_logical_slots_less_is_refused_where_postgresql_would_not_start_with_it() throws Exception {
+    void lower_limits_are_refused_if_logical_slots_would_prevent_the_start() throws Exception {
         Files.writeString(a.settings().userConfig(), "wal_level = logical\n");
         restart(3);
         a.execute("SELECT slot_name FROM pg_create_logical_replication_slot('changes', 'test_decoding')");
@@ -442,16 +442,16 @@ class NodeSettingsIT {
     }
 
     @Test
-    void a_lease_that_is_no_longer_safe_ends_the_server_that_was_to_take_less() throws Exception {
+    void an_unsafe_lease_kills_the_server_that_was_applying_lower_limits() throws Exception {
         apply(version(1, Map.of("max_connections", "40")));
         a.done(a.server().stopFast(LIMIT));
         a.done(a.server().startFenced(LIMIT));
 
-        String reason = a.failed(a.server().promote(new Timeline(3), new Epoch(3), SyncSet.NOBODY, () -> false, LIMIT));
+        String reason = a.failed(a.server().promote(new Timeline(3), new Epoch(3), SyncSet.ASYNCHRONOUS, () -> false, LIMIT));
 
         assertThat(reason).contains("the lease is no longer safe");
         assertThat(a.processes().all()).isEmpty();
-        assertThat(new StandingFence(a.settings().data()).stands()).isTrue();
+        assertThat(new StandingFence(a.settings().data()).isRaised()).isTrue();
         a.done(a.server().startFenced(LIMIT));
         servers.promote(a, 3);
         assertThat(show("max_connections")).isEqualTo("40");
@@ -483,21 +483,21 @@ class NodeSettingsIT {
 
     /** The rules cannot be cluster-wide here, so the other nodes each have their own file. */
     @Test
-    void a_node_that_lacks_lines_of_its_own_lets_nobody_in_and_says_so() throws IOException, InterruptedException {
+    void a_node_without_its_own_hba_rules_refuses_all_clients_and_reports_it() throws IOException, InterruptedException {
         Files.writeString(a.settings().userHba(), "# none yet\n");
 
-        apply(version(1, Map.of(), HbaText.EACH_ITS_OWN));
+        apply(version(1, Map.of(), HbaText.PER_NODE_RULES_MARKER));
         assertThat(a.server().problems()).anyMatch(text -> text.contains("has no lines, and each node needs its own"));
 
         String byAgent = "# Who may connect while this node serves clients (pg_hba.conf's syntax). Yours to change.\n";
         Files.writeString(a.settings().userHba(), byAgent + "host all all all scram-sha-256\n");
-        apply(version(1, Map.of(), HbaText.EACH_ITS_OWN));
+        apply(version(1, Map.of(), HbaText.PER_NODE_RULES_MARKER));
         assertThat(a.server().problems()).anyMatch(text -> text.contains("has no lines, and each node needs its own"));
         restart(3);
         assertThat(refusalOfApplication()).contains("no pg_hba.conf entry");
 
         Files.writeString(a.settings().userHba(), "host all all all scram-sha-256\n");
-        apply(version(1, Map.of(), HbaText.EACH_ITS_OWN));
+        apply(version(1, Map.of(), HbaText.PER_NODE_RULES_MARKER));
         assertThat(a.server().problems()).noneMatch(text -> text.contains("each node needs its own"));
     }
 }

@@ -13,33 +13,33 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the restart order when all standbys need a restart. */
 class RestartTurnTest {
-    private static List<Boolean> threeLooks(NodeId self, ClusterState state) {
+    private static List<Boolean> threePolls(NodeId self, ClusterState state) {
         RestartTurn turn = new RestartTurn(self);
-        return Stream.generate(() -> turn.hasCome(state, true)).limit(3).toList();
+        return Stream.generate(() -> turn.isDue(state, true)).limit(3).toList();
     }
 
     @Test
-    void they_go_one_after_another_while_a_primary_may_wait_for_them() {
-        assertThat(threeLooks(NODE_B, ClusterStates.healthy())).containsExactly(true, true, true);
-        assertThat(threeLooks(NODE_C, ClusterStates.healthy())).containsExactly(false, false, true);
+    void standbys_restart_one_at_a_time_while_a_primary_may_wait_for_them() {
+        assertThat(threePolls(NODE_B, ClusterStates.healthy())).containsExactly(true, true, true);
+        assertThat(threePolls(NODE_C, ClusterStates.healthy())).containsExactly(false, false, true);
     }
 
     @Test
-    void they_go_at_once_where_one_of_them_has_to_take_over() {
-        assertThat(threeLooks(NODE_C, ClusterStates.expired())).containsExactly(true, true, true);
+    void standbys_restart_immediately_if_one_of_them_must_take_over() {
+        assertThat(threePolls(NODE_C, ClusterStates.expired())).containsExactly(true, true, true);
     }
 
     @Test
-    void none_goes_in_a_paused_cluster_that_would_not_start_it_again() {
-        assertThat(threeLooks(NODE_B, ClusterStates.paused())).containsExactly(false, false, false);
+    void no_standby_restarts_in_a_paused_cluster() {
+        assertThat(threePolls(NODE_B, ClusterStates.paused())).containsExactly(false, false, false);
     }
 
     @Test
-    void who_needs_it_no_more_begins_to_count_anew() {
+    void the_wait_is_reset_when_a_restart_is_no_longer_needed() {
         RestartTurn turn = new RestartTurn(NODE_C);
         Stream.of(true, true, false, true, true)
-                .forEach(isNeeded -> assertThat(turn.hasCome(ClusterStates.healthy(), isNeeded))
+                .forEach(isNeeded -> assertThat(turn.isDue(ClusterStates.healthy(), isNeeded))
                         .isFalse());
-        assertThat(turn.hasCome(ClusterStates.healthy(), true)).isTrue();
+        assertThat(turn.isDue(ClusterStates.healthy(), true)).isTrue();
     }
 }

@@ -29,9 +29,9 @@ final class SettingsCallsTest {
 
     @BeforeEach
     void coordinateAHealthyCluster() {
-        agent.see(healthy());
+        agent.setCluster(healthy());
         agent.log.leading(C).answering(command -> new ProposalOutcome.Applied(9));
-        agent.objections.put(C, List.of());
+        agent.settingsProblems.put(C, List.of());
     }
 
     @AfterEach
@@ -54,7 +54,7 @@ final class SettingsCallsTest {
     }
 
     @Test
-    void a_change_that_a_server_takes_is_recorded_as_the_next_version() {
+    void a_change_that_a_server_accepts_is_recorded_as_the_next_version() {
         ChangeSettingsReply reply = agent.call().changeSettings(WORK_MEM);
 
         assertThat(reply.getVersion().getNumber()).isEqualTo(1);
@@ -69,7 +69,7 @@ final class SettingsCallsTest {
                         change -> assertThat(change.version().settings().parameters())
                                 .containsEntry("work_mem", "64MB"));
         assertThat(agent.notes)
-                .containsExactly(Note.asked(TestCluster.EPOCH, "changes PostgreSQL's settings to version 1", "anna"));
+                .containsExactly(Note.requested(TestCluster.EPOCH, "changes PostgreSQL's settings to version 1", "anna"));
     }
 
     @Test
@@ -84,8 +84,8 @@ final class SettingsCallsTest {
     }
 
     @Test
-    void what_is_wrong_is_refused_with_the_reason_and_who_says_so() {
-        agent.objections.put(C, List.of("invalid value for parameter \"work_mem\""));
+    void invalid_settings_are_refused_with_the_reason_and_the_reporting_node() {
+        agent.settingsProblems.put(C, List.of("invalid value for parameter \"work_mem\""));
 
         assertThat(refusal(Status.Code.INVALID_ARGUMENT, WORK_MEM))
                 .isEqualTo("invalid value for parameter \"work_mem\" (says node-c)");
@@ -93,13 +93,13 @@ final class SettingsCallsTest {
                 .contains("port cannot be set: each agent's own file says");
         assertThat(refusal(Status.Code.INVALID_ARGUMENT, request("work mem", "1")))
                 .contains("'work mem' is no parameter's name");
-        agent.objections.clear();
+        agent.settingsProblems.clear();
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, WORK_MEM)).contains("no node's PostgreSQL could try them");
         assertThat(agent.log.proposed()).isEmpty();
     }
 
     @Test
-    void who_does_not_know_the_last_version_is_refused() {
+    void a_change_based_on_another_version_is_refused() {
         assertThat(refusal(
                         Status.Code.FAILED_PRECONDITION,
                         WORK_MEM.toBuilder().setAfter(3).build()))
@@ -107,7 +107,7 @@ final class SettingsCallsTest {
     }
 
     @Test
-    void everybody_tells_them_with_how_sure_that_is() {
+    void every_agent_returns_the_settings() {
         assertThat(agent.call()
                         .getSettings(GetSettingsRequest.getDefaultInstance())
                         .getCluster())

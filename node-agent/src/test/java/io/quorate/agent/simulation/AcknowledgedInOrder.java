@@ -21,7 +21,7 @@ final class AcknowledgedInOrder implements Invariant {
     }
 
     @Override
-    public void begun(SimPostgres primary, Wal write) {
+    public void writeStarted(SimPostgres primary, Wal write) {
         if (write.epoch() < latest) {
             late.add(write);
         }
@@ -30,8 +30,8 @@ final class AcknowledgedInOrder implements Invariant {
     @Override
     public void acknowledged(SimPostgres primary, Wal write) {
         boolean isAsync = world.newest().settings().durability() == Durability.ASYNC;
-        boolean isPromised = !isAsync || !world.host(primary.node).isWakingUp();
-        if (late.contains(write) && isPromised) {
+        boolean isGuaranteed = !isAsync || !world.host(primary.node).isWakingUp();
+        if (late.contains(write) && isGuaranteed) {
             throw new Violation(primary.node + " acknowledges " + write + " in epoch " + write.epoch()
                     + ", begun after a write of epoch " + latest + " was acknowledged");
         }

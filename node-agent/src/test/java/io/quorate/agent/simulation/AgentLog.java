@@ -51,9 +51,9 @@ public final class AgentLog implements ClusterLog {
     public CompletableFuture<ProposalOutcome> propose(ClusterCommand command, Duration deadline) {
         Answer answer = new Answer(deadline);
         if (isClosed) {
-            answer.is(new ProposalOutcome.NotLeader(Optional.empty()));
+            answer.complete(new ProposalOutcome.NotLeader(Optional.empty()));
         } else {
-            member.propose(command, outcome -> process.after(0, () -> answer.is(outcome)));
+            member.propose(command, outcome -> process.after(0, () -> answer.complete(outcome)));
         }
         return answer.future;
     }
@@ -98,18 +98,18 @@ public final class AgentLog implements ClusterLog {
             answer.isSubmitted = false;
             process.after(RETRY, () -> tryOnce(command, answer));
         } else {
-            answer.is(outcome);
+            answer.complete(outcome);
         }
     }
 
-    void tellListeners() {
+    void notifyListeners() {
         AppliedState newest = member.applied();
-        listeners.forEach(listener -> tell(listener, newest));
+        listeners.forEach(listener -> notifyListener(listener, newest));
         wake.run();
     }
 
     /** Notifies a listener. As in the real Raft log, a listener that fails does not stop processing. */
-    private static void tell(Consumer<AppliedState> listener, AppliedState newest) {
+    private static void notifyListener(Consumer<AppliedState> listener, AppliedState newest) {
         try {
             listener.accept(newest);
         } catch (RuntimeException failed) {
@@ -167,13 +167,13 @@ public final class AgentLog implements ClusterLog {
         Answer(Duration deadline) {
             process.after(
                     deadline.toNanos(),
-                    () -> is(
+                    () -> complete(
                             isSubmitted
                                     ? new ProposalOutcome.Unknown("no answer within " + deadline)
                                     : new ProposalOutcome.NotLeader(Optional.empty())));
         }
 
-        void is(ProposalOutcome outcome) {
+        void complete(ProposalOutcome outcome) {
             if (future.complete(outcome)) {
                 wake.run();
             }

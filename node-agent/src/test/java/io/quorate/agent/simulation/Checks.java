@@ -21,23 +21,23 @@ final class Checks implements Invariant {
                 new NothingSeenLost(world),
                 new PromotedAsHolder(world),
                 new OneHolderPerEpoch(world),
-                new UnfinishedNeverStarted(world)));
+                new IncompleteDataNeverStarted(world)));
     }
 
     /** Registers an additional listener. */
-    void tellToo(Invariant listener) {
+    void addListener(Invariant listener) {
         all.add(listener);
     }
 
     /** Disables all invariants. No guarantees apply to servers that no agent manages and that no Raft log records. */
-    void judgeNothing() {
+    void disableAll() {
         all.clear();
     }
 
     @Override
-    public void holds() {
+    public void check() {
         for (Invariant invariant : all) {
-            invariant.holds();
+            invariant.check();
         }
     }
 
@@ -57,8 +57,8 @@ final class Checks implements Invariant {
     }
 
     @Override
-    public void begun(SimPostgres primary, Wal write) {
-        all.forEach(invariant -> invariant.begun(primary, write));
+    public void writeStarted(SimPostgres primary, Wal write) {
+        all.forEach(invariant -> invariant.writeStarted(primary, write));
     }
 
     @Override

@@ -63,7 +63,7 @@ final class Clients {
             next(home);
         });
         if (dice.happens(cancels)) {
-            server.life().after(dice.millis(10, 500), server::cancelOne);
+            server.simProcess().after(dice.millis(10, 500), server::cancelOne);
         }
     }
 }

@@ -5,6 +5,6 @@ import java.util.function.Consumer;
 /**
  * A client write that is waiting for its acknowledgement.
  *
- * @param end called once, with true if the write is acknowledged or false if its outcome is unknown
+ * @param onCompletion called once, with true if the write is acknowledged or false if its outcome is unknown
  */
-record Commit(Wal record, Consumer<Boolean> end) {}
+record Commit(Wal record, Consumer<Boolean> onCompletion) {}

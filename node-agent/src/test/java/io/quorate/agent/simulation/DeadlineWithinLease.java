@@ -21,7 +21,7 @@ final class DeadlineWithinLease implements Invariant {
     }
 
     @Override
-    public void holds() {
+    public void check() {
         ClusterState state = world.newest();
         Optional<Lease> held = state.lease();
         if (held.isEmpty() || state.pause().kind() != PauseState.Kind.RUNNING) {
@@ -36,11 +36,11 @@ final class DeadlineWithinLease implements Invariant {
         }
         Host host = world.host(lease.holder());
         if (host.postgres().isWritable()) {
-            host.guard().armedUntil().ifPresent(deadline -> judge(lease, host, deadline));
+            host.guard().armedUntil().ifPresent(deadline -> checkDeadline(lease, host, deadline));
         }
     }
 
-    private void judge(Lease lease, Host host, Duration deadline) {
+    private void checkDeadline(Lease lease, Host host, Duration deadline) {
         long left = host.clock().until(deadline);
         long end = world.events().now() + left;
         long expiry = renewedAt + lease.duration().toNanos();

@@ -30,26 +30,26 @@ final class Dice {
     }
 
     /** Returns a random integer between the two bounds, inclusive. */
-    int between(int least, int most) {
-        return random.nextInt(least, most + 1);
+    int between(int min, int max) {
+        return random.nextInt(min, max + 1);
     }
 
-    double between(double least, double most) {
-        return least + random.nextDouble() * (most - least);
+    double between(double min, double max) {
+        return min + random.nextDouble() * (max - min);
     }
 
     /** Returns a random duration in nanoseconds. The bounds are in milliseconds. */
-    long millis(double least, double most) {
-        return (long) (between(least, most) * MS);
+    long millis(double min, double max) {
+        return (long) (between(min, max) * MS);
     }
 
     /** Returns a random duration like {@link #millis}, but occasionally one of up to ten times the upper bound. */
-    long usuallyMillis(double least, double most) {
-        return happens(0.03) ? millis(most, most * 10) : millis(least, most);
+    long usuallyMillis(double min, double max) {
+        return happens(0.03) ? millis(max, max * 10) : millis(min, max);
     }
 
-    Duration seconds(double least, double most) {
-        return Duration.ofNanos(millis(least * 1000, most * 1000));
+    Duration seconds(double min, double max) {
+        return Duration.ofNanos(millis(min * 1000, max * 1000));
     }
 
     <T> T oneOf(List<T> choices) {

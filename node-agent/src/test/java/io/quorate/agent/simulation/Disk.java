@@ -23,7 +23,7 @@ final class Disk {
     boolean isHalfCopied;
 
     /** The long-running operation that an agent is performing on the directory, if any. */
-    String workedOn = "";
+    String runningOperation = "";
 
     /** The end of the WAL at the last clean shutdown. Empty after the server has been started again. */
     Optional<WalPosition> shutDownAt = Optional.empty();
@@ -31,7 +31,7 @@ final class Disk {
     /** True if the server was a primary when it was shut down. */
     boolean wasPrimary;
 
-    boolean fenceStands;
+    boolean isFenced;
 
     /**
      * True if both parts of the fence are really missing, whatever is reported. If either part exists, the server
@@ -45,7 +45,7 @@ final class Disk {
     Epoch epoch = Epoch.NONE;
 
     /** Assigns a new incarnation after the content of the directory has been replaced. */
-    void incarnatedAs(long number) {
+    void setIncarnation(long number) {
         incarnation = Optional.of(new Incarnation(String.format("%016x", number)));
     }
 
@@ -79,7 +79,7 @@ final class Disk {
         wal = Wal.EMPTY;
         flushed = 0;
         shutDownAt = Optional.empty();
-        fenceStands = false;
+        isFenced = false;
         isWithoutFence = false;
         promise = PromiseInMemory.NONE;
         epoch = Epoch.NONE;
@@ -99,15 +99,15 @@ final class Disk {
         directory = DataDirectory.PRESENT;
         isHalfCopied = false;
         systemIdentifier = from.systemIdentifier;
-        incarnatedAs(incarnationNumber);
+        setIncarnation(incarnationNumber);
         wal = from.flushedWal();
         flush();
         shutDownAt = Optional.empty();
-        putUpFence();
+        installFence();
     }
 
-    void putUpFence() {
-        fenceStands = directory == DataDirectory.PRESENT;
+    void installFence() {
+        isFenced = directory == DataDirectory.PRESENT;
         isWithoutFence = false;
     }
 }

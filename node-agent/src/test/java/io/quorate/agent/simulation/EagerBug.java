@@ -22,13 +22,13 @@ public enum EagerBug implements Parts.Eager {
     OLD_PROMISE_COUNTS_AGAIN {
         @Override
         public PostgresServer server(Host host, PostgresServer real) {
-            Map<Epoch, ActionResult<WalPosition>> told = new HashMap<>();
+            Map<Epoch, ActionResult<WalPosition>> reported = new HashMap<>();
             return new ServerWrapper(real) {
                 @Override
-                public ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline) {
-                    ActionResult<WalPosition> cut = real.cutReceiver(promised, deadline);
-                    return isInDoubt(host) && cut instanceof ActionResult.Done<WalPosition>
-                            ? told.computeIfAbsent(promised, first -> cut)
+                public ActionResult<WalPosition> stopReceiver(Epoch promised, Duration deadline) {
+                    ActionResult<WalPosition> cut = real.stopReceiver(promised, deadline);
+                    return isHolderSuspected(host) && cut instanceof ActionResult.Done<WalPosition>
+                            ? reported.computeIfAbsent(promised, first -> cut)
                             : cut;
                 }
             };
@@ -41,11 +41,11 @@ public enum EagerBug implements Parts.Eager {
         public PostgresServer server(Host host, PostgresServer real) {
             return new ServerWrapper(real) {
                 @Override
-                public ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline) {
+                public ActionResult<WalPosition> stopReceiver(Epoch promised, Duration deadline) {
                     SimPostgres server = host.postgres();
-                    Optional<NodeId> holder = server.upstream().filter(any -> isInDoubt(host));
-                    ActionResult<WalPosition> cut = real.cutReceiver(promised, deadline);
-                    holder.ifPresent(node -> server.life().after(100 * Dice.MS, () -> goBack(server, node, promised)));
+                    Optional<NodeId> holder = server.upstream().filter(any -> isHolderSuspected(host));
+                    ActionResult<WalPosition> cut = real.stopReceiver(promised, deadline);
+                    holder.ifPresent(node -> server.simProcess().after(100 * Dice.MS, () -> reconnect(server, node, promised)));
                     return cut;
                 }
             };
@@ -59,11 +59,11 @@ public enum EagerBug implements Parts.Eager {
             return new ServerWrapper(real) {
                 @Override
                 public ActionResult<Lsn> applySync(Epoch epoch, SyncSet set, Duration deadline) {
-                    boolean isKeptOut = !host.postgres().admitsClients()
+                    boolean rejectsClients = !host.postgres().admitsClients()
                             && host.postgres().waitsFor().equals(set)
                             && host.raft().applied().state().established().isPresent();
                     ActionResult<Lsn> applied = real.applySync(epoch, set, deadline);
-                    return isKeptOut && applied instanceof ActionResult.Done<Lsn>
+                    return rejectsClients && applied instanceof ActionResult.Done<Lsn>
                             ? ActionResult.done(new Lsn(0))
                             : applied;
                 }
@@ -76,11 +76,11 @@ public enum EagerBug implements Parts.Eager {
         }
     };
 
-    private static boolean isInDoubt(Host host) {
-        return host.raft().applied().state().doubtedAt().isPresent();
+    private static boolean isHolderSuspected(Host host) {
+        return host.raft().applied().state().suspectedAtRenewal().isPresent();
     }
 
-    private static void goBack(SimPostgres server, NodeId holder, Epoch epoch) {
+    private static void reconnect(SimPostgres server, NodeId holder, Epoch epoch) {
         if (server.upstream().isEmpty() && server.disk.epoch.equals(epoch)) {
             server.follow(holder, epoch, Optional.of(epoch));
         }

@@ -7,7 +7,7 @@ import java.util.PriorityQueue;
  * order in which they were scheduled.
  */
 final class Events {
-    private final PriorityQueue<Due> waiting = new PriorityQueue<>();
+    private final PriorityQueue<ScheduledEvent> waiting = new PriorityQueue<>();
     private long now;
     private long number;
 
@@ -16,17 +16,17 @@ final class Events {
     }
 
     /** Returns the number of events scheduled so far, including pending ones. */
-    long asked() {
+    long scheduledCount() {
         return number;
     }
 
     void after(long nanos, Runnable event) {
-        waiting.add(new Due(now + Math.max(0, nanos), number++, event));
+        waiting.add(new ScheduledEvent(now + Math.max(0, nanos), number++, event));
     }
 
     /** Runs the next event. Returns false if no event is due by the given time. */
     boolean next(long until) {
-        Due due = waiting.peek();
+        ScheduledEvent due = waiting.peek();
         if (due == null || due.at() > until) {
             return false;
         }
@@ -36,9 +36,9 @@ final class Events {
         return true;
     }
 
-    private record Due(long at, long number, Runnable event) implements Comparable<Due> {
+    private record ScheduledEvent(long at, long number, Runnable event) implements Comparable<ScheduledEvent> {
         @Override
-        public int compareTo(Due other) {
+        public int compareTo(ScheduledEvent other) {
             return at == other.at ? Long.compare(number, other.number) : Long.compare(at, other.at);
         }
     }

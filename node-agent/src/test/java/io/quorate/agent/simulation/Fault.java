@@ -6,12 +6,12 @@ import java.util.Locale;
 /**
  * A fault that is injected during a simulation run and repaired later.
  *
- * @param lasts the duration in nanoseconds
- * @param meetsPrimary true if the fault targets the current primary, provided that there is one
+ * @param durationNanos the duration in nanoseconds
+ * @param targetsPrimary true if the fault targets the current primary, provided that there is one
  * @param number the index of the host that is targeted otherwise
  * @param other the index of the second host, for faults that involve two
  */
-record Fault(Kind kind, When when, long lasts, boolean meetsPrimary, int number, int other) {
+record Fault(Kind kind, When when, long durationNanos, boolean targetsPrimary, int number, int other) {
     enum Kind {
         POSTGRES_CRASHES,
         POSTGRES_HANGS,
@@ -63,7 +63,7 @@ record Fault(Kind kind, When when, long lasts, boolean meetsPrimary, int number,
         }
 
         /** Returns true if the fault must target a standby, because it is meaningless on the primary. */
-        boolean isOfStandbys() {
+        boolean targetsStandby() {
             return this == STREAMS_SLOWLY
                     || this == REPLAYS_SLOWLY
                     || this == DISK_IS_LOST
@@ -99,14 +99,14 @@ record Fault(Kind kind, When when, long lasts, boolean meetsPrimary, int number,
 
     /** Describes the fault as injected on the given node. */
     String at(NodeId node) {
-        return node + ": " + text(kind) + String.format(", for %.3f s", lasts / 1e9);
+        return node + ": " + text(kind) + String.format(", for %.3f s", durationNanos / 1e9);
     }
 
     @Override
     public String toString() {
         return when + "  " + text(kind)
-                + (meetsPrimary ? " the primary, or" : "") + " n" + (number + 1)
+                + (targetsPrimary ? " the primary, or" : "") + " n" + (number + 1)
                 + (kind == Kind.LINK_IS_CUT || kind == Kind.DISK_IS_RESTORED ? " and n" + (other + 1) : "")
-                + String.format(", for %.3f s", lasts / 1e9);
+                + String.format(", for %.3f s", durationNanos / 1e9);
     }
 }

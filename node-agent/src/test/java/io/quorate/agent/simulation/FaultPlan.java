@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 final class FaultPlan {
     private static final List<Double> LONGEST_MILLIS = List.of(500.0, 1_500.0, 5_000.0, 20_000.0);
 
-    private static final List<Fault.Kind> MOVES = List.of(
+    private static final List<Fault.Kind> PRIMARY_CHANGES = List.of(
             Fault.Kind.POSTGRES_CRASHES,
             Fault.Kind.SWITCHOVER,
             Fault.Kind.IS_CUT_OFF,
@@ -49,7 +49,7 @@ final class FaultPlan {
      */
     List<Fault> draw(long from, long nanos) {
         List<Fault> faults = new ArrayList<>();
-        List<Fault.Kind> kinds = drawn(all);
+        List<Fault.Kind> kinds = randomSubset(all);
         double longest = dice.oneOf(LONGEST_MILLIS);
         double atMoments = dice.oneOf(List.of(0.0, 0.3, 0.8));
         int count = kinds.isEmpty() ? 0 : dice.between(0, 16);
@@ -62,7 +62,7 @@ final class FaultPlan {
                     dice.between(0, hosts - 1),
                     dice.between(0, hosts - 1)));
         }
-        addMoves(faults, from, nanos);
+        addPrimaryChanges(faults, from, nanos);
         if (isEager) {
             addAlarms(faults, from, nanos);
         }
@@ -70,7 +70,7 @@ final class FaultPlan {
         return faults;
     }
 
-    private List<Fault.Kind> drawn(List<Fault.Kind> from) {
+    private List<Fault.Kind> randomSubset(List<Fault.Kind> from) {
         List<Fault.Kind> kinds = new ArrayList<>(from);
         kinds.removeIf(kind -> dice.happens(kind == Fault.Kind.PAUSE ? 0.85 : 0.5));
         return kinds;
@@ -80,8 +80,8 @@ final class FaultPlan {
      * Adds faults that move the primary. Without them the primary would not change in most runs, and bugs in a change
      * of primary would go undetected.
      */
-    private void addMoves(List<Fault> faults, long from, long nanos) {
-        List<Fault.Kind> kinds = drawn(MOVES);
+    private void addPrimaryChanges(List<Fault> faults, long from, long nanos) {
+        List<Fault.Kind> kinds = randomSubset(PRIMARY_CHANGES);
         int count = kinds.isEmpty() ? 0 : dice.between(0, 6);
         for (int i = 0; i < count; i++) {
             Fault.When when = Fault.When.at(from + nanos * i / count + dice.millis(0, 2_000));

@@ -24,8 +24,8 @@ public class GuardWrapper implements LeaseGuard {
     }
 
     @Override
-    public GuardView complete() {
-        return real.complete();
+    public GuardView restartMissing() {
+        return real.restartMissing();
     }
 
     @Override

@@ -6,8 +6,8 @@ import java.util.Optional;
 
 /** A simulated host with its clocks, disk, PostgreSQL server, guards, and an agent that a service manager restarts. */
 final class Host {
-    private static final double RESTART_LEAST = 1000;
-    private static final double RESTART_MOST = 4000;
+    private static final double RESTART_MIN_MILLIS = 1000;
+    private static final double RESTART_MAX_MILLIS = 4000;
 
     private final NodeId id;
     private final World world;
@@ -124,31 +124,31 @@ final class Host {
     void killAgent() {
         if (agent.isPresent()) {
             double slow = dice.happens(0.2) ? 4 : 1;
-            killAgent(dice.millis(RESTART_LEAST, RESTART_MOST * slow));
+            killAgent(dice.millis(RESTART_MIN_MILLIS, RESTART_MAX_MILLIS * slow));
         }
     }
 
-    private void killAgent(long away) {
+    private void killAgent(long downtime) {
         agent.ifPresent(running -> {
             agent = Optional.empty();
             running.kill();
             world.parts().agentDied(this);
-            world.events().after(away, this::startAgent);
+            world.events().after(downtime, this::startAgent);
         });
     }
 
     /** Restarts the agent with a graceful shutdown. */
-    void restartAgent(long away) {
+    void restartAgent(long downtime) {
         agent.ifPresent(leaving -> leaving.leave(() -> {
             if (agent.equals(Optional.of(leaving))) {
-                killAgent(away);
+                killAgent(downtime);
             }
         }));
     }
 
     /** Handles an agent that has decided to exit. */
-    void left(SimAgent leaving, String reason) {
-        world.tell(id + "'s agent exits: " + reason);
+    void agentExited(SimAgent leaving, String reason) {
+        world.trace(id + "'s agent exits: " + reason);
         leaving.process().after(0, () -> {
             if (agent.equals(Optional.of(leaving))) {
                 killAgent();
@@ -161,8 +161,8 @@ final class Host {
             isSuspended = true;
             clock.suspend();
             agent.ifPresent(running -> running.process().suspend());
-            postgres.life().suspend();
-            guard.life().suspend();
+            postgres.simProcess().suspend();
+            guard.process().suspend();
         }
     }
 
@@ -171,8 +171,8 @@ final class Host {
             isSuspended = false;
             resumedAt = world.events().now();
             clock.resume();
-            guard.life().resume();
-            postgres.life().resume();
+            guard.process().resume();
+            postgres.simProcess().resume();
             agent.ifPresent(running -> running.process().resume());
         }
     }

@@ -7,7 +7,7 @@ import io.quorate.consensus.model.NodeId;
 /** A property that must hold under all faults. Each method throws a {@link Violation} if the property is violated. */
 interface Invariant {
     /** Checks the invariant after every event. */
-    default void holds() {}
+    default void check() {}
 
     default void promotionCalled(NodeId node, Epoch epoch) {}
 
@@ -17,7 +17,7 @@ interface Invariant {
     default void admitted(SimPostgres server) {}
 
     /** Called when a client starts a write, before the outcome is known. */
-    default void begun(SimPostgres primary, Wal write) {}
+    default void writeStarted(SimPostgres primary, Wal write) {}
 
     /** Called when a write was acknowledged to a client. */
     default void acknowledged(SimPostgres primary, Wal write) {}

@@ -20,7 +20,7 @@ import java.util.List;
 final class LossIsBounded implements Invariant {
     private final World world;
     private final List<Wal> writes = new ArrayList<>();
-    private long told;
+    private long reported;
     private long grantsSince;
     private long newest;
 
@@ -38,16 +38,16 @@ final class LossIsBounded implements Invariant {
     @Override
     public void committed(ClusterCommand command) {
         if (command instanceof RenewLease renewal) {
-            renewal.position().ifPresent(this::told);
+            renewal.position().ifPresent(this::reported);
         } else if (command instanceof RenewLeaseFor renewal) {
-            renewal.position().ifPresent(this::told);
+            renewal.position().ifPresent(this::reported);
         } else if (command instanceof GrantLease) {
             grantsSince++;
         }
     }
 
-    private void told(WalPosition position) {
-        told = position.lsn().value();
+    private void reported(WalPosition position) {
+        reported = position.lsn().value();
         grantsSince = 0;
     }
 
@@ -62,10 +62,10 @@ final class LossIsBounded implements Invariant {
         }
         long allowed = grantsSince * settings.maxLagOnFailoverBytes();
         for (Wal write : List.copyOf(writes)) {
-            if (write.isBeginningOf(server.disk.wal)) {
+            if (write.isPrefixOf(server.disk.wal)) {
                 continue;
             }
-            if (Wal.lsn(write.length()).value() + allowed <= told) {
+            if (Wal.lsn(write.length()).value() + allowed <= reported) {
                 throw new Violation(server.node + " is promoted and has lost " + write + " of epoch " + write.epoch() + ", more than " + allowed + " bytes before the last reported position: " + server);
             }
             writes.remove(write);

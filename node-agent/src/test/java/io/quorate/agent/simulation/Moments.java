@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 /** Notifies a listener whenever a {@link Moment} occurs. */
 final class Moments implements Invariant {
     private final Consumer<Moment> listener;
-    private Duration lasts = Duration.ZERO;
+    private Duration lastDuration = Duration.ZERO;
 
     Moments(Consumer<Moment> listener) {
         this.listener = listener;
@@ -61,8 +61,8 @@ final class Moments implements Invariant {
      * the end of an agent restart.
      */
     private void renewed(Duration duration) {
-        if (!duration.equals(lasts)) {
-            lasts = duration;
+        if (!duration.equals(lastDuration)) {
+            lastDuration = duration;
             listener.accept(Moment.RENEWAL);
         }
     }

@@ -21,13 +21,13 @@ final class Nemesis {
     private final World world;
     private final List<Host> hosts;
     private final List<Fault> armed = new ArrayList<>();
-    private final List<Runnable> afterDoubt = new ArrayList<>();
+    private final List<Runnable> afterSuspicion = new ArrayList<>();
     private boolean isOver;
 
     Nemesis(World world) {
         this.world = world;
         this.hosts = List.copyOf(world.hosts());
-        world.check().tellToo(new Moments(this::come));
+        world.check().addListener(new Moments(this::onMoment));
     }
 
     void follow(List<Fault> plan) {
@@ -37,48 +37,48 @@ final class Nemesis {
 
     private void arm(Fault fault) {
         if (fault.when().moment() == Moment.ANY) {
-            happen(fault);
+            inject(fault);
         } else {
             armed.add(fault);
         }
     }
 
-    private void come(Moment moment) {
+    private void onMoment(Moment moment) {
         if (moment == Moment.DOUBT) {
-            afterDoubt.forEach(end -> after(world.dice().millis(0, 120), end));
-            afterDoubt.clear();
+            afterSuspicion.forEach(end -> after(world.dice().millis(0, 120), end));
+            afterSuspicion.clear();
         }
         for (Fault fault : List.copyOf(armed)) {
             if (fault.when().moment() == moment) {
                 armed.remove(fault);
-                after(fault.when().delay(), () -> happen(fault));
+                after(fault.when().delay(), () -> inject(fault));
             }
         }
     }
 
-    private void happen(Fault fault) {
+    private void inject(Fault fault) {
         if (isOver) {
             return;
         }
-        Host host = met(fault);
-        world.tell(fault.at(host.id()));
+        Host host = targetOf(fault);
+        world.trace(fault.at(host.id()));
         switch (fault.kind()) {
             case AGENT_IS_KILLED -> host.killAgent();
-            case AGENT_IS_RESTARTED -> host.restartAgent(fault.lasts());
+            case AGENT_IS_RESTARTED -> host.restartAgent(fault.durationNanos());
             case AGENT_FREEZES ->
-                host.agent().ifPresent(agent -> during(fault, agent.process()::stop, agent.process()::goOn));
+                host.agent().ifPresent(agent -> during(fault, agent.process()::stop, agent.process()::continueRunning));
             case HOST_IS_SUSPENDED -> during(fault, host::suspend, host::resume);
             case HOST_LOSES_POWER -> during(fault, host::powerOff, host::powerOn);
             case ALL_LOSE_POWER -> {
                 hosts.forEach(Host::powerOff);
-                hosts.forEach(each -> after(world.dice().millis(10, fault.lasts() / (double) Dice.MS), each::powerOn));
+                hosts.forEach(each -> after(world.dice().millis(10, fault.durationNanos() / (double) Dice.MS), each::powerOn));
             }
             case ONE_GUARD_IS_KILLED -> {
                 if (host.guard().arePaired()) {
                     host.guard().killOne();
                 }
             }
-            case WALL_CLOCK_IS_SET -> host.clock().setWall((fault.number() % 2 == 0 ? 1 : -1) * fault.lasts());
+            case WALL_CLOCK_IS_SET -> host.clock().setWall((fault.number() % 2 == 0 ? 1 : -1) * fault.durationNanos());
             case POSTGRES_IS_SLOW, GUARDS_ARE_SLOW -> overload(fault, host);
             case PAUSE -> during(fault, this::pause, this::resume);
             case SWITCHOVER -> switchOver(host);
@@ -87,17 +87,17 @@ final class Nemesis {
                 disturbNetwork(fault, host);
             case IS_CUT_OFF_UNTIL_DOUBTED, SEEMS_LOST, IS_DOUBTED_FOR_NOTHING, REPORTS_ARE_LOST, CONFIRMS_LATE ->
                 alarm(fault, host);
-            default -> happenToServer(fault, host);
+            default -> injectIntoServer(fault, host);
         }
     }
 
     private void overload(Fault fault, Host host) {
         if (fault.kind() == Fault.Kind.POSTGRES_IS_SLOW) {
             host.overload(true);
-            after(4 * fault.lasts(), () -> host.overload(false));
+            after(4 * fault.durationNanos(), () -> host.overload(false));
         } else {
             host.guard().delay(world.parts().slowGuardDelay());
-            after(4 * fault.lasts(), () -> host.guard().delay(0));
+            after(4 * fault.durationNanos(), () -> host.guard().delay(0));
         }
     }
 
@@ -106,22 +106,22 @@ final class Nemesis {
             case IS_DOUBTED_FOR_NOTHING ->
                 world.newest().lease().ifPresent(lease -> submit(new DoubtLease(lease.epoch(), lease.renewals())));
             case REPORTS_ARE_LOST -> during(fault, () -> host.loseReports(true), () -> host.loseReports(false));
-            case CONFIRMS_LATE -> during(fault, () -> host.confirmLate(fault.lasts() / 4), () -> host.confirmLate(0));
+            case CONFIRMS_LATE -> during(fault, () -> host.confirmLate(fault.durationNanos() / 4), () -> host.confirmLate(0));
             default -> {
-                long longest = fault.lasts() + 1_500 * Dice.MS;
+                long longest = fault.durationNanos() + 1_500 * Dice.MS;
                 disturbNetwork(new Fault(Fault.Kind.IS_CUT_OFF, fault.when(), longest, true, 0, 0), host);
-                afterDoubt.add(world.network()::heal);
+                afterSuspicion.add(world.network()::heal);
                 if (fault.kind() == Fault.Kind.SEEMS_LOST) {
                     host.agent().ifPresent(agent -> {
                         agent.process().stop();
-                        after(longest, agent.process()::goOn);
+                        after(longest, agent.process()::continueRunning);
                     });
                 }
             }
         }
     }
 
-    private void happenToServer(Fault fault, Host host) {
+    private void injectIntoServer(Fault fault, Host host) {
         SimPostgres server = host.postgres();
         switch (fault.kind()) {
             case POSTGRES_CRASHES -> {
@@ -129,10 +129,10 @@ final class Nemesis {
                     server.kill();
                 }
             }
-            case POSTGRES_HANGS -> during(fault, server::hang, server::goOn);
+            case POSTGRES_HANGS -> during(fault, server::hang, server::resume);
             case WRITES_HANG -> {
                 world.hangWrites(host.id());
-                during(fault, server::hangWrites, server::goOn);
+                during(fault, server::hangWrites, server::resume);
             }
             case STREAMS_SLOWLY -> during(fault, () -> server.streamSlowly(true), () -> server.streamSlowly(false));
             case REPLAYS_SLOWLY -> during(fault, () -> server.pauseReplay(true), () -> server.pauseReplay(false));
@@ -146,10 +146,10 @@ final class Nemesis {
         }
     }
 
-    private Host met(Fault fault) {
+    private Host targetOf(Fault fault) {
         return world.newest()
                 .lease()
-                .filter(lease -> fault.meetsPrimary() && !fault.kind().isOfStandbys())
+                .filter(lease -> fault.targetsPrimary() && !fault.kind().targetsStandby())
                 .map(lease -> world.host(lease.holder()))
                 .orElseGet(() -> hosts.get(fault.number()));
     }
@@ -157,8 +157,8 @@ final class Nemesis {
     private void disturbNetwork(Fault fault, Host host) {
         Network network = world.network();
         for (Host other : hosts) {
-            boolean isMeant = fault.kind() != Fault.Kind.LINK_IS_CUT || other == hosts.get(fault.other());
-            if (other == host || !isMeant) {
+            boolean isTarget = fault.kind() != Fault.Kind.LINK_IS_CUT || other == hosts.get(fault.other());
+            if (other == host || !isTarget) {
                 continue;
             }
             if (fault.kind() != Fault.Kind.HEARS_NOBODY && fault.kind() != Fault.Kind.NETWORK_IS_SLOW) {
@@ -171,12 +171,12 @@ final class Nemesis {
         if (fault.kind() == Fault.Kind.NETWORK_IS_SLOW) {
             network.slowDown(80);
         }
-        after(fault.lasts(), network::heal);
+        after(fault.durationNanos(), network::heal);
     }
 
     private void during(Fault fault, Runnable begin, Runnable end) {
         begin.run();
-        after(fault.lasts(), end);
+        after(fault.durationNanos(), end);
     }
 
     private void after(long nanos, Runnable end) {
@@ -191,13 +191,13 @@ final class Nemesis {
     private void replaceDisk(Host host, Runnable replacement) {
         ClusterState state = world.newest();
         List<Host> holding = hosts.stream().filter(each -> !each.isWitness()).toList();
-        boolean areOthersWhole =
+        boolean areOthersIntact =
                 holding.stream().allMatch(each -> each.postgres().disk.directory == DataDirectory.PRESENT);
-        boolean areAllCounted = state.established()
+        boolean areAllSynchronous = state.established()
                 .filter(sync -> sync.members().size() == holding.size() - 1)
                 .filter(sync -> !sync.holder().equals(host.id()))
                 .isPresent();
-        if (!host.isWitness() && areOthersWhole && areAllCounted) {
+        if (!host.isWitness() && areOthersIntact && areAllSynchronous) {
             if (host.postgres().isRunning()) {
                 host.postgres().kill();
             }
@@ -228,10 +228,10 @@ final class Nemesis {
     }
 
     /** Proposes the format until it is in effect, because the Raft leader may lose the proposal. */
-    void use(int format) {
+    void useFormat(int format) {
         if (world.newest().formatVersion() < format) {
             submit(new UseFormat(format));
-            after(500 * Dice.MS, () -> use(format));
+            after(500 * Dice.MS, () -> useFormat(format));
         }
     }
 
@@ -241,7 +241,7 @@ final class Nemesis {
 
     /** Repairs all faults that can be repaired. The cluster must then recover on its own. */
     void heal() {
-        world.tell("all faults are repaired");
+        world.trace("all faults are repaired");
         isOver = true;
         world.network().heal();
         world.endErrors();
@@ -252,10 +252,10 @@ final class Nemesis {
             host.confirmLate(0);
             host.overload(false);
             host.guard().delay(0);
-            host.postgres().goOn();
+            host.postgres().resume();
             host.postgres().streamSlowly(false);
             host.postgres().pauseReplay(false);
-            host.agent().ifPresent(agent -> agent.process().goOn());
+            host.agent().ifPresent(agent -> agent.process().continueRunning());
         }
         resume();
         after(2_000 * Dice.MS, this::resume);

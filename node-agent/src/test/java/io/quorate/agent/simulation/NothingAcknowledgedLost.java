@@ -37,12 +37,12 @@ final class NothingAcknowledgedLost implements Invariant {
 
     private void require(SimPostgres server) {
         if (world.newest().settings().durability() != Durability.ASYNC
-                && !world.overlaps().isOusted(server)) {
+                && !world.overlaps().isReplaced(server)) {
             Wal held = server.disk.wal;
             for (int i = writes.size() - 1; i >= 0; i--) {
                 Wal write = writes.get(i);
                 held = held.first(write.length());
-                if (held != write && !write.isBeginningOf(server.disk.wal)) {
+                if (held != write && !write.isPrefixOf(server.disk.wal)) {
                     throw new Violation(server.node + " is primary and has lost " + write + " of epoch " + write.epoch()
                             + ": " + server);
                 }

@@ -39,7 +39,7 @@ final class NothingSeenLost implements Invariant {
         while (cancelled.contains(newest)) {
             newest = newest.first(newest.length() - 1);
         }
-        if (world.overlaps().isOusted(primary)) {
+        if (world.overlaps().isReplaced(primary)) {
             seenLate.add(newest);
         } else {
             seen = newest;
@@ -59,15 +59,15 @@ final class NothingSeenLost implements Invariant {
     }
 
     private void require(SimPostgres server) {
-        if (!world.overlaps().isOusted(server)) {
+        if (!world.overlaps().isReplaced(server)) {
             require(server, seen);
             seenLate.forEach(late -> require(server, late));
         }
     }
 
     private void require(SimPostgres server, Wal seen) {
-        boolean isPromised = world.newest().settings().durability() != Durability.ASYNC;
-        if (isPromised && !seen.isBeginningOf(server.disk.wal)) {
+        boolean isGuaranteed = world.newest().settings().durability() != Durability.ASYNC;
+        if (isGuaranteed && !seen.isPrefixOf(server.disk.wal)) {
             throw new Violation(server.node + " is primary and has lost " + seen + " of epoch " + seen.epoch() + ", which a client has read: " + server);
         }
     }

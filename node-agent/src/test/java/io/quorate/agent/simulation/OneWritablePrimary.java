@@ -14,7 +14,7 @@ final class OneWritablePrimary implements Invariant {
     }
 
     @Override
-    public void holds() {
+    public void check() {
         int writable = 0;
         for (Host host : world.hosts()) {
             if (counts(host)) {
@@ -32,6 +32,6 @@ final class OneWritablePrimary implements Invariant {
 
     private boolean counts(Host host) {
         SimPostgres server = host.postgres();
-        return server.isWritable() && !host.isWakingUp() && !world.overlaps().mayGoOn(server.node, server.disk.epoch);
+        return server.isWritable() && !host.isWakingUp() && !world.overlaps().mayStillBeWritable(server.node, server.disk.epoch);
     }
 }

@@ -27,8 +27,8 @@ import java.util.function.Supplier;
 public final class OperationNotes implements Parts {
     private final int format;
     private final boolean isEager;
-    private final Map<NodeId, Operation> underWay = new HashMap<>();
-    private final Set<NodeId> over = new HashSet<>();
+    private final Map<NodeId, Operation> inProgress = new HashMap<>();
+    private final Set<NodeId> finished = new HashSet<>();
     private final List<Note> notes = new ArrayList<>();
 
     enum Operation {
@@ -71,22 +71,22 @@ public final class OperationNotes implements Parts {
 
     @Override
     public PostgresServer server(Host host, PostgresServer real) {
-        return new Noting(host.id(), real);
+        return new RecordingServer(host.id(), real);
     }
 
     @Override
     public void agentDied(Host host) {
-        over.add(host.id());
+        finished.add(host.id());
     }
 
     /** Records a fault, so that changes to this server in the same event are not traced a second time. */
     void fault(NodeId node) {
-        underWay.put(node, Operation.FAULT);
-        over.add(node);
+        inProgress.put(node, Operation.FAULT);
+        finished.add(node);
     }
 
-    Optional<Operation> underWay(NodeId node) {
-        return Optional.ofNullable(underWay.get(node));
+    Optional<Operation> inProgress(NodeId node) {
+        return Optional.ofNullable(inProgress.get(node));
     }
 
     /** Returns and clears the notes recorded since the last call. */
@@ -97,24 +97,24 @@ public final class OperationNotes implements Parts {
     }
 
     /** Forgets the finished operations. Called after all observers have processed the last event. */
-    void settle() {
-        underWay.keySet().removeAll(over);
-        over.clear();
+    void clearFinished() {
+        inProgress.keySet().removeAll(finished);
+        finished.clear();
     }
 
-    private final class Noting extends ServerWrapper {
+    private final class RecordingServer extends ServerWrapper {
         private final NodeId node;
 
-        Noting(NodeId node, PostgresServer real) {
+        RecordingServer(NodeId node, PostgresServer real) {
             super(real);
             this.node = node;
         }
 
         private <T> T during(Operation operation, Supplier<T> call) {
-            underWay.put(node, operation);
-            over.remove(node);
+            inProgress.put(node, operation);
+            finished.remove(node);
             T result = call.get();
-            over.add(node);
+            finished.add(node);
             return result;
         }
 
@@ -158,8 +158,8 @@ public final class OperationNotes implements Parts {
         }
 
         @Override
-        public boolean endAtOnce(Duration deadline) {
-            return during(Operation.END, () -> super.endAtOnce(deadline));
+        public boolean kill(Duration deadline) {
+            return during(Operation.END, () -> super.kill(deadline));
         }
     }
 }

@@ -18,8 +18,8 @@ import java.util.Optional;
  */
 final class Overlaps implements Invariant {
     private final World world;
-    private final List<Ousted> ousted = new ArrayList<>();
-    private Optional<Lease> doubted = Optional.empty();
+    private final List<ReplacedPrimary> replaced = new ArrayList<>();
+    private Optional<Lease> suspected = Optional.empty();
     private Count count = new Count(0, 0, 0);
 
     /**
@@ -27,7 +27,7 @@ final class Overlaps implements Invariant {
      *
      * @param until the latest time at which the lease would have expired
      */
-    private record Ousted(NodeId node, Epoch epoch, long until) {}
+    private record ReplacedPrimary(NodeId node, Epoch epoch, long until) {}
 
     /**
      * Counts the suspicions and their outcomes.
@@ -53,18 +53,18 @@ final class Overlaps implements Invariant {
         return count;
     }
 
-    boolean isOusted(NodeId node, Epoch epoch) {
-        return ousted.stream()
+    boolean isReplaced(NodeId node, Epoch epoch) {
+        return replaced.stream()
                 .anyMatch(each -> each.node().equals(node) && each.epoch().equals(epoch));
     }
 
-    boolean isOusted(SimPostgres server) {
-        return isOusted(server.node, server.disk.epoch);
+    boolean isReplaced(SimPostgres server) {
+        return isReplaced(server.node, server.disk.epoch);
     }
 
     /** Returns true if the replaced primary may still accept writes, which then block. */
-    boolean mayGoOn(NodeId node, Epoch epoch) {
-        for (Ousted each : ousted) {
+    boolean mayStillBeWritable(NodeId node, Epoch epoch) {
+        for (ReplacedPrimary each : replaced) {
             if (world.events().now() < each.until()
                     && each.node().equals(node)
                     && each.epoch().equals(epoch)) {
@@ -76,18 +76,18 @@ final class Overlaps implements Invariant {
 
     @Override
     public void committed(ClusterCommand command) {
-        Optional<Lease> before = doubted;
-        doubted = world.newest().lease().filter(Lease::isDoubted);
+        Optional<Lease> before = suspected;
+        suspected = world.newest().lease().filter(Lease::isSuspected);
         if (before.isEmpty()) {
             count = count.plus(new Count(command instanceof DoubtLease ? 1 : 0, 0, 0));
         } else if (command instanceof ClusterCommand.GrantLease) {
             long lasts = world.newest().settings().leaseDuration().toNanos();
-            ousted.add(new Ousted(
+            replaced.add(new ReplacedPrimary(
                     before.get().holder(), before.get().epoch(), world.events().now() + lasts));
             count = count.plus(new Count(0, 0, 1));
-        } else if (doubted.isEmpty() && world.newest().lease().isPresent()) {
+        } else if (suspected.isEmpty() && world.newest().lease().isPresent()) {
             Optional<ReceiverPromise> promise = Optional.of(
-                    ReceiverPromise.inDoubt(before.get().epoch(), before.get().renewals()));
+                    ReceiverPromise.duringSuspicion(before.get().epoch(), before.get().renewals()));
             boolean isPromised = world.hosts().stream()
                     .anyMatch(host -> host.postgres().disk.promise.known().equals(promise));
             count = count.plus(new Count(0, isPromised ? 1 : 0, 0));
@@ -95,8 +95,8 @@ final class Overlaps implements Invariant {
     }
 
     @Override
-    public void holds() {
-        for (Ousted each : ousted) {
+    public void check() {
+        for (ReplacedPrimary each : replaced) {
             SimPostgres server = world.host(each.node()).postgres();
             if (server.isWritable() && server.disk.epoch.equals(each.epoch()) && server.couldAcknowledge()) {
                 throw new Violation(each.node() + " could acknowledge writes after the next grant: " + server);
@@ -108,20 +108,20 @@ final class Overlaps implements Invariant {
     @Override
     public void admitted(SimPostgres server) {
         boolean isAlone = world.newest().sync().filter(SyncReplication::isAlone).isPresent();
-        if (server.abandoned().isPresent() && !isAlone && !isOusted(server)) {
+        if (server.abandoned().isPresent() && !isAlone && !isReplaced(server)) {
             throw new Violation(server.node + " lets clients see a write that no standby has confirmed: " + server);
         }
     }
 
     @Override
     public void acknowledged(SimPostgres primary, Wal write) {
-        if (!isOusted(primary)) {
+        if (!isReplaced(primary)) {
             return;
         }
         for (SimPostgres other : world.others(primary.node)) {
             if (other.isWritable()
                     && other.disk.epoch.compareTo(primary.disk.epoch) > 0
-                    && !write.isBeginningOf(other.disk.wal)) {
+                    && !write.isPrefixOf(other.disk.wal)) {
                 throw new Violation(
                         primary.node + " acknowledges " + write + ", which a later primary lacks: " + other);
             }

@@ -11,18 +11,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Simulates a cluster whose servers or guards are slow. Every invariant is checked after every event. */
-@ExtendWith(Quiet.class)
+@ExtendWith(SuppressAgentLogs.class)
 class OverloadTest {
     private static final long SECOND = 1000 * Dice.MS;
 
-    private final World world = new World(1, Sort.usual(3), Parts.REAL);
+    private final World world = new World(1, ClusterProfile.defaults(3), Parts.REAL);
     private Host primary;
     private ClusterState before;
 
     @BeforeEach
     void bootstrap() {
         world.hosts().forEach(Host::startAgent);
-        assertThat(runUntil(60, () -> Life.isWhole(world))).isTrue();
+        assertThat(runUntil(60, () -> SimulationRun.isHealthy(world))).isTrue();
         new Clients(world, world.dice().split()).begin(3);
         runUntil(15, () -> false);
         before = world.newest();
@@ -86,8 +86,8 @@ class OverloadTest {
     void no_invariant_is_violated_when_overload_coincides_with_other_faults() {
         int count = Math.max(1, Integer.getInteger("simulation.seeds", 50) / 5);
 
-        new Lives(Parts.OVERLOADED).run(Seeds.first(0), count);
-        new Lives(Parts.OVERLOADED_EAGER).run(Seeds.first(0), Math.max(1, count / 2));
+        new SimulationRuns(Parts.OVERLOADED).run(Seeds.first(0), count);
+        new SimulationRuns(Parts.OVERLOADED_EAGER).run(Seeds.first(0), Math.max(1, count / 2));
     }
 
     private void freezeAgentWithSlowGuard(Parts parts) {
@@ -102,7 +102,7 @@ class OverloadTest {
     private boolean runUntil(int seconds, BooleanSupplier condition) {
         long end = world.events().now() + seconds * SECOND;
         while (!condition.getAsBoolean() && world.events().next(end)) {
-            world.check().holds();
+            world.check().check();
         }
         return condition.getAsBoolean();
     }

@@ -25,7 +25,7 @@ interface Parts {
      * Uses the real components with the latest format, in which an agent that is restarted gracefully keeps its lease
      * for longer.
      */
-    Parts POLITE = new Parts() {
+    Parts GRACEFUL_RESTARTS = new Parts() {
         @Override
         public List<Fault.Kind> faults() {
             List<Fault.Kind> kinds = new ArrayList<>(List.of(
@@ -126,14 +126,14 @@ interface Parts {
     }
 
     /** Returns true if commits are acknowledged as soon as the primary has written them. */
-    default boolean isNobodyWaitedFor() {
+    default boolean skipsSynchronousWait() {
         return false;
     }
 
     /**
      * Returns true if every streaming standby can acknowledge a commit, whether or not it is configured as synchronous.
      */
-    default boolean isEverybodyCounted() {
+    default boolean countsAllStandbys() {
         return false;
     }
 

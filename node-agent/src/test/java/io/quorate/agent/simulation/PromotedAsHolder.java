@@ -20,7 +20,7 @@ final class PromotedAsHolder implements Invariant {
                 .lease()
                 .filter(lease -> lease.isHeldBy(node, epoch))
                 .isPresent();
-        if (!isHolder && !world.overlaps().mayGoOn(node, epoch)) {
+        if (!isHolder && !world.overlaps().mayStillBeWritable(node, epoch)) {
             throw new Violation(node + " promotes in epoch " + epoch + ", and the lease is "
                     + world.newest().lease());
         }

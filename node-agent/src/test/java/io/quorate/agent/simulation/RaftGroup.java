@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * its pending proposals or only the responses, and members learn of committed entries with a delay.
  */
 final class RaftGroup {
-    private static final long LOOK = 100 * Dice.MS;
+    private static final long TICK = 100 * Dice.MS;
     private static final double ELECTION_MIN = 700;
     private static final double ELECTION_MAX = 1200;
     private static final double SURVIVES = 0.5;
@@ -44,19 +44,19 @@ final class RaftGroup {
         this.network = network;
         this.dice = dice;
         this.electionDue = dice.millis(ELECTION_MIN, ELECTION_MAX);
-        events.after(LOOK, this::look);
+        events.after(TICK, this::tick);
     }
 
     /**
      * A proposal that a leader has received and that is not decided yet.
      *
-     * @param mayHaveSpread true if the leader could reach other members when it received the proposal
+     * @param mayBeReplicated true if the leader could reach other members when it received the proposal
      */
     private record Entry(
             NodeId leader,
             long term,
             ClusterCommand command,
-            boolean mayHaveSpread,
+            boolean mayBeReplicated,
             Consumer<ProposalOutcome> answer) {}
 
     /**
@@ -101,8 +101,8 @@ final class RaftGroup {
 
     /** Proposes a command at a member that believes it is the leader. */
     void propose(NodeId at, long inTerm, ClusterCommand command, Consumer<ProposalOutcome> answer) {
-        boolean mayHaveSpread = leads(at, inTerm) && hasMajority(at);
-        Entry entry = new Entry(at, inTerm, command, mayHaveSpread, answer);
+        boolean mayBeReplicated = leads(at, inTerm) && hasMajority(at);
+        Entry entry = new Entry(at, inTerm, command, mayBeReplicated, answer);
         pending.add(entry);
         events.after(dice.usuallyMillis(1, 8), () -> tryCommit(entry));
     }
@@ -118,7 +118,7 @@ final class RaftGroup {
             pending.remove(entry);
             entry.answer().accept(new ProposalOutcome.Unknown("leadership was lost"));
         } else {
-            events.after(LOOK, () -> tryCommit(entry));
+            events.after(TICK, () -> tryCommit(entry));
         }
     }
 
@@ -129,7 +129,7 @@ final class RaftGroup {
     private void inherit() {
         for (Entry entry : List.copyOf(pending)) {
             pending.remove(entry);
-            if (entry.mayHaveSpread() && dice.happens(SURVIVES)) {
+            if (entry.mayBeReplicated() && dice.happens(SURVIVES)) {
                 append(entry.command());
             }
             entry.answer().accept(new ProposalOutcome.Unknown("leadership was lost"));
@@ -138,7 +138,7 @@ final class RaftGroup {
 
     private void commit(Entry entry) {
         ProposalOutcome outcome = append(entry.command());
-        tell(member(entry.leader()));
+        deliver(member(entry.leader()));
         if (dice.happens(LOST_ANSWER)) {
             entry.answer().accept(new ProposalOutcome.Unknown("the answer was lost"));
         } else {
@@ -162,39 +162,39 @@ final class RaftGroup {
         if (outcome.isApplied()) {
             committed.accept(command);
         }
-        members.values().forEach(this::tellSoon);
+        members.values().forEach(this::deliverSoon);
         return outcome;
     }
 
-    private void tellSoon(RaftMember member) {
-        events.after(dice.usuallyMillis(1, 15), () -> tell(member));
+    private void deliverSoon(RaftMember member) {
+        events.after(dice.usuallyMillis(1, 15), () -> deliver(member));
     }
 
     /** Delivers all committed entries to the member if it is reachable. */
-    private void tell(RaftMember member) {
+    private void deliver(RaftMember member) {
         if (member.isUp()
                 && leader.filter(from -> network.isOpenBothWays(from, member.id()))
                         .isPresent()) {
-            member.heard(states.get(states.size() - 1));
+            member.onApplied(states.get(states.size() - 1));
         }
     }
 
     /** Sends heartbeats, and starts an election when they are missing. */
-    private void look() {
+    private void tick() {
         if (leader.isPresent() && member(leader.get()).isUp() && hasMajority(leader.get())) {
             leaderless = 0;
             members.values().stream().filter(this::hearsLeader).forEach(member -> {
-                member.follows(term, leader);
-                tell(member);
+                member.onLeaderContact(term, leader);
+                deliver(member);
             });
         } else {
-            leaderless += LOOK;
+            leaderless += TICK;
             if (leaderless >= electionDue) {
-                electSomebody();
+                electLeader();
             }
         }
-        members.values().stream().filter(member -> !hearsLeader(member)).forEach(member -> member.hearsNothing(LOOK));
-        events.after(LOOK, this::look);
+        members.values().stream().filter(member -> !hearsLeader(member)).forEach(member -> member.onSilence(TICK));
+        events.after(TICK, this::tick);
     }
 
     private boolean hearsLeader(RaftMember member) {
@@ -202,7 +202,7 @@ final class RaftGroup {
                 .isPresent();
     }
 
-    private void electSomebody() {
+    private void electLeader() {
         electionDue = dice.millis(ELECTION_MIN, ELECTION_MAX);
         leaderless = 0;
         leader = Optional.empty();
@@ -219,8 +219,8 @@ final class RaftGroup {
         leaderless = 0;
         inherit();
         members.values().stream().filter(this::hearsLeader).forEach(member -> {
-            member.heard(states.get(states.size() - 1));
-            member.follows(term, leader);
+            member.onApplied(states.get(states.size() - 1));
+            member.onLeaderContact(term, leader);
         });
     }
 

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 
 /** One node's member of the {@link RaftGroup}. The applied state is on disk, so it survives a restart of the agent. */
 final class RaftMember {
-    private static final long PATIENCE = 1200 * Dice.MS;
+    private static final long SILENCE_TIMEOUT = 1200 * Dice.MS;
 
     private final RaftGroup group;
     private final NodeId id;
@@ -66,27 +66,27 @@ final class RaftMember {
         }
     }
 
-    void heard(AppliedState newest) {
+    void onApplied(AppliedState newest) {
         if (newest.index() > applied.index()) {
             applied = newest;
             changed.run();
         }
     }
 
-    void follows(long term, Optional<NodeId> leader) {
+    void onLeaderContact(long term, Optional<NodeId> leader) {
         silence = 0;
-        sees(new Leadership(term, leader, leader.equals(Optional.of(id))));
+        updateLeadership(new Leadership(term, leader, leader.equals(Optional.of(id))));
     }
 
     /** Records a period without messages. After a timeout, a leader steps down and a follower forgets its leader. */
-    void hearsNothing(long nanos) {
+    void onSilence(long nanos) {
         silence += nanos;
-        if (silence >= PATIENCE && isUp()) {
-            sees(new Leadership(leadership.term(), Optional.empty(), false));
+        if (silence >= SILENCE_TIMEOUT && isUp()) {
+            updateLeadership(new Leadership(leadership.term(), Optional.empty(), false));
         }
     }
 
-    private void sees(Leadership next) {
+    private void updateLeadership(Leadership next) {
         if (!next.equals(leadership)) {
             leadership = next;
             changed.run();

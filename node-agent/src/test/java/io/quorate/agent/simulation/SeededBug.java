@@ -27,7 +27,7 @@ public enum SeededBug implements Parts {
         public PostgresServer server(Host host, PostgresServer real) {
             return new ServerWrapper(real) {
                 @Override
-                public ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline) {
+                public ActionResult<WalPosition> stopReceiver(Epoch promised, Duration deadline) {
                     return position(real.observe().position());
                 }
             };
@@ -64,12 +64,12 @@ public enum SeededBug implements Parts {
 
         @Override
         public List<Fault.Kind> faults() {
-            return POLITE.faults();
+            return GRACEFUL_RESTARTS.faults();
         }
 
         @Override
         public int format() {
-            return POLITE.format();
+            return GRACEFUL_RESTARTS.format();
         }
     },
 
@@ -136,7 +136,7 @@ public enum SeededBug implements Parts {
     /** The primary is configured to wait for synchronous standbys but does not wait. */
     COMMITS_DO_NOT_WAIT {
         @Override
-        public boolean isNobodyWaitedFor() {
+        public boolean skipsSynchronousWait() {
             return true;
         }
     },
@@ -163,8 +163,8 @@ public enum SeededBug implements Parts {
         public PostgresServer server(Host host, PostgresServer real) {
             return new ServerWrapper(real) {
                 @Override
-                public ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline) {
-                    ActionResult<WalPosition> cut = real.cutReceiver(promised, SHORT);
+                public ActionResult<WalPosition> stopReceiver(Epoch promised, Duration deadline) {
+                    ActionResult<WalPosition> cut = real.stopReceiver(promised, SHORT);
                     SimPostgres server = host.postgres();
                     return server.process() == ServerProcess.IN_RECOVERY
                             ? ActionResult.done(
@@ -221,7 +221,7 @@ public enum SeededBug implements Parts {
     /** PostgreSQL accepts an acknowledgement from any standby, not only from the synchronous ones. */
     ANYBODY_ACKNOWLEDGES {
         @Override
-        public boolean isEverybodyCounted() {
+        public boolean countsAllStandbys() {
             return true;
         }
     },

@@ -8,25 +8,25 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks that the simulation detects each injected bug within a limited number of seeds. */
 @Tag("slow")
-@ExtendWith(Quiet.class)
+@ExtendWith(SuppressAgentLogs.class)
 class SeededBugsIT {
-    private static final int MOST_SEEDS = 1500;
+    private static final int MAX_SEEDS = 1500;
 
     @ParameterizedTest
     @EnumSource
-    void a_bug_is_convicted(SeededBug bug) {
-        convict(bug);
+    void detects_an_injected_bug(SeededBug bug) {
+        assertDetected(bug);
     }
 
     @ParameterizedTest
     @EnumSource
-    void a_bug_of_eager_failover_is_convicted(EagerBug bug) {
-        convict(bug);
+    void detects_an_injected_bug_in_eager_failover(EagerBug bug) {
+        assertDetected(bug);
     }
 
-    private static void convict(Parts bug) {
-        for (long seed = 1; seed <= MOST_SEEDS; seed++) {
-            Optional<String> violation = Life.of(seed, bug).violation();
+    private static void assertDetected(Parts bug) {
+        for (long seed = 1; seed <= MAX_SEEDS; seed++) {
+            Optional<String> violation = SimulationRun.of(seed, bug).violation();
             if (violation.isPresent()) {
                 System.out.printf(
                         "%-40s seed %d: %s%n",
@@ -34,6 +34,6 @@ class SeededBugsIT {
                 return;
             }
         }
-        throw new AssertionError(bug + " was not detected in " + MOST_SEEDS + " runs");
+        throw new AssertionError(bug + " was not detected in " + MAX_SEEDS + " runs");
     }
 }

@@ -16,7 +16,7 @@ final class Seeds {
     /**
      * The size of one commit's range of seeds. Two commits share a range if their hashes start with the same digits.
      */
-    private static final long OF_A_COMMIT = 100_000;
+    private static final long SEEDS_PER_COMMIT = 100_000;
 
     private static final int DIGITS = 8;
 
@@ -29,20 +29,20 @@ final class Seeds {
      * @param offset the position of the test's seeds within the commit's range
      */
     static long first(long offset) {
-        String asked = System.getProperty(PROPERTY, "");
-        if (asked.isEmpty()) {
+        String requested = System.getProperty(PROPERTY, "");
+        if (requested.isEmpty()) {
             String commit = commit();
             return commit.length() < DIGITS
                     ? offset
-                    : OF_A_COMMIT * (1 + Long.parseLong(commit.substring(0, DIGITS), 16)) + offset;
+                    : SEEDS_PER_COMMIT * (1 + Long.parseLong(commit.substring(0, DIGITS), 16)) + offset;
         }
-        if ("random".equals(asked.toLowerCase(Locale.ROOT))) {
+        if ("random".equals(requested.toLowerCase(Locale.ROOT))) {
             return ThreadLocalRandom.current().nextLong(Long.MAX_VALUE / 2);
         }
         try {
-            return Long.parseLong(asked);
+            return Long.parseLong(requested);
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("invalid value \"" + asked + "\" for " + PROPERTY + ": expected a number or \"random\"", e);
+            throw new IllegalArgumentException("invalid value \"" + requested + "\" for " + PROPERTY + ": expected a number or \"random\"", e);
         }
     }
 

@@ -3,10 +3,10 @@ package io.quorate.agent.simulation;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.DoubtSteps;
+import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
@@ -29,8 +29,8 @@ public class ServerWrapper implements PostgresServer {
     }
 
     @Override
-    public Optional<DoubtSteps> doubtSteps() {
-        return real.doubtSteps();
+    public Optional<SuspicionSteps> suspicionSteps() {
+        return real.suspicionSteps();
     }
 
     @Override
@@ -64,8 +64,8 @@ public class ServerWrapper implements PostgresServer {
     }
 
     @Override
-    public ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline) {
-        return real.cutReceiver(promised, deadline);
+    public ActionResult<WalPosition> stopReceiver(Epoch promised, Duration deadline) {
+        return real.stopReceiver(promised, deadline);
     }
 
     @Override
@@ -95,8 +95,8 @@ public class ServerWrapper implements PostgresServer {
     }
 
     @Override
-    public ActionResult<Void> keepSlots(Set<NodeId> standbys, Duration deadline) {
-        return real.keepSlots(standbys, deadline);
+    public ActionResult<Void> reconcileSlots(Set<NodeId> standbys, Duration deadline) {
+        return real.reconcileSlots(standbys, deadline);
     }
 
     @Override
@@ -110,8 +110,8 @@ public class ServerWrapper implements PostgresServer {
     }
 
     @Override
-    public ActionResult<List<String>> unendingSessions(Duration deadline) {
-        return real.unendingSessions(deadline);
+    public ActionResult<List<String>> uninterruptibleSessions(Duration deadline) {
+        return real.uninterruptibleSessions(deadline);
     }
 
     @Override
@@ -125,8 +125,8 @@ public class ServerWrapper implements PostgresServer {
     }
 
     @Override
-    public ActionResult<UpstreamAnswer> askUpstream(Upstream upstream, Duration deadline) {
-        return real.askUpstream(upstream, deadline);
+    public ActionResult<UpstreamAnswer> queryUpstream(Upstream upstream, Duration deadline) {
+        return real.queryUpstream(upstream, deadline);
     }
 
     @Override
@@ -140,7 +140,7 @@ public class ServerWrapper implements PostgresServer {
     }
 
     @Override
-    public boolean endAtOnce(Duration deadline) {
-        return real.endAtOnce(deadline);
+    public boolean kill(Duration deadline) {
+        return real.kill(deadline);
     }
 }

@@ -28,10 +28,10 @@ public final class SimAgent {
     private static final long TICK = 100 * Dice.MS;
     private static final long REPORT = 500 * Dice.MS;
     private static final long LAST_RENEWAL = 1000 * Dice.MS;
-    private static final long FENCE_LOOK = 50 * Dice.MS;
+    private static final long FENCE_POLL_INTERVAL = 50 * Dice.MS;
     private static final long NEVER = -1;
-    private static final double WATCH_LOOK = 40;
-    private static final GuardStopTime GUARD_TRIED =
+    private static final double WATCH_POLL_MILLIS = 40;
+    private static final GuardStopTime MEASURED_GUARD_STOP_TIME =
             new GuardStopTime(LeaseArithmetic.GUARD_STOP_TIME, List.of(Duration.ofMillis(170)), Optional.empty());
 
     private final Host host;
@@ -41,7 +41,7 @@ public final class SimAgent {
     private final SteppedLoop loop;
     private final SteppedFence fence;
     private final Dice dice;
-    private final Map<NodeId, Heard> heard = new HashMap<>();
+    private final Map<NodeId, ReceivedStatus> receivedStatuses = new HashMap<>();
     private Optional<NodeStatus> status = Optional.empty();
 
     /**
@@ -51,10 +51,10 @@ public final class SimAgent {
     private Map<NodeId, SeenStatus> seen = Map.of();
 
     private long seenAt = NEVER;
-    private long lookedAt;
+    private long polledAt;
     private boolean isStepDue;
 
-    private record Heard(NodeStatus status, long nanos) {}
+    private record ReceivedStatus(NodeStatus status, long nanos) {}
 
     SimAgent(Host host, World world, int number, Dice dice) {
         this.host = host;
@@ -66,35 +66,35 @@ public final class SimAgent {
         LeaseClock clock = new LeaseClock(parts.leaseTime(host));
         SimServerPort port = new SimServerPort(host.postgres(), world, threads, dice.split());
         AgentLog log = new AgentLog(host.raft(), world.network(), process, this::wake, dice.split());
-        this.fence = new SteppedFence(clock, host.clock(), () -> port.endAtOnce(Duration.ZERO));
+        this.fence = new SteppedFence(clock, host.clock(), () -> port.kill(Duration.ZERO));
         this.loop = new SteppedLoop(new NodeParts(
                 host.id(),
                 host.isWitness(),
                 host.id() + "-" + number,
                 "simulated",
-                world.founding(),
+                world.bootstrapCommand(),
                 log,
                 parts.proposals(host, log::route),
                 parts.server(host, new SimDoubtSteps(port, host.postgres(), world, threads)),
                 new SimProcesses(host.postgres()),
                 clock,
                 parts.guard(host, host.guard()),
-                new LeaseMargin(() -> GUARD_TRIED),
+                new LeaseMargin(() -> MEASURED_GUARD_STOP_TIME),
                 CrashPolicy.DEFAULT,
                 Optional::empty,
                 parts.statuses(host, new Sink()),
                 Journal.NONE,
                 parts.stopwatch(host),
                 threads,
-                reason -> host.left(this, reason)));
-        host.raft().onChange(() -> process.after(dice.millis(0, 2), log::tellListeners));
+                reason -> host.agentExited(this, reason)));
+        host.raft().onChange(() -> process.after(dice.millis(0, 2), log::notifyListeners));
     }
 
     void start() {
         loop.begin();
         process.after(dice.millis(0, 50), this::tick);
         process.after(dice.millis(0, 500), this::report);
-        process.after(0, this::lookAtDeadline);
+        process.after(0, this::checkDeadline);
         process.after(0, this::watch);
     }
 
@@ -105,12 +105,12 @@ public final class SimAgent {
     /**
      * Shuts the agent down as SIGTERM does.
      *
-     * @param gone runs when the lease has been extended, or when that attempt has timed out
+     * @param onExit runs when the lease has been extended, or when that attempt has timed out
      */
-    void leave(Runnable gone) {
-        CompletableFuture<Void> kept = loop.leave();
-        CompletableFuture<Void> unused = kept.thenRun(() -> process.after(dice.millis(0, 20), gone));
-        process.after(LAST_RENEWAL, gone);
+    void leave(Runnable onExit) {
+        CompletableFuture<Void> kept = loop.extendLeaseForRestart();
+        CompletableFuture<Void> unused = kept.thenRun(() -> process.after(dice.millis(0, 20), onExit));
+        process.after(LAST_RENEWAL, onExit);
         wake();
     }
 
@@ -140,23 +140,23 @@ public final class SimAgent {
         process.after(TICK, this::tick);
     }
 
-    private void lookAtDeadline() {
-        fence.look();
-        process.after(FENCE_LOOK, this::lookAtDeadline);
+    private void checkDeadline() {
+        fence.check();
+        process.after(FENCE_POLL_INTERVAL, this::checkDeadline);
     }
 
     private void watch() {
         long now = host.clock().nanoTime();
-        if (loop.isLookDue(Duration.ofNanos(now - lookedAt))) {
-            lookedAt = now;
-            Runnable told = loop.look();
+        if (loop.isPollDue(Duration.ofNanos(now - polledAt))) {
+            polledAt = now;
+            Runnable update = loop.poll();
             process.after(dice.usuallyMillis(1, 15), () -> {
-                told.run();
+                update.run();
                 wake();
-                process.after(dice.millis(0, WATCH_LOOK), this::watch);
+                process.after(dice.millis(0, WATCH_POLL_MILLIS), this::watch);
             });
         } else {
-            process.after((long) (WATCH_LOOK * Dice.MS), this::watch);
+            process.after((long) (WATCH_POLL_MILLIS * Dice.MS), this::watch);
         }
     }
 
@@ -178,13 +178,13 @@ public final class SimAgent {
                 .send(
                         host.id(),
                         other.id(),
-                        () -> other.agent().ifPresent(agent -> agent.process.after(0, () -> agent.hears(own))));
+                        () -> other.agent().ifPresent(agent -> agent.process.after(0, () -> agent.receive(own))));
     }
 
-    private void hears(NodeStatus told) {
-        Heard before = heard.put(told.node(), new Heard(told, host.clock().nanoTime()));
+    private void receive(NodeStatus update) {
+        ReceivedStatus before = receivedStatuses.put(update.node(), new ReceivedStatus(update, host.clock().nanoTime()));
         seenAt = NEVER;
-        if (before == null || !before.status().isAlike(told)) {
+        if (before == null || !before.status().differsOnlyInDetails(update)) {
             wake();
         }
     }
@@ -204,8 +204,8 @@ public final class SimAgent {
             long now = host.clock().nanoTime();
             if (now != seenAt) {
                 Map<NodeId, SeenStatus> aged = new HashMap<>();
-                heard.forEach((node, said) ->
-                        aged.put(node, new SeenStatus(said.status(), Duration.ofNanos(now - said.nanos()))));
+                receivedStatuses.forEach((node, received) ->
+                        aged.put(node, new SeenStatus(received.status(), Duration.ofNanos(now - received.nanos()))));
                 seen = Map.copyOf(aged);
                 seenAt = now;
             }

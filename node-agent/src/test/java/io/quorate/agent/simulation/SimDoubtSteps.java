@@ -1,7 +1,7 @@
 package io.quorate.agent.simulation;
 
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.DoubtSteps;
+import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.ReceiverPromise;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.consensus.model.Epoch;
@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Extends a {@link SimServerPort} with the additional operations that eager failover needs. */
-public final class SimDoubtSteps extends ServerWrapper implements DoubtSteps {
+public final class SimDoubtSteps extends ServerWrapper implements SuspicionSteps {
     private static final long STEP = 5 * Dice.MS;
 
     private final SimPostgres server;
@@ -24,24 +24,24 @@ public final class SimDoubtSteps extends ServerWrapper implements DoubtSteps {
     }
 
     @Override
-    public Optional<DoubtSteps> doubtSteps() {
+    public Optional<SuspicionSteps> suspicionSteps() {
         return Optional.of(this);
     }
 
     @Override
-    public boolean answers(Upstream primary, Duration limit) {
-        SimPostgres asked = world.host(primary.node()).postgres();
-        boolean answers = asked.isRunning()
-                && asked.life().isRunning()
-                && world.network().isOpenBothWays(server.node, asked.node);
+    public boolean isResponding(Upstream primary, Duration limit) {
+        SimPostgres target = world.host(primary.node()).postgres();
+        boolean answers = target.isRunning()
+                && target.simProcess().isRunning()
+                && world.network().isOpenBothWays(server.node, target.node);
         threads.pause(answers ? STEP : limit.toNanos());
         return answers;
     }
 
     @Override
-    public ActionResult<Void> promise(Epoch doubted, long renewals) {
+    public ActionResult<Void> promise(Epoch suspected, long renewals) {
         threads.pause(STEP);
-        server.disk.promise = server.disk.promise.raisedTo(ReceiverPromise.inDoubt(doubted, renewals));
+        server.disk.promise = server.disk.promise.raisedTo(ReceiverPromise.duringSuspicion(suspected, renewals));
         return ActionResult.done();
     }
 

@@ -14,7 +14,7 @@ public final class SimGuard implements LeaseGuard {
     private static final int LONGEST_STOP = 170;
     private static final long LONGEST_SILENCE = 2000 * Dice.MS;
 
-    private enum Order {
+    private enum Instruction {
         NOTHING,
         NO_LEASE,
         DEADLINE,
@@ -25,13 +25,13 @@ public final class SimGuard implements LeaseGuard {
     private final HostClock clock;
     private final Events events;
     private final Dice dice;
-    private SimProcess life;
-    private int living;
+    private SimProcess process;
+    private int runningGuards;
     private long aloneSince;
-    private Order order = Order.NOTHING;
+    private Instruction instruction = Instruction.NOTHING;
     private Duration deadline = Duration.ZERO;
     private boolean hasFired;
-    private int ends;
+    private int terminations;
     private long delay;
     private long longestDelay;
 
@@ -40,20 +40,20 @@ public final class SimGuard implements LeaseGuard {
         this.clock = clock;
         this.events = events;
         this.dice = dice;
-        this.life = new SimProcess(events);
-        life.die();
+        this.process = new SimProcess(events);
+        process.die();
     }
 
-    SimProcess life() {
-        return life;
+    SimProcess process() {
+        return process;
     }
 
     @Override
     public GuardView view() {
-        if (living == 0 || !life.isRunning()) {
+        if (runningGuards == 0 || !process.isRunning()) {
             return GuardView.DEAD;
         }
-        return switch (order) {
+        return switch (instruction) {
             case NO_LEASE -> GuardView.IDLE;
             case PAUSED -> GuardView.PAUSED;
             case NOTHING, DEADLINE -> GuardView.ARMED;
@@ -62,32 +62,32 @@ public final class SimGuard implements LeaseGuard {
 
     @Override
     public boolean ensureRunning(boolean isReadOnly) {
-        boolean isPending = order == Order.DEADLINE && !isPassed();
-        if (living == 0 && isReadOnly && !isPending) {
-            order = Order.NO_LEASE;
+        boolean isPending = instruction == Instruction.DEADLINE && !isPassed();
+        if (runningGuards == 0 && isReadOnly && !isPending) {
+            instruction = Instruction.NO_LEASE;
         }
-        if (living == 0) {
+        if (runningGuards == 0) {
             begin();
         }
         return true;
     }
 
     private void begin() {
-        living = 2;
+        runningGuards = 2;
         hasFired = false;
-        life = new SimProcess(events);
+        process = new SimProcess(events);
         round();
     }
 
     @Override
-    public GuardView complete() {
-        boolean isAhead = switch (order) {
+    public GuardView restartMissing() {
+        boolean isAhead = switch (instruction) {
             case NO_LEASE, PAUSED -> true;
             case DEADLINE -> !isPassed();
             case NOTHING -> false;
         };
-        if (living == 1 && isAhead) {
-            living = 2;
+        if (runningGuards == 1 && isAhead) {
+            runningGuards = 2;
         }
         return view();
     }
@@ -96,19 +96,19 @@ public final class SimGuard implements LeaseGuard {
     public boolean arm(Duration until) {
         // The deadline is rounded down to hundredths of a second.
         Duration rounded = Duration.ofMillis(until.toMillis() / 10 * 10);
-        if (order != Order.DEADLINE || !rounded.equals(deadline)) {
-            tell(Order.DEADLINE);
+        if (instruction != Instruction.DEADLINE || !rounded.equals(deadline)) {
+            instruct(Instruction.DEADLINE);
         }
         deadline = rounded;
-        if (!life.isDead()) {
-            life.after(clock.until(deadline), this::act);
+        if (!process.isDead()) {
+            process.after(clock.until(deadline), this::act);
         }
-        return living > 0;
+        return runningGuards > 0;
     }
 
     @Override
     public boolean markNoLease() {
-        return tell(Order.NO_LEASE);
+        return instruct(Instruction.NO_LEASE);
     }
 
     @Override
@@ -119,18 +119,18 @@ public final class SimGuard implements LeaseGuard {
 
     @Override
     public boolean markPaused() {
-        return tell(Order.PAUSED);
+        return instruct(Instruction.PAUSED);
     }
 
-    private boolean tell(Order next) {
-        order = next;
+    private boolean instruct(Instruction next) {
+        instruction = next;
         hasFired = false;
         return true;
     }
 
     @Override
     public Optional<Duration> armedUntil() {
-        return living > 0 && order == Order.DEADLINE ? Optional.of(deadline) : Optional.empty();
+        return runningGuards > 0 && instruction == Instruction.DEADLINE ? Optional.of(deadline) : Optional.empty();
     }
 
     /**
@@ -138,7 +138,7 @@ public final class SimGuard implements LeaseGuard {
      * nothing is left that could kill the server.
      */
     boolean arePaired() {
-        return living == 2;
+        return runningGuards == 2;
     }
 
     /** Makes the guards take this many nanoseconds longer to kill the server. */
@@ -153,48 +153,48 @@ public final class SimGuard implements LeaseGuard {
 
     /** Kills one of the two guards. */
     void killOne() {
-        living = Math.max(0, living - 1);
+        runningGuards = Math.max(0, runningGuards - 1);
         aloneSince = events.now();
-        if (living == 0) {
-            life.die();
+        if (runningGuards == 0) {
+            process.die();
         }
     }
 
     /** Simulates the loss of the host's memory, which leaves the lease directory empty. */
     void forget() {
-        life.die();
-        living = 0;
-        order = Order.NOTHING;
+        process.die();
+        runningGuards = 0;
+        instruction = Instruction.NOTHING;
         hasFired = false;
     }
 
     private void round() {
         act();
-        if (living == 1 && events.now() - aloneSince > LONGEST_SILENCE) {
-            living = 2;
+        if (runningGuards == 1 && events.now() - aloneSince > LONGEST_SILENCE) {
+            runningGuards = 2;
         }
-        life.after(dice.millis(ROUND, ROUND + 10), this::round);
+        process.after(dice.millis(ROUND, ROUND + 10), this::round);
     }
 
     private void act() {
-        boolean isDue = order == Order.NOTHING || (order == Order.DEADLINE && isPassed());
+        boolean isDue = instruction == Instruction.NOTHING || (instruction == Instruction.DEADLINE && isPassed());
         if (isDue && !hasFired) {
             hasFired = true;
-            life.after(dice.millis(5, LONGEST_STOP) + delay, this::end);
+            process.after(dice.millis(5, LONGEST_STOP) + delay, this::killServer);
         }
     }
 
-    private void end() {
+    private void killServer() {
         if (server.isRunning()) {
-            ends++;
+            terminations++;
             server.kill();
         }
-        server.disk.putUpFence();
+        server.disk.installFence();
     }
 
     /** Returns how many times the guards have killed the server. */
-    int ends() {
-        return ends;
+    int terminations() {
+        return terminations;
     }
 
     private boolean isPassed() {
@@ -203,6 +203,6 @@ public final class SimGuard implements LeaseGuard {
 
     @Override
     public String toString() {
-        return living + " guards " + order + (order == Order.DEADLINE ? " " + deadline : "");
+        return runningGuards + " guards " + instruction + (instruction == Instruction.DEADLINE ? " " + deadline : "");
     }
 }

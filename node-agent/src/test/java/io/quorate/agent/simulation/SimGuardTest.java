@@ -10,13 +10,13 @@ import java.time.Duration;
 public class SimGuardTest extends LeaseGuardContract {
     @Override
     protected GuardUnderTest create() {
-        return new GuardOfHost();
+        return new HostGuard();
     }
 
-    private static final class GuardOfHost implements GuardUnderTest {
+    private static final class HostGuard implements GuardUnderTest {
         private static final long ROUND = 250 * Dice.MS;
 
-        private final World world = new World(1, Sort.usual(3), Parts.REAL);
+        private final World world = new World(1, ClusterProfile.defaults(3), Parts.REAL);
         private final Host host = world.hosts().iterator().next();
 
         @Override
@@ -33,7 +33,7 @@ public class SimGuardTest extends LeaseGuardContract {
         public void startServer() {
             host.postgres().disk.directory = DataDirectory.PRESENT;
             host.postgres().start();
-            host.postgres().disk.fenceStands = false;
+            host.postgres().disk.isFenced = false;
         }
 
         @Override
@@ -43,7 +43,7 @@ public class SimGuardTest extends LeaseGuardContract {
 
         @Override
         public boolean isFenceStanding() {
-            return host.postgres().disk.fenceStands;
+            return host.postgres().disk.isFenced;
         }
 
         @Override

@@ -32,7 +32,7 @@ final class SimLateAnswers {
     }
 
     ServerObservation poll() {
-        ServerObservation present = SimLook.of(server, world);
+        ServerObservation present = SimObservation.of(server, world);
         boolean answers = present.process() == ServerProcess.PRIMARY || present.process() == ServerProcess.IN_RECOVERY;
         if (!answers || !isOverloaded()) {
             pending = Optional.empty();
@@ -51,7 +51,7 @@ final class SimLateAnswers {
         known = known.filter(
                         seen -> seen.postmaster().equals(present.postmaster()) && seen.process() == present.process())
                 .or(() -> Optional.of(present));
-        return present.repeating(known.orElseThrow(), present.admitsClients());
+        return present.withEarlierResponse(known.orElseThrow(), present.admitsClients());
     }
 
     /** Returns the nanoseconds by which the load delays one answer or one step of an operation. */

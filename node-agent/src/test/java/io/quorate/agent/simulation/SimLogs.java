@@ -25,8 +25,8 @@ import org.awaitility.Awaitility;
  * time, and executes the test's calls between two events.
  */
 public final class SimLogs implements LogsUnderTest {
-    private static final long TIMES_AS_FAST = 20;
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final long SPEEDUP = 20;
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final Events events = new Events();
     private final Dice dice = new Dice(1);
@@ -35,7 +35,7 @@ public final class SimLogs implements LogsUnderTest {
     private final Map<NodeId, SimProcess> processes = new TreeMap<>();
     private final Map<NodeId, RaftMember> members = new TreeMap<>();
     private final Map<NodeId, ClusterLog> logs = new TreeMap<>();
-    private final BlockingQueue<Runnable> asked = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Runnable> pendingCalls = new LinkedBlockingQueue<>();
     private final Thread thread = new Thread(this::run, "simulated-time");
     private volatile boolean isOver;
 
@@ -59,11 +59,11 @@ public final class SimLogs implements LogsUnderTest {
         processes.put(node, process);
         RaftMember member = Optional.ofNullable(members.get(node)).orElseThrow();
         AgentLog log = new AgentLog(member, network, process, () -> {}, dice.split());
-        member.onChange(() -> process.after(dice.millis(0, 2), log::tellListeners));
+        member.onChange(() -> process.after(dice.millis(0, 2), log::notifyListeners));
         logs.put(node, (ClusterLog) Proxy.newProxyInstance(
                 ClusterLog.class.getClassLoader(),
                 new Class<?>[] {ClusterLog.class},
-                (proxy, method, arguments) -> between(() -> call(log, method, arguments))));
+                (proxy, method, arguments) -> runBetweenEvents(() -> call(log, method, arguments))));
     }
 
     private static Object call(ClusterLog log, Method method, Object... arguments) {
@@ -78,8 +78,8 @@ public final class SimLogs implements LogsUnderTest {
         long begun = System.nanoTime();
         try {
             while (!isOver) {
-                boolean isAhead = events.now() > (System.nanoTime() - begun) * TIMES_AS_FAST;
-                Runnable next = isAhead ? asked.poll(1, TimeUnit.MILLISECONDS) : asked.poll();
+                boolean isAhead = events.now() > (System.nanoTime() - begun) * SPEEDUP;
+                Runnable next = isAhead ? pendingCalls.poll(1, TimeUnit.MILLISECONDS) : pendingCalls.poll();
                 if (next != null) {
                     next.run();
                 } else if (!isAhead) {
@@ -92,21 +92,21 @@ public final class SimLogs implements LogsUnderTest {
     }
 
     /** Executes a call between two events, or immediately if the caller is itself an event. */
-    private <T> T between(Supplier<T> question) {
+    private <T> T runBetweenEvents(Supplier<T> task) {
         if (Thread.currentThread() == thread) {
-            return question.get();
+            return task.get();
         }
         CompletableFuture<T> answer = new CompletableFuture<>();
-        asked.add(() -> answer.completeAsync(question, Runnable::run));
+        pendingCalls.add(() -> answer.completeAsync(task, Runnable::run));
         try {
-            return answer.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+            return answer.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
         } catch (CompletionException e) {
             throw new AssertionError("the simulated time has stopped: " + thread.isAlive(), e);
         }
     }
 
     private void between(Runnable change) {
-        boolean unused = between(() -> {
+        boolean unused = runBetweenEvents(() -> {
             change.run();
             return true;
         });
@@ -114,13 +114,13 @@ public final class SimLogs implements LogsUnderTest {
 
     @Override
     public Map<NodeId, ClusterLog> logs() {
-        return between(() -> Map.copyOf(logs));
+        return runBetweenEvents(() -> Map.copyOf(logs));
     }
 
     @Override
     public NodeId leaderAmong(Collection<NodeId> nodes) {
         return Awaitility.await("one of " + nodes + " leads")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(5))
                 .until(
                         () -> nodes.stream()
@@ -154,13 +154,13 @@ public final class SimLogs implements LogsUnderTest {
     }
 
     @Override
-    public Duration patience() {
-        return PATIENCE;
+    public Duration timeout() {
+        return TIMEOUT;
     }
 
     @Override
     public String describe() {
-        return between(() -> group + " " + network);
+        return runBetweenEvents(() -> group + " " + network);
     }
 
     @Override

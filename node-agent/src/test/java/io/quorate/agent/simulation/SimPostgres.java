@@ -23,7 +23,7 @@ final class SimPostgres {
 
     private final World world;
     private final Dice dice;
-    private SimProcess life;
+    private SimProcess simProcess;
     private ServerProcess process = ServerProcess.DOWN;
     private Optional<Long> postmaster = Optional.empty();
     private boolean admitsClients;
@@ -57,25 +57,25 @@ final class SimPostgres {
         this.node = node;
         this.world = world;
         this.dice = dice;
-        this.life = new SimProcess(world.events());
+        this.simProcess = new SimProcess(world.events());
     }
 
     // Process control.
 
     /** Starts the server fenced, in recovery and without an upstream. */
     void start() {
-        life = new SimProcess(world.events());
+        simProcess = new SimProcess(world.events());
         process = ServerProcess.IN_RECOVERY;
         postmaster = Optional.of(world.nextNumber());
         disk.shutDownAt = Optional.empty();
-        disk.fenceStands = true;
+        disk.isFenced = true;
         admitsClients = false;
         isHung = false;
         writesHang = false;
         waitFor(SyncSet.BLOCKED);
         replayed = disk.wal.length();
         disk.flush();
-        life.after(dice.millis(100, 300), this::receive);
+        simProcess.after(dice.millis(100, 300), this::receive);
     }
 
     /**
@@ -88,12 +88,12 @@ final class SimPostgres {
         if (disk.isWithoutFence) {
             SyncSet before = configured;
             start();
-            disk.fenceStands = false;
+            disk.isFenced = false;
             process = ServerProcess.PRIMARY;
             waitFor(before);
             admitsClients = true;
             world.check().becameWritable(this);
-        } else if (disk.fenceStands) {
+        } else if (disk.isFenced) {
             start();
         }
     }
@@ -103,7 +103,7 @@ final class SimPostgres {
      * in memory.
      */
     void kill() {
-        life.die();
+        simProcess.die();
         disconnect();
         upstream = Optional.empty();
         tag = Optional.empty();
@@ -125,7 +125,7 @@ final class SimPostgres {
         lost.forEach(commit -> abandoned = Optional.of(commit.record()));
         // An asynchronous standby may already have confirmed the write.
         forgetConfirmed();
-        lost.forEach(commit -> commit.end().accept(false));
+        lost.forEach(commit -> commit.onCompletion().accept(false));
     }
 
     /**
@@ -134,12 +134,12 @@ final class SimPostgres {
      */
     void stop() {
         admitsClients = false;
-        life.after(0, this::shutDownIfAble);
+        simProcess.after(0, this::shutDownIfAble);
     }
 
     private void shutDownIfAble() {
         if (writesHang) {
-            life.after(dice.millis(50, 100), this::shutDownIfAble);
+            simProcess.after(dice.millis(50, 100), this::shutDownIfAble);
         } else if (isRunning()) {
             shutDown();
         }
@@ -160,14 +160,14 @@ final class SimPostgres {
      */
     private void receiveLast(SimPostgres primary) {
         boolean isConnected = stream.filter(primary::knows).isPresent();
-        if (isConnected && life.isRunning() && world.network().isOpenBothWays(primary.node, node)) {
+        if (isConnected && simProcess.isRunning() && world.network().isOpenBothWays(primary.node, node)) {
             disk.wal = primary.disk.wal;
             disk.flush();
         }
     }
 
-    SimProcess life() {
-        return life;
+    SimProcess simProcess() {
+        return simProcess;
     }
 
     Optional<Long> postmaster() {
@@ -202,7 +202,7 @@ final class SimPostgres {
     /** Makes the server stop responding. */
     void hang() {
         isHung = true;
-        life.stop();
+        simProcess.stop();
     }
 
     /** Makes writes to the server's disk block. */
@@ -210,10 +210,10 @@ final class SimPostgres {
         writesHang = true;
     }
 
-    void goOn() {
+    void resume() {
         isHung = false;
         writesHang = false;
-        life.goOn();
+        simProcess.continueRunning();
     }
 
     // Standby behavior.
@@ -227,7 +227,7 @@ final class SimPostgres {
         isReplayPaused = isPaused;
     }
 
-    void cut() {
+    void stopReceiver() {
         disconnect();
         upstream = Optional.empty();
         tag = Optional.empty();
@@ -240,9 +240,9 @@ final class SimPostgres {
     }
 
     void follow(NodeId primary, Epoch epoch, Optional<Epoch> name) {
-        boolean isThere = upstream.equals(Optional.of(primary)) && tag.equals(name) && disk.epoch.equals(epoch);
-        if (!isThere) {
-            cut();
+        boolean isAlreadyFollowing = upstream.equals(Optional.of(primary)) && tag.equals(name) && disk.epoch.equals(epoch);
+        if (!isAlreadyFollowing) {
+            stopReceiver();
             upstream = Optional.of(primary);
             tag = name;
             disk.epoch = epoch;
@@ -270,13 +270,13 @@ final class SimPostgres {
         if (process == ServerProcess.IN_RECOVERY) {
             Optional<SimPostgres> primary = upstream.flatMap(world::postgres).filter(this::canStream);
             if (primary.isPresent()) {
-                take(primary.get());
+                receiveFrom(primary.get());
             } else if (stream.filter(WalStream::isOverForStandby).isPresent()) {
                 disconnect();
             }
             replay();
             long pause = isStreaming() && !isStreamSlow ? dice.usuallyMillis(10, 60) : dice.millis(50, 250);
-            life.after(pause, this::receive);
+            simProcess.after(pause, this::receive);
         }
     }
 
@@ -295,25 +295,25 @@ final class SimPostgres {
 
     private boolean canStream(SimPostgres primary) {
         return primary.process == ServerProcess.PRIMARY
-                && primary.life.isRunning()
+                && primary.simProcess.isRunning()
                 && world.network().isOpenBothWays(node, primary.node)
-                && disk.wal.isBeginningOf(primary.disk.flushedWal())
+                && disk.wal.isPrefixOf(primary.disk.flushedWal())
                 && !writesHang
                 && (stream.isEmpty() ? primary.accepts(node) : primary.knows(stream.get()));
     }
 
     /** Receives WAL from the primary, which sends only WAL that it has flushed. */
-    private void take(SimPostgres primary) {
+    private void receiveFrom(SimPostgres primary) {
         WalStream connected = stream.orElseGet(() -> new WalStream(world, node, tag, primary));
         stream = Optional.of(connected);
         primary.streams.put(node, connected);
         connected.received();
-        int most = disk.wal.length() + (isStreamSlow ? dice.between(0, 1) : dice.between(1, 20));
-        disk.wal = primary.disk.flushedWal().first(most);
+        int maxLength = disk.wal.length() + (isStreamSlow ? dice.between(0, 1) : dice.between(1, 20));
+        disk.wal = primary.disk.flushedWal().first(maxLength);
         if (world.parts().isReceiptConfirmed()) {
             connected.confirm(disk.wal.length());
         }
-        life.after(dice.usuallyMillis(1, world.machines().slowestFlush()), () -> flushed(connected));
+        simProcess.after(dice.usuallyMillis(1, world.machines().slowestFlush()), () -> flushed(connected));
     }
 
     private void flushed(WalStream connected) {
@@ -346,7 +346,7 @@ final class SimPostgres {
     }
 
     /** Handles a standby's report of its flush position. */
-    void hears() {
+    void onStandbyReply() {
         forgetConfirmed();
         acknowledge();
     }
@@ -383,7 +383,7 @@ final class SimPostgres {
     /** Changes the configured synchronous standbys. Sessions pick up the change only after the given delay. */
     void waitForLater(SyncSet set, long nanos) {
         configured = set;
-        life.after(nanos, () -> {
+        simProcess.after(nanos, () -> {
             if (process == ServerProcess.PRIMARY && configured.equals(set)) {
                 waitFor(set);
             }
@@ -415,23 +415,23 @@ final class SimPostgres {
 
     /** Returns true if the server would accept a write from a client that can reach it. */
     boolean takesWrites() {
-        return process == ServerProcess.PRIMARY && life.isRunning() && !writesHang;
+        return process == ServerProcess.PRIMARY && simProcess.isRunning() && !writesHang;
     }
 
     /** Performs a client's write on an existing connection. */
     void write(long number, Consumer<Boolean> end) {
         disk.wal = disk.wal.with(number, disk.epoch.number());
         Commit commit = new Commit(disk.wal, end);
-        world.check().begun(this, disk.wal);
+        world.check().writeStarted(this, disk.wal);
         waiting.add(commit);
-        life.after(dice.usuallyMillis(0.5, 4), this::flushCommits);
+        simProcess.after(dice.usuallyMillis(0.5, 4), this::flushCommits);
     }
 
     private void flushCommits() {
         if (flush()) {
             acknowledge();
         } else {
-            life.after(dice.millis(50, 100), this::flushCommits);
+            simProcess.after(dice.millis(50, 100), this::flushCommits);
         }
     }
 
@@ -450,19 +450,19 @@ final class SimPostgres {
         waiting.removeAll(done);
         done.forEach(commit -> {
             world.check().acknowledged(this, commit.record());
-            commit.end().accept(true);
+            commit.onCompletion().accept(true);
         });
     }
 
     private boolean isSafe(Wal record) {
         long enough = standbys().stream()
-                .filter(standby -> world.parts().isEverybodyCounted()
+                .filter(standby -> world.parts().countsAllStandbys()
                         || waitsFor.standbys().contains(standby.standby()))
                 .filter(standby -> standby.name().equals(Optional.of(disk.epoch)))
                 .filter(standby -> standby.flushed().orElse(0) >= record.length())
                 .count();
         boolean isEnough =
-                enough >= waitsFor.acknowledgements() || world.parts().isNobodyWaitedFor();
+                enough >= waitsFor.acknowledgements() || world.parts().skipsSynchronousWait();
         return disk.flushed >= record.length() && isEnough;
     }
 
@@ -471,12 +471,12 @@ final class SimPostgres {
      * only the network can prevent an acknowledgement.
      */
     boolean couldAcknowledge() {
-        long pointed = world.others(node).stream()
+        long followers = world.others(node).stream()
                 .filter(standby -> waitsFor.standbys().contains(standby.node))
                 .filter(standby ->
                         standby.upstream.equals(Optional.of(node)) && standby.tag.equals(Optional.of(disk.epoch)))
                 .count();
-        return isWritable() && pointed >= waitsFor.acknowledgements();
+        return isWritable() && followers >= waitsFor.acknowledgements();
     }
 
     /**
@@ -487,7 +487,7 @@ final class SimPostgres {
         if (!waiting.isEmpty() && waiting.get(0).record().length() <= disk.flushed) {
             Commit commit = waiting.remove(0);
             world.check().cancelled(commit.record());
-            commit.end().accept(false);
+            commit.onCompletion().accept(false);
         }
     }
 
@@ -506,7 +506,7 @@ final class SimPostgres {
                 + upstream.map(from -> ", upstream " + from + (isStreaming() ? ", streams" : ""))
                         .orElse("")
                 + (process == ServerProcess.PRIMARY ? ", waits for " + waitsFor + ", heard " + streams.values() : "")
-                + (admitsClients ? ", open" : "") + (disk.fenceStands ? "" : ", no fence")
+                + (admitsClients ? ", open" : "") + (disk.isFenced ? "" : ", no fence")
                 + (isHung ? ", hung" : "") + (writesHang ? ", writes hang" : "");
     }
 }

@@ -51,7 +51,7 @@ final class SimProcess {
     }
 
     /** Continues the process as SIGCONT does. */
-    void goOn() {
+    void continueRunning() {
         isStopped = false;
         catchUp();
     }

@@ -12,7 +12,7 @@ public record SimProcesses(SimPostgres server) implements LoneServerProcess {
     }
 
     @Override
-    public boolean endAll(Duration deadline) {
+    public boolean killAll(Duration deadline) {
         if (server.isRunning()) {
             server.kill();
         }

@@ -8,7 +8,7 @@ import io.quorate.agent.observation.UpstreamAnswer.Verdict;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
@@ -28,8 +28,8 @@ import java.util.function.Supplier;
  * event can occur, and some of them fail at random.
  */
 public final class SimServerPort implements PostgresServer {
-    private static final double FAILS = 0.01;
-    private static final Duration LOOK = Duration.ofMillis(10);
+    private static final double FAILURE_PROBABILITY = 0.01;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
     private final SimPostgres server;
     private final Disk disk;
@@ -64,7 +64,7 @@ public final class SimServerPort implements PostgresServer {
 
     @Override
     public ActionResult<Void> initialise(Duration deadline) {
-        return alone("initialise", () -> initialised());
+        return exclusively("initialise", () -> initialised());
     }
 
     private ActionResult<Void> initialised() {
@@ -72,51 +72,51 @@ public final class SimServerPort implements PostgresServer {
             return ActionResult.failed("initialise: there is data");
         }
         disk.directory = DataDirectory.UNFINISHED;
-        take(300, 1000);
+        spendMillis(300, 1000);
         disk.directory = DataDirectory.PRESENT;
         disk.systemIdentifier = Optional.of(world.nextNumber());
-        disk.incarnatedAs(world.nextIncarnation(server.node));
-        disk.fenceStands = true;
+        disk.setIncarnation(world.nextIncarnation(server.node));
+        disk.isFenced = true;
         return ActionResult.done();
     }
 
     @Override
     public ActionResult<WalPosition> startFenced(Duration deadline) {
-        return alone("startFenced", () -> startUp(deadline));
+        return exclusively("startFenced", () -> startUp(deadline));
     }
 
     private ActionResult<WalPosition> startUp(Duration deadline) {
-        take(20, 100);
+        spendMillis(20, 100);
         if (disk.directory != DataDirectory.PRESENT || server.isWritable()) {
             return ActionResult.failed("start: " + server);
         }
         if (!server.isRunning()) {
             server.start();
-            take(50, 400);
+            spendMillis(50, 400);
         }
         if (!isSettled(deadline)) {
             return ActionResult.failed("start: " + server);
         }
         server.replay();
         if (server.upstream().isEmpty()) {
-            server.cut();
+            server.stopReceiver();
         }
         return ActionResult.done(disk.flushedWal().end());
     }
 
     @Override
     public ActionResult<Void> restoreFence(Duration deadline) {
-        disk.fenceStands = true;
+        disk.isFenced = true;
         return ActionResult.done();
     }
 
     @Override
-    public ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline) {
+    public ActionResult<WalPosition> stopReceiver(Epoch promised, Duration deadline) {
         return inRecovery("cut", () -> {
             // Persist the promise first. A crash after this step only leaves a promise that was never reported.
             disk.promise = disk.promise.raisedTo(promised);
-            server.cut();
-            take(5, 40);
+            server.stopReceiver();
+            spendMillis(5, 40);
             if (!isSettled(deadline)) {
                 return ActionResult.failed("stop receiver: " + server);
             }
@@ -130,7 +130,7 @@ public final class SimServerPort implements PostgresServer {
      * (walreceiver.c, WalRcvDie).
      */
     private boolean isSettled(Duration deadline) {
-        return threads.await(() -> !isInRecovery() || server.flush(), LOOK, deadline) && isInRecovery();
+        return threads.await(() -> !isInRecovery() || server.flush(), POLL_INTERVAL, deadline) && isInRecovery();
     }
 
     @Override
@@ -151,7 +151,7 @@ public final class SimServerPort implements PostgresServer {
     @Override
     public ActionResult<Promoted> promote(
             Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Duration deadline) {
-        return alone("promote", () -> promoted(timeline, epoch, set, isLeaseSafe));
+        return exclusively("promote", () -> promoted(timeline, epoch, set, isLeaseSafe));
     }
 
     private ActionResult<Promoted> promoted(Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe) {
@@ -163,33 +163,33 @@ public final class SimServerPort implements PostgresServer {
         server.refuseClients();
         disk.epoch = epoch;
         server.waitFor(set);
-        take(10, 60);
-        disk.fenceStands = false;
-        take(1, 20);
+        spendMillis(10, 60);
+        disk.isFenced = false;
+        spendMillis(1, 20);
         if (!isLeaseSafe.getAsBoolean()) {
-            return givenUp(before, "the lease is no longer safe");
+            return abortPromotion(before, "the lease is no longer safe");
         }
         if (!server.postmaster().equals(postmaster) || !isInRecovery()) {
-            return givenUp(before, "the server was restarted or is not in recovery");
+            return abortPromotion(before, "the server was restarted or is not in recovery");
         }
         WalPosition fork = disk.wal.end();
         world.check().promotionCalled(server.node, epoch);
         // From here on the server completes the promotion by itself, even if the agent dies.
-        server.life().after(dice.millis(50, 600), () -> becomePrimary(timeline));
+        server.simProcess().after(dice.millis(50, 600), () -> becomePrimary(timeline));
         boolean isDone = threads.await(
-                () -> server.isWritable() || !server.postmaster().equals(postmaster), LOOK, Duration.ofSeconds(10));
+                () -> server.isWritable() || !server.postmaster().equals(postmaster), POLL_INTERVAL, Duration.ofSeconds(10));
         if (!isDone || !server.isWritable()) {
-            boolean unused = endAtOnce(Duration.ZERO);
-            return givenUp(before, "the promotion did not complete");
+            boolean unused = kill(Duration.ZERO);
+            return abortPromotion(before, "the promotion did not complete");
         }
-        disk.putUpFence();
+        disk.installFence();
         disk.isWithoutFence = world.parts().isFenceForgotten();
-        take(5, 50);
+        spendMillis(5, 50);
         return ActionResult.done(new Promoted(timeline, fork.timeline(), fork.lsn()));
     }
 
-    private ActionResult<Promoted> givenUp(Epoch before, String reason) {
-        disk.putUpFence();
+    private ActionResult<Promoted> abortPromotion(Epoch before, String reason) {
+        disk.installFence();
         disk.epoch = before;
         server.waitFor(SyncSet.BLOCKED);
         return ActionResult.failed("promote: " + reason + ": " + server);
@@ -197,7 +197,7 @@ public final class SimServerPort implements PostgresServer {
 
     private void becomePrimary(Timeline timeline) {
         if (server.writesHang()) {
-            server.life().after(dice.millis(50, 100), () -> becomePrimary(timeline));
+            server.simProcess().after(dice.millis(50, 100), () -> becomePrimary(timeline));
         } else if (!server.isWritable()) {
             server.promoted(timeline);
             world.check().becameWritable(server);
@@ -207,12 +207,12 @@ public final class SimServerPort implements PostgresServer {
     @Override
     public ActionResult<Lsn> applySync(Epoch epoch, SyncSet set, Duration deadline) {
         Optional<Long> postmaster = server.postmaster();
-        take(5, 60);
+        spendMillis(5, 60);
         if (!answers(deadline) || !server.isWritable() || !disk.epoch.equals(epoch) || failsNow()) {
             return ActionResult.failed("apply: " + server);
         }
         world.parts().waitFor(server, set);
-        take(5, 150);
+        spendMillis(5, 150);
         return server.postmaster().equals(postmaster) && !server.isHung()
                 ? ActionResult.done(disk.wal.end().lsn())
                 : ActionResult.failed("apply: " + server);
@@ -229,7 +229,7 @@ public final class SimServerPort implements PostgresServer {
     }
 
     @Override
-    public ActionResult<Void> keepSlots(Set<NodeId> standbys, Duration deadline) {
+    public ActionResult<Void> reconcileSlots(Set<NodeId> standbys, Duration deadline) {
         return whileRunning("slots", deadline, 5, 30, () -> {});
     }
 
@@ -246,41 +246,41 @@ public final class SimServerPort implements PostgresServer {
     }
 
     @Override
-    public ActionResult<List<String>> unendingSessions(Duration deadline) {
+    public ActionResult<List<String>> uninterruptibleSessions(Duration deadline) {
         return ActionResult.done(List.of());
     }
 
     @Override
     public ActionResult<WalPosition> shutDown(Duration deadline) {
-        return alone("shutDown", () -> stopped(deadline));
+        return exclusively("shutDown", () -> stopped(deadline));
     }
 
     @Override
     public ActionResult<WalPosition> stopFast(Duration deadline) {
-        return server.isRunning() ? alone("stopFast", () -> stopped(deadline)) : end();
+        return server.isRunning() ? exclusively("stopFast", () -> stopped(deadline)) : shutdownPosition();
     }
 
     private ActionResult<WalPosition> stopped(Duration deadline) {
-        take(20, 200);
+        spendMillis(20, 200);
         server.stop();
-        if (!threads.await(() -> !server.isRunning(), LOOK, deadline)) {
+        if (!threads.await(() -> !server.isRunning(), POLL_INTERVAL, deadline)) {
             return ActionResult.failed("stop: the server is still running: " + server);
         }
-        take(5, 20);
-        return end();
+        spendMillis(5, 20);
+        return shutdownPosition();
     }
 
-    private ActionResult<WalPosition> end() {
+    private ActionResult<WalPosition> shutdownPosition() {
         return disk.shutDownAt
                 .map(ActionResult::done)
                 .orElseGet(() -> ActionResult.failed("stop: the server was not shut down cleanly: " + server));
     }
 
     @Override
-    public ActionResult<UpstreamAnswer> askUpstream(Upstream from, Duration deadline) {
+    public ActionResult<UpstreamAnswer> queryUpstream(Upstream from, Duration deadline) {
         return inRecovery("ask", () -> {
             Verdict verdict = source(from)
-                    .map(source -> disk.wal.isBeginningOf(source.disk.flushedWal()) ? Verdict.FITS : Verdict.DIVERGED)
+                    .map(source -> disk.wal.isPrefixOf(source.disk.flushedWal()) ? Verdict.FITS : Verdict.DIVERGED)
                     .orElse(Verdict.NOT_KNOWN);
             return ActionResult.done(new UpstreamAnswer(from.epoch(), disk.wal.end(), verdict, verdict.name()));
         });
@@ -288,7 +288,7 @@ public final class SimServerPort implements PostgresServer {
 
     @Override
     public ActionResult<Void> cloneFrom(Upstream from, Duration deadline, Runnable begins) {
-        return alone("cloneFrom", () -> cloned(from, begins));
+        return exclusively("cloneFrom", () -> cloned(from, begins));
     }
 
     private ActionResult<Void> cloned(Upstream from, Runnable begins) {
@@ -298,7 +298,7 @@ public final class SimServerPort implements PostgresServer {
 
     @Override
     public ActionResult<Void> rewindTo(Upstream from, Duration deadline) {
-        return alone("rewindTo", () -> rewound(from));
+        return exclusively("rewindTo", () -> rewound(from));
     }
 
     private ActionResult<Void> rewound(Upstream from) {
@@ -308,7 +308,7 @@ public final class SimServerPort implements PostgresServer {
         Optional<Wal> theirs = source(from).map(source -> source.disk.flushedWal());
         boolean isFit = disk.directory == DataDirectory.PRESENT
                 && !server.isWritable()
-                && theirs.filter(disk.wal::isBeginningOf).isPresent();
+                && theirs.filter(disk.wal::isPrefixOf).isPresent();
         ActionResult<Void> done = isFit ? stopped() : copy(from, "rewind", 200, 1200);
         if (done instanceof ActionResult.Done<Void>) {
             server.start();
@@ -322,11 +322,11 @@ public final class SimServerPort implements PostgresServer {
         if (server.isRunning()) {
             server.kill();
         }
-        take(200, 1200);
+        spendMillis(200, 1200);
         return ActionResult.done();
     }
 
-    private ActionResult<Void> copy(Upstream from, String what, double least, double most) {
+    private ActionResult<Void> copy(Upstream from, String what, double minMillis, double maxMillis) {
         if (server.isWritable() || source(from).isEmpty()) {
             return ActionResult.failed(what + ": " + from.node() + " is out of reach, or " + server);
         }
@@ -336,9 +336,9 @@ public final class SimServerPort implements PostgresServer {
         Wal begun = source(from).orElseThrow().disk.wal;
         disk.directory = world.parts().isCopyUnmarked() ? disk.directory : DataDirectory.UNFINISHED;
         disk.isHalfCopied = true;
-        take(least, most);
+        spendMillis(minMillis, maxMillis);
         Optional<SimPostgres> source = source(from);
-        if (source.isEmpty() || !begun.isBeginningOf(source.get().disk.wal) || failsNow()) {
+        if (source.isEmpty() || !begun.isPrefixOf(source.get().disk.wal) || failsNow()) {
             return ActionResult.failed(what + ": " + from.node() + " went away");
         }
         disk.copy(source.get().disk, world.nextIncarnation(server.node));
@@ -352,24 +352,24 @@ public final class SimServerPort implements PostgresServer {
     }
 
     @Override
-    public boolean endAtOnce(Duration deadline) {
+    public boolean kill(Duration deadline) {
         if (server.isRunning()) {
             server.kill();
         }
-        disk.putUpFence();
+        disk.installFence();
         return true;
     }
 
     /** Runs a long operation and checks that no other long operation is in progress on the same server. */
-    private <T> ActionResult<T> alone(String what, Supplier<ActionResult<T>> operation) {
-        if (!disk.workedOn.isEmpty()) {
-            throw new Violation(what + " while " + disk.workedOn + " is under way: " + server);
+    private <T> ActionResult<T> exclusively(String what, Supplier<ActionResult<T>> operation) {
+        if (!disk.runningOperation.isEmpty()) {
+            throw new Violation(what + " while " + disk.runningOperation + " is under way: " + server);
         }
-        disk.workedOn = what;
+        disk.runningOperation = what;
         try {
             return operation.get();
         } finally {
-            disk.workedOn = "";
+            disk.runningOperation = "";
         }
     }
 
@@ -378,13 +378,13 @@ public final class SimServerPort implements PostgresServer {
     }
 
     private <T> ActionResult<T> inRecovery(String what, Supplier<ActionResult<T>> change) {
-        take(3, 40);
+        spendMillis(3, 40);
         return isInRecovery() && !failsNow() ? change.get() : ActionResult.failed(what + ": " + server);
     }
 
     private ActionResult<Void> whileRunning(
-            String what, Duration deadline, double least, double most, Runnable change) {
-        take(least, most);
+            String what, Duration deadline, double minMillis, double maxMillis, Runnable change) {
+        spendMillis(minMillis, maxMillis);
         if (!answers(deadline) || failsNow()) {
             return ActionResult.failed(what + ": " + server);
         }
@@ -397,18 +397,18 @@ public final class SimServerPort implements PostgresServer {
      * responds.
      */
     private boolean answers(Duration deadline) {
-        return threads.await(() -> !server.isRunning() || !server.isStuck(), LOOK, deadline) && server.isRunning();
+        return threads.await(() -> !server.isRunning() || !server.isStuck(), POLL_INTERVAL, deadline) && server.isRunning();
     }
 
     private boolean failsNow() {
-        return world.areErrorsOn() && dice.happens(FAILS);
+        return world.areErrorsOn() && dice.happens(FAILURE_PROBABILITY);
     }
 
     /** Lets time pass between two steps of an operation. In some runs the agent may also stall here for a long time. */
-    private void take(double least, double most) {
-        if (world.areErrorsOn() && dice.happens(world.machines().standstill())) {
-            threads.standStill(dice.millis(500, 15_000));
+    private void spendMillis(double minMillis, double maxMillis) {
+        if (world.areErrorsOn() && dice.happens(world.machines().stallProbability())) {
+            threads.stall(dice.millis(500, 15_000));
         }
-        threads.pause(dice.usuallyMillis(least, most) + answers.delay());
+        threads.pause(dice.usuallyMillis(minMillis, maxMillis) + answers.delay());
     }
 }

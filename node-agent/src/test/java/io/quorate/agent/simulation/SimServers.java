@@ -23,24 +23,24 @@ import java.util.function.Supplier;
  */
 public final class SimServers implements ServersUnderTest {
     private static final long LONGEST_WAIT = 60_000 * Dice.MS;
-    private static final long TIME_FOR_ALL = 10_000 * Dice.MS;
+    private static final long SETTLE_TIME = 10_000 * Dice.MS;
 
-    private final World world = new World(1, Sort.usual(3), Parts.REAL);
+    private final World world = new World(1, ClusterProfile.defaults(3), Parts.REAL);
     private final SimThreads threads = new SimThreads(new SimProcess(world.events()), world.events(), () -> {});
     private final ExecutorService operations = threads.single("operation");
     private final List<Host> hosts = List.copyOf(world.hosts());
     private final List<PostgresServer> servers;
 
     SimServers() {
-        world.check().judgeNothing();
+        world.check().disableAll();
         servers = hosts.stream()
                 .map(host -> new SimServerPort(host.postgres(), world, threads, world.dice()))
-                .map(this::waitedFor)
+                .map(this::blockingProxy)
                 .toList();
     }
 
     /** Wraps the port so that each call that takes time runs as an operation while simulated time advances. */
-    private PostgresServer waitedFor(SimServerPort port) {
+    private PostgresServer blockingProxy(SimServerPort port) {
         return (PostgresServer) Proxy.newProxyInstance(
                 PostgresServer.class.getClassLoader(),
                 new Class<?>[] {PostgresServer.class},
@@ -78,7 +78,7 @@ public final class SimServers implements ServersUnderTest {
     @Override
     public void assertStaysWaiting(Commit commit) {
         pass(
-                TIME_FOR_ALL,
+                SETTLE_TIME,
                 () -> assertThat(commit.isAcknowledged()).as(world::toString).isFalse());
     }
 
@@ -92,7 +92,7 @@ public final class SimServers implements ServersUnderTest {
     @Override
     public void writeWithoutFlush(int index) {
         postgres(index).writeLazily();
-        pass(TIME_FOR_ALL, () -> {});
+        pass(SETTLE_TIME, () -> {});
     }
 
     @Override
@@ -145,8 +145,8 @@ public final class SimServers implements ServersUnderTest {
         }
 
         @Override
-        public boolean isSeen() {
-            return record.isBeginningOf(primary.visible());
+        public boolean isVisible() {
+            return record.isPrefixOf(primary.visible());
         }
 
         @Override

@@ -18,22 +18,22 @@ import java.util.function.BooleanSupplier;
  * process.
  */
 public final class SimThreads implements LoopThreads {
-    private static final long SHORTEST_LOOK = 10 * Dice.MS;
+    private static final long MIN_POLL_INTERVAL = 10 * Dice.MS;
 
     private final SimProcess process;
     private final Events events;
-    private final Runnable afterwards;
+    private final Runnable onProgress;
     private final List<Worker> workers = new ArrayList<>();
 
     /**
      * Creates the threads of one process.
      *
-     * @param afterwards runs whenever an operation has made progress
+     * @param onProgress runs whenever an operation has made progress
      */
-    SimThreads(SimProcess process, Events events, Runnable afterwards) {
+    SimThreads(SimProcess process, Events events, Runnable onProgress) {
         this.process = process;
         this.events = events;
-        this.afterwards = afterwards;
+        this.onProgress = onProgress;
     }
 
     @Override
@@ -56,49 +56,49 @@ public final class SimThreads implements LoopThreads {
     }
 
     /** Stalls the whole agent for the given time, starting now. */
-    void standStill(long nanos) {
+    void stall(long nanos) {
         process.stop();
-        events.after(nanos, process::goOn);
+        events.after(nanos, process::continueRunning);
     }
 
     private void resume(Coroutine coroutine) {
         coroutine.resume();
-        afterwards.run();
+        onProgress.run();
     }
 
     @Override
     public <T> T outcome(CompletableFuture<T> future, Duration limit) throws TimeoutException {
-        if (!holds(future::isDone, SHORTEST_LOOK / 2, limit)) {
+        if (!waitUntil(future::isDone, MIN_POLL_INTERVAL / 2, limit)) {
             throw new TimeoutException();
         }
         return future.join();
     }
 
     @Override
-    public boolean await(BooleanSupplier condition, Duration look, Duration limit) {
-        return holds(condition, Math.max(look.toNanos(), SHORTEST_LOOK), limit);
+    public boolean await(BooleanSupplier condition, Duration pollInterval, Duration limit) {
+        return waitUntil(condition, Math.max(pollInterval.toNanos(), MIN_POLL_INTERVAL), limit);
     }
 
     /**
      * Waits for a condition. The operation is resumed only once, at the end, because thread switches are the main cost
      * of the simulation.
      */
-    private boolean holds(BooleanSupplier condition, long look, Duration limit) {
+    private boolean waitUntil(BooleanSupplier condition, long pollInterval, Duration limit) {
         long until = events.now() + limit.toNanos();
         if (!condition.getAsBoolean()) {
             Coroutine current = Coroutine.current();
-            lookLater(current, condition, look, until);
+            pollLater(current, condition, pollInterval, until);
             current.stop();
         }
         return condition.getAsBoolean();
     }
 
-    private void lookLater(Coroutine waiting, BooleanSupplier condition, long look, long until) {
-        process.after(look, () -> {
+    private void pollLater(Coroutine waiting, BooleanSupplier condition, long pollInterval, long until) {
+        process.after(pollInterval, () -> {
             if (condition.getAsBoolean() || events.now() >= until) {
                 resume(waiting);
             } else {
-                lookLater(waiting, condition, look, until);
+                pollLater(waiting, condition, pollInterval, until);
             }
         });
     }

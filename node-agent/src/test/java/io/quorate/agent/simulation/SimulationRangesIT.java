@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * invocation. With {@code -Dsimulation.eager=true} the clusters use eager failover; record those runs in a separate
  * file.
  */
-@ExtendWith(Quiet.class)
+@ExtendWith(SuppressAgentLogs.class)
 @EnabledIfSystemProperty(named = "simulation.record", matches = ".+")
 class SimulationRangesIT {
     private static final int CHUNK = 1000;
@@ -31,7 +31,7 @@ class SimulationRangesIT {
     private final String commit = Seeds.commit();
 
     @Test
-    void no_promise_is_broken_for_a_long_time() throws IOException {
+    void no_invariant_is_violated_in_a_soak_test() throws IOException {
         long end = System.nanoTime() + TIME.toNanos();
         List<String> violations = new ArrayList<>();
         for (long first = next(); System.nanoTime() < end; first += CHUNK) {
@@ -57,18 +57,18 @@ class SimulationRangesIT {
 
     private void run(long first, List<String> violations) throws IOException {
         long begun = System.nanoTime();
-        List<Long> broken = new ArrayList<>();
+        List<Long> failedSeeds = new ArrayList<>();
         for (long seed = first; seed < first + CHUNK; seed++) {
             try {
-                new Lives(Boolean.getBoolean("simulation.eager") ? Parts.EAGER : Parts.REAL).run(seed, 1);
+                new SimulationRuns(Boolean.getBoolean("simulation.eager") ? Parts.EAGER : Parts.REAL).run(seed, 1);
             } catch (AssertionError violation) {
-                broken.add(seed);
+                failedSeeds.add(seed);
                 violations.add(String.valueOf(violation.getMessage()));
                 System.out.println(violation.getMessage());
             }
         }
         double seconds = (System.nanoTime() - begun) / 1e9;
-        List<Object> fields = List.of(commit, first, CHUNK, seconds, broken);
+        List<Object> fields = List.of(commit, first, CHUNK, seconds, failedSeeds);
         String line = String.format(Locale.ROOT, "%s\t%d\t%d\t%.1f\t%s%n", fields.toArray());
         Files.writeString(RECORD, line, CREATE, APPEND);
     }

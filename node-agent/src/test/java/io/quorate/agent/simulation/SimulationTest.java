@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * faults a seed injects, no invariant may be violated and the cluster must recover in the end. Use
  * {@code -Dsimulation.seed=S -Dsimulation.seeds=N} to run other seeds.
  */
-@ExtendWith(Quiet.class)
+@ExtendWith(SuppressAgentLogs.class)
 class SimulationTest {
     private static final int COUNT = Integer.getInteger("simulation.seeds", 50);
 
@@ -19,49 +19,49 @@ class SimulationTest {
      * in the simulation.
      */
     @Test
-    void no_promise_is_broken_in_lives_that_are_always_the_same() {
-        Lives lives = new Lives();
-        lives.run(1, 100);
-        System.out.println(lives);
+    void no_invariant_is_violated_with_fixed_seeds() {
+        SimulationRuns runs = new SimulationRuns();
+        runs.run(1, 100);
+        System.out.println(runs);
     }
 
     @Test
-    void no_promise_is_broken() {
-        Lives lives = new Lives();
-        lives.run(Seeds.first(0), COUNT);
-        System.out.println(lives);
+    void no_invariant_is_violated() {
+        SimulationRuns runs = new SimulationRuns();
+        runs.run(Seeds.first(0), COUNT);
+        System.out.println(runs);
     }
 
     @Test
-    void no_promise_is_broken_by_agents_that_are_restarted_politely() {
-        Lives lives = new Lives(Parts.POLITE);
-        lives.run(Seeds.first(0), Math.max(1, COUNT / 8));
-        System.out.println(lives);
+    void no_invariant_is_violated_with_graceful_agent_restarts() {
+        SimulationRuns runs = new SimulationRuns(Parts.GRACEFUL_RESTARTS);
+        runs.run(Seeds.first(0), Math.max(1, COUNT / 8));
+        System.out.println(runs);
     }
 
     @Test
-    void no_promise_is_broken_with_eager_failover() {
-        Lives lives = new Lives(Parts.EAGER);
-        lives.run(Seeds.first(0), Math.max(1, COUNT * 3 / 10));
-        System.out.println(lives);
+    void no_invariant_is_violated_with_eager_failover() {
+        SimulationRuns runs = new SimulationRuns(Parts.EAGER);
+        runs.run(Seeds.first(0), Math.max(1, COUNT * 3 / 10));
+        System.out.println(runs);
     }
 
     @Test
-    void a_life_can_be_told_and_is_the_same_when_it_is_told() {
-        Life.End silent = Life.of(7, Parts.REAL);
+    void a_run_can_be_traced_without_changing_its_outcome() {
+        SimulationRun.Result silent = SimulationRun.of(7, Parts.REAL);
 
-        assertThat(Life.told(7, silent.faults()))
+        assertThat(SimulationRun.trace(7, silent.faults()))
                 .contains("EVENT     all is mended")
                 .contains("the lease of epoch " + silent.epochs() + " is granted")
                 .endsWith("no promise was broken");
     }
 
     @Test
-    void a_seed_gives_the_same_life_again() {
-        Life.End first = Life.of(7, Parts.REAL);
+    void a_seed_reproduces_the_same_run() {
+        SimulationRun.Result first = SimulationRun.of(7, Parts.REAL);
 
-        assertThat(Life.of(7, Parts.REAL)).isEqualTo(first);
-        assertThat(Life.of(7, Parts.REAL, first.faults())).isEqualTo(first);
-        assertThat(Life.of(8, Parts.REAL)).isNotEqualTo(first);
+        assertThat(SimulationRun.of(7, Parts.REAL)).isEqualTo(first);
+        assertThat(SimulationRun.of(7, Parts.REAL, first.faults())).isEqualTo(first);
+        assertThat(SimulationRun.of(8, Parts.REAL)).isNotEqualTo(first);
     }
 }

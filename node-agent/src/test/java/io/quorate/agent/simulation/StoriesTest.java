@@ -13,37 +13,37 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks that the scenario traces in {@code node-agent/traces} match what the code does. */
-@ExtendWith(Quiet.class)
+@ExtendWith(SuppressAgentLogs.class)
 class StoriesTest {
     private static final String REWRITE =
             "mvn -pl node-agent -am test -Dtest=StoriesTest -Dstories.rewrite=true -Dsurefire.failIfNoSpecifiedTests=false";
 
     static List<Path> stories() throws IOException {
-        return StoryFile.all();
+        return ScenarioFile.all();
     }
 
     @ParameterizedTest
     @MethodSource("stories")
-    void a_story_is_told_as_it_happens(Path path) throws IOException {
-        StoryFile story = StoryFile.read(path);
-        StoryScript script = story.script();
+    void the_recorded_trace_matches_the_simulation(Path path) throws IOException {
+        ScenarioFile scenario = ScenarioFile.read(path);
+        ScenarioScript script = scenario.script();
 
-        String trace = Story.of(script);
+        String trace = Scenario.of(script);
 
         if (Boolean.getBoolean("stories.rewrite")) {
-            Files.writeString(path, story.told(trace));
+            Files.writeString(path, scenario.withTrace(trace));
         }
         assertThat(trace.replaceAll("\\s+", " "))
                 .as("the lines that the script of %s requires in the trace", path)
-                .contains(script.claims().toArray(String[]::new));
+                .contains(script.requiredTexts().toArray(String[]::new));
         assertThat(path)
                 .as("the trace of %s has changed. If that is intended, run %s and review the diff", path, REWRITE)
-                .hasContent(story.told(trace));
+                .hasContent(scenario.withTrace(trace));
     }
 
     @Test
-    void the_list_of_stories_names_each_of_them() throws IOException {
-        String list = Files.readString(StoryFile.DIRECTORY.resolve("README.md"));
+    void the_readme_lists_every_scenario() throws IOException {
+        String list = Files.readString(ScenarioFile.DIRECTORY.resolve("README.md"));
 
         assertThat(list)
                 .contains(stories().stream()
@@ -52,22 +52,22 @@ class StoriesTest {
     }
 
     @Test
-    void a_story_that_was_just_begun_has_an_empty_block_where_its_trace_will_be() {
-        StoryFile begun = new StoryFile(Path.of("new.md"), "# New\n\n```\nseed  7\n```\n\n## Trace\n```\n```\n");
+    void a_new_scenario_has_an_empty_block_for_its_trace() {
+        ScenarioFile newScenario = new ScenarioFile(Path.of("new.md"), "# New\n\n```\nseed  7\n```\n\n## Trace\n```\n```\n");
 
-        assertThat(begun.script().seed()).isEqualTo(7);
-        assertThat(begun.told("a line\n")).isEqualTo("# New\n\n```\nseed  7\n```\n\n## Trace\n```\na line\n```\n");
+        assertThat(newScenario.script().seed()).isEqualTo(7);
+        assertThat(newScenario.withTrace("a line\n")).isEqualTo("# New\n\n```\nseed  7\n```\n\n## Trace\n```\na line\n```\n");
     }
 
     @Test
-    void what_a_script_says_and_nobody_understands_is_refused_with_what_is_allowed() {
-        StoryScript script = StoryScript.parse("0 s  the host of n1 looses power\n");
+    void an_invalid_script_line_is_rejected_with_the_valid_choices() {
+        ScenarioScript script = ScenarioScript.parse("0 s  the host of n1 looses power\n");
 
-        assertThatThrownBy(() -> Story.of(script))
+        assertThatThrownBy(() -> Scenario.of(script))
                 .hasMessageContaining("'the host of n1 looses power': allowed is")
                 .hasMessageContaining("\n  the host of n1 loses power\n");
-        assertThatThrownBy(() -> StoryScript.parse("sed  7")).hasMessageContaining("'sed' is none of nodes, seed");
-        assertThatThrownBy(() -> StoryScript.parse("seed 7")).hasMessageContaining("a key, two spaces or more");
-        assertThatThrownBy(() -> StoryScript.parse("client  one")).hasMessageContaining("'one beside n1'");
+        assertThatThrownBy(() -> ScenarioScript.parse("sed  7")).hasMessageContaining("'sed' is none of nodes, seed");
+        assertThatThrownBy(() -> ScenarioScript.parse("seed 7")).hasMessageContaining("a key, two spaces or more");
+        assertThatThrownBy(() -> ScenarioScript.parse("client  one")).hasMessageContaining("'one beside n1'");
     }
 }

@@ -86,7 +86,7 @@ final class Wal {
         return at;
     }
 
-    boolean isBeginningOf(Wal other) {
+    boolean isPrefixOf(Wal other) {
         return other.first(length) == this;
     }
 
@@ -102,9 +102,9 @@ final class Wal {
     }
 
     /** Returns the records after the given prefix, oldest first. */
-    List<Wal> beyond(Wal beginning) {
+    List<Wal> beyond(Wal prefix) {
         List<Wal> records = new ArrayList<>();
-        for (Wal at = this; at != null && at.length > beginning.length; at = at.before) {
+        for (Wal at = this; at != null && at.length > prefix.length; at = at.before) {
             records.add(at);
         }
         Collections.reverse(records);

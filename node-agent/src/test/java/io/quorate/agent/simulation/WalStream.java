@@ -60,7 +60,7 @@ final class WalStream {
         send(() -> {
             flushed = Optional.of(upTo);
             primaryHeard = world.events().now();
-            primary.hears();
+            primary.onStandbyReply();
         });
     }
 
@@ -74,7 +74,7 @@ final class WalStream {
                 Math.max(lastArrival, world.events().now() + world.host(standby).confirmationDelay());
         lastArrival = world.network().sendInOrder(lastArrival, standby, primary.node, () -> {
             if (primary.postmaster().equals(server)) {
-                primary.life().after(0, arrival);
+                primary.simProcess().after(0, arrival);
             }
         });
     }

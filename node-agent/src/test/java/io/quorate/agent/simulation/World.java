@@ -1,6 +1,6 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.simulation.Sort.Machines;
+import io.quorate.agent.simulation.ClusterProfile.Machines;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
@@ -23,7 +23,7 @@ final class World {
     private final Network network;
     private final RaftGroup raft;
     private final Parts parts;
-    private final FoundCluster founding;
+    private final FoundCluster bootstrapCommand;
     private final List<Host> hosts = new ArrayList<>();
     private final Map<NodeId, Host> byName = new HashMap<>();
     private final Map<NodeId, List<SimPostgres>> others = new HashMap<>();
@@ -35,7 +35,7 @@ final class World {
     private boolean areErrorsOn;
     private Consumer<String> listener = line -> {};
 
-    World(long seed, Sort sort, Parts parts) {
+    World(long seed, ClusterProfile sort, Parts parts) {
         this.dice = new Dice(seed);
         this.parts = parts;
         this.machines = sort.machines();
@@ -51,18 +51,18 @@ final class World {
             members.add(new Member(
                     id, kind, id + ":1", id + ":2", id + ":3", sort.priorities().get(i), 1));
         }
-        this.founding = new FoundCluster("simulated", members, sort.settings());
+        this.bootstrapCommand = new FoundCluster("simulated", members, sort.settings());
         for (Member member : members) {
             double rate = 1 + dice.between(-DRIFT, DRIFT) / 2;
             hosts.add(new Host(member, this, dice.split(), rate));
         }
         for (Host host : hosts) {
             byName.put(host.id(), host);
-            others.put(host.id(), serversBeside(host));
+            others.put(host.id(), serversExcept(host));
         }
     }
 
-    private List<SimPostgres> serversBeside(Host one) {
+    private List<SimPostgres> serversExcept(Host one) {
         return hosts.stream()
                 .filter(host -> !host.isWitness() && host != one)
                 .map(Host::postgres)
@@ -97,8 +97,8 @@ final class World {
         return dice;
     }
 
-    FoundCluster founding() {
-        return founding;
+    FoundCluster bootstrapCommand() {
+        return bootstrapCommand;
     }
 
     /** Returns the latest committed state, whether or not any node has applied it. */
@@ -162,12 +162,12 @@ final class World {
         return since != null && events.now() - since > 3000 * Dice.MS;
     }
 
-    void onTell(Consumer<String> whoListens) {
-        listener = whoListens;
+    void onTrace(Consumer<String> traceListener) {
+        listener = traceListener;
     }
 
     /** Adds a line to the trace. */
-    void tell(String line) {
+    void trace(String line) {
         listener.accept(line);
     }
 

@@ -18,12 +18,12 @@ import io.grpc.stub.StreamObserver;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.quorate.agent.api.ApiServer;
-import io.quorate.agent.pki.AccessFile;
-import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.ClientCertificateFile;
+import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.Caller.Role;
-import io.quorate.agent.pki.Invitation;
-import io.quorate.agent.pki.MemberLife;
+import io.quorate.agent.pki.JoinToken;
+import io.quorate.agent.pki.MemberIncarnation;
 import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.ClusterServiceGrpc;
@@ -67,7 +67,7 @@ class CallerGateTest {
     @TempDir
     private Path directory;
 
-    private final AtomicBoolean takesPlaintext = new AtomicBoolean();
+    private final AtomicBoolean acceptsPlaintext = new AtomicBoolean();
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final List<String> paused = new ArrayList<>();
     private Path secrets = Path.of("");
@@ -80,17 +80,17 @@ class CallerGateTest {
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 "listen.api",
                 List.of(new Cluster(), new Peers()),
-                AgentTransport.tls(node(secrets, CLUSTER, "n1"), "n1", true, takesPlaintext::get));
+                AgentTransport.tls(node(secrets, CLUSTER, "n1"), "n1", true, acceptsPlaintext::get));
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         channels.forEach(ManagedChannel::shutdownNow);
         server.close();
     }
 
     @Test
-    void an_operator_may_change_the_cluster_and_his_name_stands_in_the_record() throws Exception {
+    void an_operator_may_change_the_cluster_and_is_recorded_by_name() throws Exception {
         ManagedChannel alice = with(access(secrets, CLUSTER, Role.OPERATOR, "alice", Duration.ofDays(1)));
 
         pause(alice);
@@ -121,7 +121,7 @@ class CallerGateTest {
             if (!name.matches("(Get|Explain|Check).*")) {
                 changing.add(name);
                 String operation = name.equals("UpgradeServer") ? "a restore or a change of the major version" : name;
-                assertThatThrownBy(() -> ask(grafana, method))
+                assertThatThrownBy(() -> call(grafana, method))
                         .hasMessageStartingWith("PERMISSION_DENIED: grafana is a viewer: " + operation + " needs ");
             }
         }
@@ -130,7 +130,7 @@ class CallerGateTest {
 
     /** Otherwise a user with a viewer certificate could receive the messages between agents and respond to them. */
     @Test
-    void no_agent_takes_a_person_at_the_address_of_a_node_for_that_node() throws Exception {
+    void an_agent_rejects_a_user_certificate_at_a_node_address() throws Exception {
         File viewer = access(secrets, CLUSTER, Role.VIEWER, "grafana", Duration.ofDays(1));
         Server impostor = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .sslContext(GrpcSslContexts.configure(SslContextBuilder.forServer(viewer, viewer), SslProvider.JDK)
@@ -151,7 +151,7 @@ class CallerGateTest {
     }
 
     @Test
-    void who_shows_nothing_is_told_what_to_do_with_tls_and_without() throws Exception {
+    void a_client_without_a_certificate_gets_a_hint_with_and_without_tls() throws Exception {
         ManagedChannel anonymous = open(channel -> channel.sslContext(context(secrets, Optional.empty())));
         ManagedChannel plaintext = open(NettyChannelBuilder::usePlaintext);
 
@@ -164,18 +164,18 @@ class CallerGateTest {
     }
 
     @Test
-    void plaintext_is_taken_as_before_until_every_agent_speaks_tls() throws Exception {
+    void plaintext_is_accepted_until_every_agent_uses_tls() throws Exception {
         ManagedChannel plaintext = open(NettyChannelBuilder::usePlaintext);
-        takesPlaintext.set(true);
+        acceptsPlaintext.set(true);
         pause(plaintext);
-        takesPlaintext.set(false);
+        acceptsPlaintext.set(false);
 
         assertThat(paused).containsExactly("nobody");
         assertThatThrownBy(() -> pause(plaintext)).hasMessageStartingWith("UNAUTHENTICATED");
     }
 
     @Test
-    void access_that_has_ended_is_refused_with_the_day_and_the_remedy() throws Exception {
+    void an_expired_client_certificate_is_rejected_with_the_date_and_a_hint() throws Exception {
         ManagedChannel late = with(access(secrets, CLUSTER, Role.OPERATOR, "bob", Duration.ofDays(-1)));
 
         assertThatThrownBy(() -> status(late))
@@ -184,41 +184,41 @@ class CallerGateTest {
     }
 
     @Test
-    void certificates_of_another_authority_and_of_another_cluster_count_for_nothing() throws Exception {
+    void certificates_of_another_ca_or_cluster_are_rejected() throws Exception {
         Path others = newAuthority("others");
-        ManagedChannel stranger = open(channel -> channel.sslContext(
+        ManagedChannel foreign = open(channel -> channel.sslContext(
                 context(secrets, Optional.of(access(others, CLUSTER, Role.OPERATOR, "eve", Duration.ofDays(1))))));
         ManagedChannel neighbour = with(access(secrets, "test", Role.OPERATOR, "carol", Duration.ofDays(1)));
 
-        assertThatThrownBy(() -> status(stranger))
+        assertThatThrownBy(() -> status(foreign))
                 .hasMessageStartingWith(
                         "UNAUTHENTICATED: the certificate that was shown was signed by another authority")
-                .hasMessageContaining(Authority.read(secrets).fingerprint());
+                .hasMessageContaining(CertificateAuthority.read(secrets).fingerprint());
         assertThatThrownBy(() -> status(neighbour)).hasMessageEndingWith("is for cluster test, and this is demo");
     }
 
     @Test
-    void nodes_talk_to_nodes_and_take_no_person_for_one() throws Exception {
+    void a_node_may_call_only_peer_methods_of_its_own_cluster() throws Exception {
         NodeIdentity second = node(secrets, CLUSTER, "n2");
         ManagedChannel node = open(AgentTransport.tls(second, "n2", true, () -> false)::dial);
 
         assertThat(probe(node).getNode()).isEqualTo("n1");
         assertThatThrownBy(() -> pause(node)).hasMessage("PERMISSION_DENIED: n2 is a node: Pause needs an operator");
 
-        NodeIdentity stranger = node(newAuthority("others"), CLUSTER, "n3");
-        ManagedChannel lost = open(AgentTransport.tls(stranger, "n3", true, () -> false)::dial);
+        NodeIdentity foreign = node(newAuthority("others"), CLUSTER, "n3");
+        ManagedChannel lost = open(AgentTransport.tls(foreign, "n3", true, () -> false)::dial);
         assertThatThrownBy(() -> probe(lost))
                 .hasRootCauseMessage(
                         "the certificate of the other side was signed by another authority than this node's ("
-                                + Authority.read(directory.resolve("others")).fingerprint()
+                                + CertificateAuthority.read(directory.resolve("others")).fingerprint()
                                 + "): each cluster has one, and all its nodes the same");
     }
 
     /** An expired certificate never locks a node out, either as a client or as a server. */
     @Test
-    void a_node_whose_certificate_has_ended_goes_on() throws Exception {
-        NodeIdentity ended = new TestAuthority(directory).nodeWithEndedCertificate("n2");
-        AgentTransport transport = AgentTransport.tls(ended, "n2", true, () -> false);
+    void a_node_with_an_expired_certificate_keeps_working() throws Exception {
+        NodeIdentity expired = new TestCertificateAuthority(directory).nodeWithExpiredCertificate("n2");
+        AgentTransport transport = AgentTransport.tls(expired, "n2", true, () -> false);
         ManagedChannel asking = open(transport::dial);
 
         assertThat(probe(asking).getNode()).isEqualTo("n1");
@@ -233,10 +233,10 @@ class CallerGateTest {
     }
 
     @Test
-    void an_invited_machine_may_join_and_nothing_else() throws Exception {
-        Invitation invitation =
-                Authority.read(secrets).invite(CLUSTER, new NodeId("n4"), MemberLife.FOUNDER, Instant.now());
-        ManagedChannel invited = open(new InvitedTransport(invitation)::dial);
+    void a_join_token_permits_only_joining() throws Exception {
+        JoinToken token =
+                CertificateAuthority.read(secrets).createJoinToken(CLUSTER, new NodeId("n4"), MemberIncarnation.INITIAL, Instant.now());
+        ManagedChannel invited = open(new JoinTokenTransport(token)::dial);
 
         assertThat(join(invited)).isEqualTo("n4");
         assertThatThrownBy(() -> status(invited))
@@ -245,43 +245,43 @@ class CallerGateTest {
     }
 
     @Test
-    void an_invitation_that_was_changed_or_is_shown_without_tls_lets_nobody_in() throws Exception {
-        Invitation good = Authority.read(secrets).invite(CLUSTER, new NodeId("n4"), MemberLife.FOUNDER, Instant.now());
+    void a_modified_join_token_or_one_sent_without_tls_does_not_authenticate() throws Exception {
+        JoinToken good = CertificateAuthority.read(secrets).createJoinToken(CLUSTER, new NodeId("n4"), MemberIncarnation.INITIAL, Instant.now());
         ManagedChannel changed =
-                open(new InvitedTransport(Invitation.parse("n5" + good.text().substring(2)))::dial);
+                open(new JoinTokenTransport(JoinToken.parse("n5" + good.text().substring(2)))::dial);
         Metadata shown = new Metadata();
-        shown.put(CallerGate.INVITATION, good.text());
+        shown.put(CallerGate.JOIN_TOKEN_HEADER, good.text());
         ManagedChannel plaintext =
                 open(channel -> channel.usePlaintext().intercept(MetadataUtils.newAttachHeadersInterceptor(shown)));
 
         assertThatThrownBy(() -> join(changed))
                 .hasMessageStartingWith("UNAUTHENTICATED: the invitation for n5 was changed");
         assertThatThrownBy(() -> join(plaintext)).hasMessageStartingWith("UNAUTHENTICATED: n1 takes calls by TLS only");
-        takesPlaintext.set(true);
+        acceptsPlaintext.set(true);
         assertThat(join(plaintext)).as("a token sent without TLS does not identify the caller").isEqualTo("nobody");
     }
 
     @Test
-    void who_is_invited_shows_his_invitation_to_the_cluster_that_has_made_it_only() throws Exception {
-        Invitation elsewhere = Authority.read(newAuthority("others"))
-                .invite(CLUSTER, new NodeId("n4"), MemberLife.FOUNDER, Instant.now());
-        ManagedChannel lost = open(new InvitedTransport(elsewhere)::dial);
+    void a_join_token_is_sent_only_to_the_cluster_that_issued_it() throws Exception {
+        JoinToken elsewhere = CertificateAuthority.read(newAuthority("others"))
+                .createJoinToken(CLUSTER, new NodeId("n4"), MemberIncarnation.INITIAL, Instant.now());
+        ManagedChannel lost = open(new JoinTokenTransport(elsewhere)::dial);
 
         assertThatThrownBy(() -> join(lost))
                 .hasRootCauseMessage("it has another authority than the cluster that has made the invitation for n4");
     }
 
     @Test
-    void noise_ends_its_own_connection_and_no_other() throws Exception {
+    void garbage_closes_only_its_own_connection() throws Exception {
         ManagedChannel alice = with(access(secrets, CLUSTER, Role.OPERATOR, "alice", Duration.ofDays(1)));
         status(alice);
-        for (byte[] noise : List.of(
+        for (byte[] garbage : List.of(
                 "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII),
                 new byte[] {0x16, 0x7f, 0x7f, 0x7f, 0x7f, 0, 0, 0},
                 new byte[] {0, 0, 0, 0})) {
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
                 socket.setSoTimeout(5000);
-                socket.getOutputStream().write(noise);
+                socket.getOutputStream().write(garbage);
                 InputStream answer = socket.getInputStream();
                 assertThat(answer.readNBytes(1000).length).isLessThan(1000);
             }
@@ -290,7 +290,7 @@ class CallerGateTest {
     }
 
     @Test
-    void strangers_who_connect_and_say_nothing_keep_nobody_out() throws Exception {
+    void idle_unauthenticated_connections_do_not_block_clients() throws Exception {
         List<Socket> silent = new ArrayList<>();
         try {
             for (int i = 0; i < 200; i++) {
@@ -300,9 +300,9 @@ class CallerGateTest {
             assertThat(status(alice).getCluster()).isEqualTo(CLUSTER);
 
             // The oldest connection was closed, because the port allows 50 unauthenticated connections.
-            Socket eldest = silent.get(0);
-            eldest.setSoTimeout(5000);
-            assertThat(eldest.getInputStream().read()).isEqualTo(-1);
+            Socket oldest = silent.get(0);
+            oldest.setSoTimeout(5000);
+            assertThat(oldest.getInputStream().read()).isEqualTo(-1);
         } finally {
             for (Socket socket : silent) {
                 socket.close();
@@ -312,13 +312,13 @@ class CallerGateTest {
 
     private Path newAuthority(String name) throws IOException {
         Path made = Files.createDirectories(directory.resolve(name));
-        assertThat(Authority.make(made)).hasSize(2);
+        assertThat(CertificateAuthority.create(made)).hasSize(2);
         return made;
     }
 
     private NodeIdentity node(Path authority, String cluster, String name) throws Exception {
         return NodeIdentity.open(
-                Authority.read(authority),
+                CertificateAuthority.read(authority),
                 cluster,
                 name,
                 List.of("node." + cluster + ".quorate"),
@@ -327,8 +327,8 @@ class CallerGateTest {
 
     private File access(Path authority, String cluster, Role role, String name, Duration time) {
         try {
-            String text = AccessFile.of(
-                    Authority.read(authority),
+            String text = ClientCertificateFile.of(
+                    CertificateAuthority.read(authority),
                     new Caller(cluster, role, name),
                     Instant.now().plus(time),
                     List.of());
@@ -345,7 +345,7 @@ class CallerGateTest {
     private static io.netty.handler.ssl.SslContext context(Path authority, Optional<File> access) {
         try {
             SslContextBuilder builder = GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
-                    .trustManager(authority.resolve(Authority.CERTIFICATES).toFile());
+                    .trustManager(authority.resolve(CertificateAuthority.CERTIFICATES).toFile());
             return access.map(file -> builder.keyManager(file, file))
                     .orElse(builder)
                     .build();
@@ -369,7 +369,7 @@ class CallerGateTest {
     }
 
     /** Calls the given method with an empty request. */
-    private static <Q, A> boolean ask(ManagedChannel channel, MethodDescriptor<Q, A> method) {
+    private static <Q, A> boolean call(ManagedChannel channel, MethodDescriptor<Q, A> method) {
         Q empty = method.parseRequest(InputStream.nullInputStream());
         return ClientCalls.blockingServerStreamingCall(
                         channel, method, CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS), empty)

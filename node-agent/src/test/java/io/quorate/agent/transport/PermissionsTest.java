@@ -21,7 +21,7 @@ class PermissionsTest {
             PoolServiceGrpc.getServiceDescriptor());
 
     @Test
-    void every_method_of_every_service_has_a_line_in_the_table() {
+    void every_rpc_method_has_an_entry_in_the_permission_table() {
         Set<String> methods = SERVICES.stream()
                 .flatMap(service -> service.getMethods().stream())
                 .map(MethodDescriptor::getFullMethodName)
@@ -31,7 +31,7 @@ class PermissionsTest {
     }
 
     @Test
-    void a_viewer_may_ask_and_nothing_else() {
+    void a_viewer_may_call_only_read_only_methods() {
         Stream<String> allowed = Permissions.known().stream()
                 .filter(method -> Permissions.of(method).contains(Role.VIEWER))
                 .map(method -> method.substring(method.indexOf('/') + 1));

@@ -6,8 +6,8 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import io.quorate.agent.pki.AccessFile;
-import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.ClientCertificateFile;
+import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.Caller.Role;
 import io.quorate.agent.pki.NodeIdentity;
@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests which clients the Raft port accepts, with real sockets, real certificates and Ratis. */
 class RaftPortTest {
     /** The HTTP/2 connection preface with an empty SETTINGS frame. A server responds with its own settings. */
-    private static final byte[] GREETING =
+    private static final byte[] HTTP2_PREFACE =
             "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(StandardCharsets.ISO_8859_1);
 
     private static final int SILENCE_MILLIS = 20_000;
@@ -49,7 +49,7 @@ class RaftPortTest {
     private Path directory;
 
     private final int port = FreePorts.next();
-    private final AtomicBoolean takesPlaintext = new AtomicBoolean();
+    private final AtomicBoolean acceptsPlaintext = new AtomicBoolean();
     private Path secrets = Path.of("");
     private RatisClusterLog log;
 
@@ -57,8 +57,8 @@ class RaftPortTest {
     void listen() throws Exception {
         secrets = newAuthority("secrets");
         NodeId self = new NodeId("n1");
-        AgentTransport transport = AgentTransport.tls(node(secrets, "demo", "n1"), "n1", true, takesPlaintext::get);
-        new RaftDirectory(directory.resolve("raft"), "demo", "").begin();
+        AgentTransport transport = AgentTransport.tls(node(secrets, "demo", "n1"), "n1", true, acceptsPlaintext::get);
+        new RaftDirectory(directory.resolve("raft"), "demo", "").initialize();
         log = RatisClusterLog.open(RatisSettings.of(
                         "demo",
                         self,
@@ -67,20 +67,20 @@ class RaftPortTest {
                         "127.0.0.1",
                         port,
                         List.of(new RaftVoter(self, 1, "127.0.0.1:" + port)))
-                .withTls(transport.ofLog()));
+                .withTls(transport.raftTls()));
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         log.close();
     }
 
     @Test
-    void nodes_of_the_cluster_are_answered_and_nobody_else() throws Exception {
+    void only_nodes_of_the_cluster_are_accepted() throws Exception {
         Path others = newAuthority("others");
 
         assertThat(answers(of(node(secrets, "demo", "n2")))).as("a node").isTrue();
-        assertThat(answers(of(new TestAuthority(directory).nodeWithEndedCertificate("n2"))))
+        assertThat(answers(of(new TestCertificateAuthority(directory).nodeWithExpiredCertificate("n2"))))
                 .as("a node with an expired certificate")
                 .isTrue();
         assertThat(answers(of(node(secrets, "test", "n2"))))
@@ -105,12 +105,12 @@ class RaftPortTest {
     }
 
     @Test
-    void who_came_without_tls_has_to_go_when_every_agent_speaks_it() throws Exception {
-        takesPlaintext.set(true);
+    void plaintext_connections_are_closed_once_every_agent_uses_tls() throws Exception {
+        acceptsPlaintext.set(true);
         try (Socket early = plaintext()) {
             assertThat(isAnswered(early)).isTrue();
 
-            takesPlaintext.set(false);
+            acceptsPlaintext.set(false);
 
             early.setSoTimeout(SILENCE_MILLIS);
             while (early.getInputStream().read() != -1) {
@@ -120,7 +120,7 @@ class RaftPortTest {
     }
 
     @Test
-    void noise_and_silence_keep_no_node_out() throws Exception {
+    void garbage_and_idle_connections_do_not_block_nodes() throws Exception {
         List<Socket> silent = new ArrayList<>();
         try {
             for (int i = 0; i < 200; i++) {
@@ -132,11 +132,11 @@ class RaftPortTest {
             }
             // The port allows 50 unauthenticated connections. The oldest was closed because of that limit, before the
             // 10 s idle timeout.
-            assertThat(isEnded(silent.get(0), new byte[0], SHORT_MILLIS)).isTrue();
-            for (String noise : List.of("GET / HTTP/1.1\r\n\r\n", "\u0016\u007f\u007f\u007f\u007f\0\0\0", "\0\0\0\0")) {
+            assertThat(isClosedByServer(silent.get(0), new byte[0], SHORT_MILLIS)).isTrue();
+            for (String garbage : List.of("GET / HTTP/1.1\r\n\r\n", "\u0016\u007f\u007f\u007f\u007f\0\0\0", "\0\0\0\0")) {
                 try (Socket socket = plaintext()) {
-                    assertThat(isEnded(socket, noise.getBytes(StandardCharsets.ISO_8859_1), SILENCE_MILLIS))
-                            .as(noise)
+                    assertThat(isClosedByServer(socket, garbage.getBytes(StandardCharsets.ISO_8859_1), SILENCE_MILLIS))
+                            .as(garbage)
                             .isTrue();
                 }
             }
@@ -160,7 +160,7 @@ class RaftPortTest {
     }
 
     /** Returns true if the server closes the connection, regardless of what it sends first. */
-    private static boolean isEnded(Socket socket, byte[] sent, int millis) throws IOException {
+    private static boolean isClosedByServer(Socket socket, byte[] sent, int millis) throws IOException {
         socket.setSoTimeout(millis);
         try {
             socket.getOutputStream().write(sent);
@@ -195,7 +195,7 @@ class RaftPortTest {
     private static boolean isAnswered(Socket socket) throws IOException {
         socket.setSoTimeout(SILENCE_MILLIS);
         try {
-            socket.getOutputStream().write(GREETING);
+            socket.getOutputStream().write(HTTP2_PREFACE);
             return socket.getInputStream().read() != -1;
         } catch (SocketTimeoutException e) {
             throw new AssertionError("the server neither responded nor closed the connection", e);
@@ -209,8 +209,8 @@ class RaftPortTest {
     }
 
     private SSLContext of(Role role) throws Exception {
-        String text = AccessFile.of(
-                Authority.read(secrets), new Caller("demo", role, "somebody"), AccessFile.NO_END, List.of());
+        String text = ClientCertificateFile.of(
+                CertificateAuthority.read(secrets), new Caller("demo", role, "somebody"), ClientCertificateFile.NO_EXPIRY, List.of());
         File file = Files.writeString(directory.resolve(role + ".pem"), text).toFile();
         return ((JdkSslContext) builder().keyManager(file, file).build()).context();
     }
@@ -218,18 +218,18 @@ class RaftPortTest {
     private SslContextBuilder builder() {
         return SslContextBuilder.forClient()
                 .sslProvider(SslProvider.JDK)
-                .trustManager(secrets.resolve(Authority.CERTIFICATES).toFile());
+                .trustManager(secrets.resolve(CertificateAuthority.CERTIFICATES).toFile());
     }
 
     private Path newAuthority(String name) throws IOException {
         Path made = Files.createDirectories(directory.resolve(name));
-        assertThat(Authority.make(made)).hasSize(2);
+        assertThat(CertificateAuthority.create(made)).hasSize(2);
         return made;
     }
 
     private NodeIdentity node(Path authority, String cluster, String name) throws Exception {
         return NodeIdentity.open(
-                Authority.read(authority),
+                CertificateAuthority.read(authority),
                 cluster,
                 name,
                 List.of(),

@@ -28,7 +28,7 @@ class ReturnTargetTest {
     }
 
     @Test
-    void the_data_are_on_the_node_that_retained_them_last() {
+    void the_data_is_on_the_node_that_retained_it_last() {
         assertThat(undo(1, 2, 1, 3)).contains("1 on n3");
         assertThat(undo(1, 2, 1, 2)).contains("1 on n3");
     }

@@ -8,7 +8,7 @@ import static io.quorate.consensus.model.ClusterStates.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.MajorUpgrade;
 import io.quorate.agent.upgrade.model.UpgradeOrder;
@@ -48,12 +48,12 @@ public class ServerUpgradeTest {
         return CompletableFuture.completedFuture(ActionResult.done(List.of()));
     }
 
-    private ActionResult<Findings> run(boolean isTrial) {
-        return upgrade.run(ORDER, isTrial, "anna", phases::add).join();
+    private ActionResult<Findings> run(boolean isCheckOnly) {
+        return upgrade.run(ORDER, isCheckOnly, "anna", phases::add).join();
     }
 
     @Test
-    void the_new_data_are_the_clusters_before_the_server_starts_with_them() {
+    void the_upgraded_data_is_recorded_in_the_cluster_state_before_the_server_starts() {
         assertThat(run(false)).isInstanceOf(ActionResult.Done.class);
 
         assertThat(server.done).containsExactly("prepare", "stop", "make", "start");
@@ -100,7 +100,7 @@ public class ServerUpgradeTest {
     }
 
     @Test
-    void a_failure_of_pg_upgrade_tells_the_log_nothing() {
+    void a_pg_upgrade_failure_leaves_the_cluster_state_unchanged() {
         server.made = ActionResult.failed("pg_upgrade has failed");
 
         assertThat(reason(run(false))).isEqualTo("pg_upgrade has failed; PostgreSQL is in use as before");
@@ -110,7 +110,7 @@ public class ServerUpgradeTest {
     }
 
     @Test
-    void a_node_that_lost_the_lease_meanwhile_gives_its_new_data_up() {
+    void a_node_that_lost_the_lease_discards_the_upgraded_data() {
         server.whileMaking = () -> log.apply(new ClusterCommand.ExpireLease(EPOCH, 5));
 
         assertThat(reason(run(false))).contains("the cluster has refused the new data: nobody holds the lease");
@@ -120,7 +120,7 @@ public class ServerUpgradeTest {
     }
 
     @Test
-    void an_answer_of_the_log_that_is_lost_is_asked_for_again() {
+    void a_proposal_is_retried_if_its_reply_is_lost() {
         log.loseAnswers(2);
 
         assertThat(run(false)).isInstanceOf(ActionResult.Done.class);
@@ -142,20 +142,20 @@ public class ServerUpgradeTest {
 
         @Override
         public ActionResult<Findings> prepare(
-                UpgradeOrder order, boolean isTrial, Consumer<String> phases, Duration limit) {
+                UpgradeOrder order, boolean isCheckOnly, Consumer<String> phases, Duration limit) {
             done.add("prepare");
             return ActionResult.done(new Findings(obstacles, warnings, Optional.empty()));
         }
 
         @Override
-        public ActionResult<NewSystem> make(UpgradeOrder order, Duration limit) {
+        public ActionResult<NewSystem> execute(UpgradeOrder order, Duration limit) {
             done.add("make");
             whileMaking.run();
             return made;
         }
 
         @Override
-        public ActionResult<Void> giveUp() {
+        public ActionResult<Void> abandon() {
             done.add("give up");
             return ActionResult.done();
         }

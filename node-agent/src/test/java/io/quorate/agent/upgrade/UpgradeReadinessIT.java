@@ -81,12 +81,12 @@ class UpgradeReadinessIT {
         servers.promote(node, 2);
     }
 
-    private Findings check(TestServer node, boolean isTrial) {
-        return node.done(node.upgrade().prepare(order(), isTrial, phase -> {}, LIMIT));
+    private Findings check(TestServer node, boolean isDryRun) {
+        return node.done(node.upgrade().prepare(order(), isDryRun, phase -> {}, LIMIT));
     }
 
-    private String obstaclesOf(UpgradeOrder order, boolean isTrial) {
-        return obstacles(a.done(a.upgrade().prepare(order, isTrial, phase -> {}, LIMIT)));
+    private String obstaclesOf(UpgradeOrder order, boolean isDryRun) {
+        return obstacles(a.done(a.upgrade().prepare(order, isDryRun, phase -> {}, LIMIT)));
     }
 
     private UpgradeOrder order() {
@@ -108,9 +108,9 @@ class UpgradeReadinessIT {
         Findings findings = check(a, false);
         assertThat(findings.obstacles()).isEmpty();
         a.done(a.server().stopFast(LIMIT));
-        MajorUpgrade.NewSystem made = a.done(a.upgrade().make(order(), LIMIT));
+        MajorUpgrade.NewSystem made = a.done(a.upgrade().execute(order(), LIMIT));
         a.server()
-                .belongTo(ClusterStates.founded()
+                .updateClusterState(ClusterStates.bootstrapped()
                         .change()
                         .systemIdentifier(Optional.of(made.after()))
                         .build());

@@ -16,15 +16,15 @@ import java.util.function.UnaryOperator;
  * The combined reports of all nodes on backups, dumps and the WAL archive. Ages are in milliseconds, and unknown values
  * are empty.
  *
- * @param areWanted true if the cluster-wide settings enable backups
+ * @param areEnabled true if the cluster-wide settings enable backups
  * @param archiveLag the bytes of the primary's WAL that have not been archived; empty without an archive
  * @param work descriptions of the jobs that the nodes are running
  * @param alarms the names of the active alarms, such as {@code proof_failed}
  */
 public record BackupState(
-        boolean areWanted,
+        boolean areEnabled,
         Optional<Long> backupAge,
-        Optional<Long> proofAge,
+        Optional<Long> verificationAge,
         Optional<Long> dumpAge,
         Optional<Long> archiveLag,
         List<String> work,
@@ -36,24 +36,24 @@ public record BackupState(
 
     /** Returns the backup state, or empty if neither backups nor dumps are configured and no archiver is stuck. */
     public static Optional<BackupState> of(ClusterStatus status) {
-        List<MemberStatus> telling = new ArrayList<>();
+        List<MemberStatus> reporting = new ArrayList<>();
         for (MemberStatus member : status.getMembersList()) {
             if (member.getStatus().hasBackups()) {
-                telling.add(member);
+                reporting.add(member);
             }
         }
-        return telling.isEmpty() ? Optional.empty() : Optional.of(of(status, telling));
+        return reporting.isEmpty() ? Optional.empty() : Optional.of(of(status, reporting));
     }
 
     /**
      * Combines the members' reports. A verification by a node that is now unreachable still counts, but one of a
      * different database system does not.
      */
-    private static BackupState of(ClusterStatus status, List<MemberStatus> telling) {
-        List<MemberStatus> present = telling.stream()
+    private static BackupState of(ClusterStatus status, List<MemberStatus> reporting) {
+        List<MemberStatus> present = reporting.stream()
                 .filter(member -> member.getStatus().getSystemIdentifier() == status.getSystemIdentifier())
                 .toList();
-        List<NodeStatus> heard = telling.stream()
+        List<NodeStatus> reachable = reporting.stream()
                 .filter(MemberStatus::getReachable)
                 .map(MemberStatus::getStatus)
                 .toList();
@@ -62,16 +62,16 @@ public record BackupState(
                 .filter(member -> member.getMember().getName().equals(status.getPrimary()))
                 .toList();
         return new BackupState(
-                heard.stream().anyMatch(node -> node.getBackups().getWanted()),
-                least(
+                reachable.stream().anyMatch(node -> node.getBackups().getWanted()),
+                youngest(
                         primary.isEmpty() ? present : primary,
                         BackupFigures::hasBackupAgeMs,
                         BackupFigures::getBackupAgeMs),
-                least(present, BackupFigures::hasProofAgeMs, BackupFigures::getProofAgeMs),
-                least(present, BackupFigures::hasDumpAgeMs, BackupFigures::getDumpAgeMs),
+                youngest(present, BackupFigures::hasProofAgeMs, BackupFigures::getProofAgeMs),
+                youngest(present, BackupFigures::hasDumpAgeMs, BackupFigures::getDumpAgeMs),
                 archiveLag(status),
                 runningJobs(status, UnaryOperator.identity()),
-                heard.stream()
+                reachable.stream()
                         .flatMap(node -> node.getBackups().getAlarmsList().stream())
                         .distinct()
                         .toList());
@@ -91,7 +91,7 @@ public record BackupState(
                 .toList();
     }
 
-    private static Optional<Long> least(
+    private static Optional<Long> youngest(
             List<MemberStatus> members, Predicate<BackupFigures> isKnown, ToLongFunction<BackupFigures> age) {
         return members.stream()
                 .filter(member -> isKnown.test(member.getStatus().getBackups()))
@@ -123,11 +123,11 @@ public record BackupState(
     }
 
     /** Returns a one-line summary for display. */
-    public String words() {
+    public String summary() {
         List<String> parts = new ArrayList<>();
-        if (areWanted) {
+        if (areEnabled) {
             parts.add("last backup: " + backupAge.map(BackupState::ago).orElse("unknown"));
-            parts.add("last verified backup: " + proofAge.map(BackupState::ago).orElse("none"));
+            parts.add("last verified backup: " + verificationAge.map(BackupState::ago).orElse("none"));
         }
         dumpAge.ifPresent(age -> parts.add("last dump: " + ago(age)));
         archiveLag.ifPresent(bytes -> parts.add("archive lag: " + ByteText.of(bytes)));

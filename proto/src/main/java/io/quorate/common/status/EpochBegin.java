@@ -63,14 +63,14 @@ public record EpochBegin(Promotion promotion, Optional<String> before, Loss loss
         boolean isHandedOver = cause == PromotionCause.SWITCHOVER
                 || before.filter(last -> last.getHolder().equals(promotion.getHolder()))
                         .isPresent();
-        boolean isPromised =
+        boolean isDurabilityGuaranteed =
                 !isForced && (durability == Durability.DURABILITY_QUORUM || durability == Durability.DURABILITY_STRICT);
         if (promotion.getLostBytes() > 0) {
-            return isPromised ? Loss.UNACKNOWLEDGED : Loss.WRITES;
+            return isDurabilityGuaranteed ? Loss.UNACKNOWLEDGED : Loss.WRITES;
         }
         if (before.isEmpty() && !isForced) {
             return Loss.FIRST;
         }
-        return isPromised || (isHandedOver && !isForced) ? Loss.NOTHING : Loss.NOT_KNOWN;
+        return isDurabilityGuaranteed || (isHandedOver && !isForced) ? Loss.NOTHING : Loss.NOT_KNOWN;
     }
 }

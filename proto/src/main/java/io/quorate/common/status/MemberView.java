@@ -92,7 +92,7 @@ public record MemberView(
     }
 
     /** Returns true if the member is in the state that its role has in a healthy cluster. */
-    public boolean isWell() {
+    public boolean isHealthy() {
         return switch (role) {
             case PRIMARY -> isIn(MemberState.RUNNING);
             // A witness has no PostgreSQL server that could be in a wrong state.

@@ -1,6 +1,6 @@
 package io.quorate.common.status;
 
-import io.quorate.common.Harm;
+import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Hint;
 import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
@@ -54,8 +54,8 @@ public final class ProblemList {
         }
         ProblemCode code = LegacyText.problemCode(problem.getWhat());
         // The earlier agent has decided whether the entry is a note.
-        Harm asProblem = code.harm() == Harm.NOTE ? Harm.NODE : code.harm();
-        Harm harm = problem.getNote() ? Harm.NOTE : asProblem;
+        ProblemSeverity asProblem = code.harm() == ProblemSeverity.NOTE ? ProblemSeverity.NODE : code.harm();
+        ProblemSeverity harm = problem.getNote() ? ProblemSeverity.NOTE : asProblem;
         return problem.toBuilder()
                 .setCode(code.id())
                 .setSeverity(harm.severity())
@@ -69,8 +69,8 @@ public final class ProblemList {
                     "",
                     ProblemCode.STATUS_UNCONFIRMED,
                     "no majority confirmed this status: it shows only what the reachable agents know",
-                    reach(status)));
-        } else if (status.getPrimary().isEmpty() && !isToldWithoutPrimary(status)) {
+                    quorumHint(status)));
+        } else if (status.getPrimary().isEmpty() && !isMissingPrimaryReported(status)) {
             problems.add(problem("", ProblemCode.NO_PRIMARY, "no primary: the cluster accepts no writes"));
         } else if (!status.getPrimary().isEmpty()) {
             WritablePrimary.clusterObstacle(status)
@@ -83,13 +83,13 @@ public final class ProblemList {
      * Returns true if the agent has already reported that there is no primary. Its report is preferred, because it says
      * which node held the lease and why no node is promoted.
      */
-    private static boolean isToldWithoutPrimary(ClusterStatus status) {
+    private static boolean isMissingPrimaryReported(ClusterStatus status) {
         return status.getProblemsList().stream()
                 .anyMatch(problem -> problem.getNode().isEmpty()
                         && ProblemCode.of(withCode(problem).getCode()).explainsMissingPrimary());
     }
 
-    private static Hint reach(ClusterStatus status) {
+    private static Hint quorumHint(ClusterStatus status) {
         String missing = status.getMembersList().stream()
                 .filter(member -> MemberView.of(member).isIn(MemberState.UNREACHABLE))
                 .map(member -> member.getMember().getName())
@@ -113,7 +113,7 @@ public final class ProblemList {
         if (!view.isIn(MemberState.UNREACHABLE)) {
             NodeRemarks.all(member.getStatus()).stream()
                     .filter(remark -> !isListed(status, name, remark.text()))
-                    .forEach(remark -> problems.add(problem(name, remark.id(), Harm.NODE, remark.text(), Hint.NONE)));
+                    .forEach(remark -> problems.add(problem(name, remark.id(), ProblemSeverity.NODE, remark.text(), Hint.NONE)));
         }
         boolean isExplained = !problems.isEmpty()
                 || status.getProblemsList().stream()
@@ -143,7 +143,7 @@ public final class ProblemList {
     private static Optional<Problem> fromState(String name, MemberState state, MemberStatus member) {
         return switch (state) {
             case UNREACHABLE ->
-                Optional.of(problem(name, ProblemCode.NODE_UNREACHABLE, "the node is unreachable" + lastHeard(member)));
+                Optional.of(problem(name, ProblemCode.NODE_UNREACHABLE, "the node is unreachable" + lastReport(member)));
             case STOPPED -> Optional.of(problem(name, ProblemCode.POSTGRES_STOPPED, "PostgreSQL is stopped"));
             case FENCED ->
                 Optional.of(problem(name, ProblemCode.NODE_FENCED, "the node is fenced: it accepts no writes and does not stream WAL"));
@@ -151,7 +151,7 @@ public final class ProblemList {
         };
     }
 
-    private static String lastHeard(MemberStatus member) {
+    private static String lastReport(MemberStatus member) {
         return member.hasStatus()
                 ? String.format(Locale.ROOT, ", last report %.1f s ago", member.getAgeMs() / MS_PER_SECOND)
                 : "";
@@ -172,12 +172,12 @@ public final class ProblemList {
      * @param node empty if it concerns the cluster
      * @param code the identifier of a {@link ProblemCode}, possibly of a later version
      */
-    public static Problem problem(String node, String code, Harm harm, String what, Hint hint) {
+    public static Problem problem(String node, String code, ProblemSeverity harm, String what, Hint hint) {
         return Problem.newBuilder()
                 .setNode(node)
                 .setCode(code)
                 .setSeverity(harm.severity())
-                .setNote(harm == Harm.NOTE)
+                .setNote(harm == ProblemSeverity.NOTE)
                 .setWhat(what)
                 .setRemedy(hint.text())
                 .addAllCommands(hint.commands())

@@ -61,7 +61,7 @@ public final class WritablePrimary {
         if (!status.getPrimary().equals(holder)) {
             return Optional.of("no primary: " + holder + " holds the lease of epoch " + status.getLease().getEpoch() + ", but does not report that it is the primary");
         }
-        if (hasRunOut(status)) {
+        if (hasExpired(status)) {
             return Optional.of("the lease of " + holder + " has expired");
         }
         if (!isEstablished(status)) {
@@ -77,7 +77,7 @@ public final class WritablePrimary {
     }
 
     /** Returns true if the lease has expired. A lease does not expire while the cluster is paused. */
-    private static boolean hasRunOut(ClusterStatus status) {
+    private static boolean hasExpired(ClusterStatus status) {
         return status.getPause().getKind() == PauseState.Kind.KIND_RUNNING
                 && status.hasLeaseRemainingMs()
                 && status.getLeaseRemainingMs() <= 0;

@@ -36,14 +36,14 @@ public final class AppendChecker implements Checker {
         }
         DependencyGraph graph = GraphBuilder.graph(transactions, orders);
         new CycleAnomalies(graph, findings).find();
-        doubt(new Epochs(history), transactions, findings);
-        findings.figure("transactions", transactions.all().size());
-        findings.figure("in-effect", graph.size());
-        findings.figure("seen-and-lost", lost);
-        findings.figure(
+        requireFinalReads(new Epochs(history), transactions, findings);
+        findings.recordStatistic("transactions", transactions.all().size());
+        findings.recordStatistic("in-effect", graph.size());
+        findings.recordStatistic("seen-and-lost", lost);
+        findings.recordStatistic(
                 "reads-of-standbys",
                 transactions.all().stream().filter(Attempt::isOfStandby).count());
-        findings.figure(
+        findings.recordStatistic(
                 "reads-of-superseded-primaries",
                 transactions.all().stream()
                         .filter(transactions::isReadOfSupersededPrimary)
@@ -55,7 +55,7 @@ public final class AppendChecker implements Checker {
      * Marks the result as inconclusive if a list was not read after its last acknowledged append, because that append
      * could have been lost unnoticed.
      */
-    private static void doubt(Epochs epochs, Transactions transactions, Findings findings) {
+    private static void requireFinalReads(Epochs epochs, Transactions transactions, Findings findings) {
         Map<Long, Long> lastAppend = new HashMap<>();
         transactions.writes().forEach((element, write) -> {
             if (write.by().isOk()) {
@@ -63,7 +63,7 @@ public final class AppendChecker implements Checker {
             }
         });
         if (lastAppend.isEmpty()) {
-            findings.doubt("no append was acknowledged");
+            findings.markInconclusive("no append was acknowledged");
         }
         Map<Long, Long> lastRead = new HashMap<>();
         transactions
@@ -77,7 +77,7 @@ public final class AppendChecker implements Checker {
                 .filter(append -> lastRead.getOrDefault(append.getKey(), -1L) < append.getValue())
                 .count();
         if (unread > 0) {
-            findings.doubt(unread + " lists were not read after their last acknowledged append");
+            findings.markInconclusive(unread + " lists were not read after their last acknowledged append");
         }
     }
 }

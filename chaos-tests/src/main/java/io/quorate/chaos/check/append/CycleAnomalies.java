@@ -39,7 +39,7 @@ final class CycleAnomalies {
 
     private final DependencyGraph graph;
     private final Findings findings;
-    private final Set<Integer> told = new HashSet<>();
+    private final Set<Integer> reported = new HashSet<>();
 
     CycleAnomalies(DependencyGraph graph, Findings findings) {
         this.graph = graph;
@@ -52,25 +52,25 @@ final class CycleAnomalies {
 
     private void find(Level level) {
         for (List<Integer> component : StrongComponents.of(graph, level.first() | level.rest())) {
-            if (component.stream().anyMatch(told::contains)) {
+            if (component.stream().anyMatch(reported::contains)) {
                 continue;
             }
             Optional<List<Dependency>> cycle = new CycleSearch(graph, component).shortest(level.first(), level.rest());
             cycle.ifPresent(steps -> {
-                told.addAll(component);
-                tell(level.anomaly(), steps);
+                reported.addAll(component);
+                report(level.anomaly(), steps);
             });
         }
     }
 
-    private void tell(Anomaly anomaly, List<Dependency> cycle) {
+    private void report(Anomaly anomaly, List<Dependency> cycle) {
         List<String> steps = new ArrayList<>();
         for (int i = 0; i < cycle.size(); i++) {
             steps.add(String.format(cycle.get(i).why(), name(i), name((i + 1) % cycle.size())));
         }
         Attempt[] members =
                 cycle.stream().map(step -> graph.transaction(step.from())).toArray(Attempt[]::new);
-        findings.offend(anomaly.label() + ": " + String.join("; ", steps), members);
+        findings.reportViolation(anomaly.label() + ": " + String.join("; ", steps), members);
     }
 
     private static String name(int position) {

@@ -34,7 +34,7 @@ final class CycleSearch {
     Optional<List<Dependency>> shortest(int first, int rest) {
         List<Dependency> best = List.of();
         for (Dependency start : starts(first)) {
-            List<Dependency> cycle = closed(start, rest);
+            List<Dependency> cycle = cycleFrom(start, rest);
             if (!cycle.isEmpty() && (best.isEmpty() || cycle.size() < best.size())) {
                 best = cycle;
             }
@@ -63,7 +63,7 @@ final class CycleSearch {
                 - graph.transaction(dependency.from()).invocation().index();
     }
 
-    private List<Dependency> closed(Dependency start, int kinds) {
+    private List<Dependency> cycleFrom(Dependency start, int kinds) {
         int goal = start.from();
         Map<Integer, Dependency> cameBy = new HashMap<>();
         Deque<Integer> queue = new ArrayDeque<>(List.of(start.to()));
@@ -81,15 +81,15 @@ final class CycleSearch {
         if (!cameBy.containsKey(goal)) {
             return List.of();
         }
-        List<Dependency> way = new ArrayList<>();
+        List<Dependency> path = new ArrayList<>();
         for (int node = goal; node != start.to(); ) {
             Dependency dependency = cameBy.getOrDefault(node, start);
-            way.add(dependency);
+            path.add(dependency);
             node = dependency.from();
         }
-        Collections.reverse(way);
+        Collections.reverse(path);
         List<Dependency> cycle = new ArrayList<>(List.of(start));
-        cycle.addAll((kinds & Dependency.Kind.REAL_TIME.bit()) == 0 ? way : throughTime(way));
+        cycle.addAll((kinds & Dependency.Kind.REAL_TIME.bit()) == 0 ? path : shortenByRealTime(path));
         return cycle;
     }
 
@@ -97,18 +97,18 @@ final class CycleSearch {
      * Shortens the path by replacing several edges with one real-time edge where possible. The graph itself has
      * real-time edges only between directly consecutive transactions.
      */
-    private List<Dependency> throughTime(List<Dependency> way) {
+    private List<Dependency> shortenByRealTime(List<Dependency> path) {
         List<Dependency> shorter = new ArrayList<>();
-        for (int i = 0; i < way.size(); i++) {
-            int from = way.get(i).from();
-            int furthest = way.size() - 1;
-            while (furthest > i && !graph.isBefore(from, way.get(furthest).to())) {
+        for (int i = 0; i < path.size(); i++) {
+            int from = path.get(i).from();
+            int furthest = path.size() - 1;
+            while (furthest > i && !graph.isBefore(from, path.get(furthest).to())) {
                 furthest--;
             }
             shorter.add(
                     furthest == i
-                            ? way.get(i)
-                            : RealTime.dependency(from, way.get(furthest).to()));
+                            ? path.get(i)
+                            : RealTime.dependency(from, path.get(furthest).to()));
             i = furthest;
         }
         return shorter;

@@ -16,7 +16,7 @@ record ListRead(Attempt by, long key, List<Long> before, List<Long> whole) {
      * replicated and never will be. PostgreSQL makes such data visible after a crash, or when a session is terminated
      * while it waits for a standby.
      */
-    boolean isFirm() {
+    boolean isReplicated() {
         return by.isAcknowledgement() && isOfPrimary();
     }
 

@@ -37,14 +37,14 @@ final class ReadChecks {
         for (long value : read.whole()) {
             Element element = new Element(read.key(), value);
             if (!seen.add(value)) {
-                offend(Anomaly.DUPLICATE, element + " appears twice", read.by());
+                reportViolation(Anomaly.DUPLICATE, element + " appears twice", read.by());
             }
             Optional<Write> write = transactions.write(read.key(), value);
             if (write.isEmpty()
                     || write.get().by().invocation().index() > read.by().last().index()) {
-                offend(Anomaly.UNWRITTEN, "read " + element + ", which was never appended", read.by());
+                reportViolation(Anomaly.UNWRITTEN, "read " + element + ", which was never appended", read.by());
             } else if (write.get().by().outcome() == Outcome.FAIL) {
-                offend(
+                reportViolation(
                         Anomaly.G1A,
                         "read " + element + " of a transaction that failed",
                         write.get().by(),
@@ -61,7 +61,7 @@ final class ReadChecks {
         transactions
                 .write(read.key(), end)
                 .filter(write -> !write.isLast())
-                .ifPresent(write -> offend(
+                .ifPresent(write -> reportViolation(
                         Anomaly.G1B,
                         "read " + new Element(read.key(), end) + " without the later appends of the same transaction",
                         write.by(),
@@ -78,14 +78,14 @@ final class ReadChecks {
         }
         updates.values().stream()
                 .filter(updaters -> updaters.size() > 1)
-                .forEach(updaters -> offend(
+                .forEach(updaters -> reportViolation(
                         Anomaly.LOST_UPDATE,
                         updaters.size() + " transactions read the same version of list "
                                 + reads.get(0).key() + " and appended to it",
                         updaters.toArray(new Attempt[0])));
     }
 
-    private void offend(Anomaly anomaly, String what, Attempt... shownBy) {
-        findings.offend(anomaly.label() + ": " + what, shownBy);
+    private void reportViolation(Anomaly anomaly, String what, Attempt... shownBy) {
+        findings.reportViolation(anomaly.label() + ": " + what, shownBy);
     }
 }

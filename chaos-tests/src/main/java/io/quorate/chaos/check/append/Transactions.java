@@ -100,7 +100,7 @@ final class Transactions {
         appends(attempt).forEach(element -> {
             last.put(element.key(), element);
             if (writes.put(element, new Write(attempt, false)) != null) {
-                findings.doubt("the workload has appended " + element + " twice");
+                findings.markInconclusive("the workload has appended " + element + " twice");
             }
         });
         last.values().forEach(element -> writes.put(element, new Write(attempt, true)));
@@ -118,7 +118,7 @@ final class Transactions {
         }
         views.forEach((key, view) -> {
             if (view.isContradiction) {
-                findings.offend(
+                findings.reportViolation(
                         Anomaly.INTERNAL.label() + ": list " + key + " contradicts the transaction's own earlier operations",
                         attempt);
             } else if (view.before != null) {

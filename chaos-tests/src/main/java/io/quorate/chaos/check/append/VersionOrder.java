@@ -24,20 +24,20 @@ final class VersionOrder {
         this.reads = reads;
         ListRead longest = null;
         for (ListRead read : reads) {
-            if (read.isFirm()
+            if (read.isReplicated()
                     && (longest == null || read.whole().size() > longest.whole().size())) {
                 longest = read;
             }
         }
         order = longest == null ? List.of() : longest.whole();
-        reads.stream().filter(ListRead::isFirm).forEach(read -> place(read, findings));
+        reads.stream().filter(ListRead::isReplicated).forEach(read -> addRead(read, findings));
         // Process primaries before standbys, and the latest reads first, so that the final state decides the order.
         reads.stream()
-                .filter(read -> !read.isFirm())
+                .filter(read -> !read.isReplicated())
                 .sorted(Comparator.comparing(ListRead::isOfPrimary)
                         .thenComparing(read -> read.by().last().index())
                         .reversed())
-                .forEach(read -> place(read, findings));
+                .forEach(read -> addRead(read, findings));
     }
 
     /** Returns the elements of the list, oldest first. */
@@ -54,7 +54,7 @@ final class VersionOrder {
         return seenAndLost;
     }
 
-    private void place(ListRead read, Findings findings) {
+    private void addRead(ListRead read, Findings findings) {
         List<Long> whole = read.whole();
         int agreed = commonLength(whole, order);
         if (agreed < whole.size() && isExcused(read, agreed)) {
@@ -65,7 +65,7 @@ final class VersionOrder {
             order = whole;
         } else if (agreed < whole.size()) {
             ListRead other = oneThatAgrees(agreed);
-            findings.offend(
+            findings.reportViolation(
                     Anomaly.INCOMPATIBLE_ORDER.label() + ": list " + read.key() + " was read as " + other.whole()
                             + " and as " + whole,
                     other.by(),
@@ -79,7 +79,7 @@ final class VersionOrder {
      * Returns true if the elements that the read saw from the given position on may have been lost with its primary.
      */
     private boolean isExcused(ListRead read, int from) {
-        if (read.isFirm()) {
+        if (read.isReplicated()) {
             return false;
         }
         List<Long> rest = read.whole().subList(from, read.whole().size());

@@ -1,11 +1,11 @@
 package io.quorate.chaos.check.append;
 
-import static io.quorate.chaos.history.HandMade.primary;
-import static io.quorate.chaos.history.HandMade.standby;
+import static io.quorate.chaos.history.HistoryBuilder.primary;
+import static io.quorate.chaos.history.HistoryBuilder.standby;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.chaos.check.CheckResult;
-import io.quorate.chaos.check.Judged;
+import io.quorate.chaos.check.CheckResultAssert;
 import io.quorate.chaos.check.Verdict;
 import io.quorate.chaos.history.Event;
 import io.quorate.chaos.history.Isolation;
@@ -15,63 +15,63 @@ import org.junit.jupiter.api.Test;
 class AppendCheckerTest {
     private static final Stamp REPEATABLE_READ = new Stamp("n1", true, 1, 1, "0/3000148", Isolation.REPEATABLE_READ);
 
-    private final AppendStory story = new AppendStory();
+    private final AppendScenario scenario = new AppendScenario();
 
-    private Judged judged() {
-        return Judged.by(new AppendChecker(), story.made());
+    private CheckResultAssert check() {
+        return CheckResultAssert.by(new AppendChecker(), scenario.builder());
     }
 
     private CheckResult raw() {
-        return new AppendChecker().check(story.made().history());
+        return new AppendChecker().check(scenario.builder().history());
     }
 
     @Test
-    void transactions_one_after_the_other_are_well() {
-        story.ok("append 1 1", "read 1 [1]")
+    void sequential_transactions_are_valid() {
+        scenario.ok("append 1 1", "read 1 [1]")
                 .ok("read 1 [1]", "append 1 2", "append 1 3")
                 .ok("read 1 [1 2 3]", "read 2 []");
 
-        judged().isValid();
+        check().isValid();
     }
 
     @Test
-    void a_transaction_that_does_not_see_its_own_append_convicts() {
-        story.ok("append 1 1").ok("append 1 2", "read 1 [1]").ok("read 1 [1 2]");
+    void a_transaction_that_does_not_see_its_own_append_is_detected() {
+        scenario.ok("append 1 1").ok("append 1 2", "read 1 [1]").ok("read 1 [1 2]");
 
-        judged().isInvalid("internal: list 1", 3L);
+        check().isInvalid("internal: list 1", 3L);
     }
 
     @Test
-    void a_transaction_that_reads_a_list_differently_the_second_time_convicts() {
-        story.together("append 1 1", "read 1 [], read 1 [1]").ok("read 1 [1]");
+    void a_non_repeatable_read_is_detected() {
+        scenario.concurrently("append 1 1", "read 1 [], read 1 [1]").ok("read 1 [1]");
 
-        judged().isInvalid("internal: list 1", 3L);
+        check().isInvalid("internal: list 1", 3L);
     }
 
     @Test
-    void an_element_that_is_there_twice_convicts() {
-        story.ok("append 1 1").ok("read 1 [1 1]");
+    void a_duplicate_element_is_detected() {
+        scenario.ok("append 1 1").ok("read 1 [1 1]");
 
-        judged().isInvalid("duplicate-element: 1 of list 1", 3L);
+        check().isInvalid("duplicate-element: 1 of list 1", 3L);
     }
 
     @Test
-    void an_element_that_nobody_appended_convicts() {
-        story.ok("append 1 1").ok("read 1 [1 9]");
+    void an_element_that_was_never_appended_is_detected() {
+        scenario.ok("append 1 1").ok("read 1 [1 9]");
 
-        judged().isInvalid("unwritten-element: read 9 of list 1", 3L);
+        check().isInvalid("unwritten-element: read 9 of list 1", 3L);
     }
 
     @Test
-    void a_read_of_what_failed_convicts() {
-        story.ok("append 1 1").fail("append 1 2").ok("read 1 [1 2]");
+    void a_read_of_an_aborted_append_is_detected() {
+        scenario.ok("append 1 1").fail("append 1 2").ok("read 1 [1 2]");
 
-        judged().isInvalid("G1a: read 2 of list 1", 3L, 5L);
+        check().isInvalid("G1a: read 2 of list 1", 3L, 5L);
     }
 
     @Test
-    void a_read_of_what_a_transaction_had_not_finished_convicts() {
-        story.together("append 1 1, append 1 2", "read 1 [1]").ok("read 1 [1 2]");
+    void an_intermediate_read_is_detected() {
+        scenario.concurrently("append 1 1, append 1 2", "read 1 [1]").ok("read 1 [1 2]");
 
         assertThat(raw().offences())
                 .first()
@@ -80,21 +80,21 @@ class AppendCheckerTest {
 
     @Test
     void a_transaction_may_read_between_its_own_appends() {
-        story.ok("append 1 1", "read 1 [1]", "append 1 2", "read 1 [1 2]").ok("read 1 [1 2]");
+        scenario.ok("append 1 1", "read 1 [1]", "append 1 2", "read 1 [1 2]").ok("read 1 [1 2]");
 
-        judged().isValid();
+        check().isValid();
     }
 
     @Test
-    void two_reads_that_have_no_order_in_common_convict() {
-        story.together("append 1 1", "append 1 2").together("read 1 [1 2]", "read 1 [2 1]");
+    void two_reads_with_incompatible_orders_are_detected() {
+        scenario.concurrently("append 1 1", "append 1 2").concurrently("read 1 [1 2]", "read 1 [2 1]");
 
-        judged().isInvalid("incompatible-order: list 1 was read as [2, 1] and as [1, 2]", 7L, 6L);
+        check().isInvalid("incompatible-order: list 1 was read as [2, 1] and as [1, 2]", 7L, 6L);
     }
 
     @Test
     void two_that_read_the_same_version_and_append_to_it_have_lost_an_update() {
-        story.together("read 1 [], append 1 1", "read 1 [], append 1 2").ok("read 1 [1 2]");
+        scenario.concurrently("read 1 [], append 1 1", "read 1 [], append 1 2").ok("read 1 [1 2]");
 
         CheckResult result = raw();
         assertThat(result.offences().get(0).what()).startsWith("lost-update: 2 transactions read the same version");
@@ -102,69 +102,69 @@ class AppendCheckerTest {
     }
 
     @Test
-    void overwrites_in_a_circle_convict() {
-        story.together("append 1 1, append 2 1", "append 1 2, append 2 2").ok("read 1 [1 2]", "read 2 [2 1]");
+    void a_write_cycle_is_detected() {
+        scenario.concurrently("append 1 1, append 2 1", "append 1 2, append 2 2").ok("read 1 [1 2]", "read 2 [2 1]");
 
-        judged().isInvalid(
+        check().isInvalid(
                         "G0: T2 appended 1 of list 2 behind 2 of T1; T1 appended 2 of list 1 behind 1 of T2", 3L, 2L);
     }
 
     @Test
-    void two_that_read_each_others_appends_convict() {
-        story.together("append 1 1, read 2 [1]", "append 2 1, read 1 [1]").ok("read 1 [1]", "read 2 [1]");
+    void two_transactions_that_read_each_others_appends_are_detected() {
+        scenario.concurrently("append 1 1, read 2 [1]", "append 2 1, read 1 [1]").ok("read 1 [1]", "read 2 [1]");
 
-        judged().isInvalid(
+        check().isInvalid(
                         "G1c: T1 appended 1 of list 2, which T2 read; T2 appended 1 of list 1, which T1 read", 3L, 2L);
     }
 
     @Test
-    void half_of_a_transaction_convicts() {
-        story.together("append 1 1, append 2 1", "read 1 [1], read 2 []").ok("read 1 [1]", "read 2 [1]");
+    void a_partially_visible_transaction_is_detected() {
+        scenario.concurrently("append 1 1, append 2 1", "read 1 [1], read 2 []").ok("read 1 [1]", "read 2 [1]");
 
-        judged().isInvalid(
+        check().isInvalid(
                         "G-single: T1 read list 2 without 1, which T2 appended; T2 appended 1 of list 1, which T1 read",
                         3L,
                         2L);
     }
 
     @Test
-    void write_skew_convicts_where_serializability_was_promised() {
-        story.together("read 1 [], append 2 1", "read 2 [], append 1 1").ok("read 1 [1]", "read 2 [1]");
+    void write_skew_is_detected_under_serializable_isolation() {
+        scenario.concurrently("read 1 [], append 2 1", "read 2 [], append 1 1").ok("read 1 [1]", "read 2 [1]");
 
-        judged().isInvalid(
+        check().isInvalid(
                         "G2-item: T1 read list 2 without 1, which T2 appended; T2 read list 1 without 1, which T1",
                         3L,
                         2L);
     }
 
     @Test
-    void write_skew_of_which_one_side_was_promised_a_snapshot_only_is_allowed_and_half_of_a_transaction_is_not() {
-        Event serializable = story.begin("read 1 []", "append 2 1");
-        Event snapshot = story.begin("read 2 []", "append 1 1");
-        story.end(serializable, AppendStory.N1, "read 1 []", "append 2 1");
-        story.end(snapshot, REPEATABLE_READ, "read 2 []", "append 1 1");
-        story.ok("read 1 [1]", "read 2 [1]");
-        judged().isValid();
+    void repeatable_read_allows_write_skew_but_not_a_partially_visible_transaction() {
+        Event serializable = scenario.begin("read 1 []", "append 2 1");
+        Event snapshot = scenario.begin("read 2 []", "append 1 1");
+        scenario.end(serializable, AppendScenario.N1, "read 1 []", "append 2 1");
+        scenario.end(snapshot, REPEATABLE_READ, "read 2 []", "append 1 1");
+        scenario.ok("read 1 [1]", "read 2 [1]");
+        check().isValid();
 
-        Event half = story.begin("read 3 []", "read 4 [1]");
-        story.ok("append 3 1", "append 4 1");
-        story.end(half, REPEATABLE_READ, "read 3 []", "read 4 [1]");
-        story.ok("read 3 [1]", "read 4 [1]");
-        judged().isInvalid("G-single: T1 read list 3 without 1, which T2 appended", 9L, 8L);
+        Event half = scenario.begin("read 3 []", "read 4 [1]");
+        scenario.ok("append 3 1", "append 4 1");
+        scenario.end(half, REPEATABLE_READ, "read 3 []", "read 4 [1]");
+        scenario.ok("read 3 [1]", "read 4 [1]");
+        check().isInvalid("G-single: T1 read list 3 without 1, which T2 appended", 9L, 8L);
     }
 
     @Test
-    void a_snapshot_of_the_past_convicts_on_a_primary_whatever_the_isolation() {
-        story.ok("append 1 1").ok(REPEATABLE_READ, "read 1 []").ok("read 1 [1]");
+    void a_stale_snapshot_on_a_primary_is_detected_at_any_isolation_level() {
+        scenario.ok("append 1 1").ok(REPEATABLE_READ, "read 1 []").ok("read 1 [1]");
 
-        judged().isInvalid("G-single-realtime: T1 read list 1 without 1", 3L, 1L);
+        check().isInvalid("G-single-realtime: T1 read list 1 without 1", 3L, 1L);
     }
 
     @Test
-    void a_read_of_the_past_convicts_because_of_real_time() {
-        story.ok("append 1 1").ok("read 1 []").ok("read 1 [1]");
+    void a_stale_read_violates_real_time_order() {
+        scenario.ok("append 1 1").ok("read 1 []").ok("read 1 [1]");
 
-        judged().isInvalid(
+        check().isInvalid(
                         "G-single-realtime: T1 read list 1 without 1, which T2 appended; T2 had ended when T1 began",
                         3L,
                         1L);
@@ -172,47 +172,47 @@ class AppendCheckerTest {
 
     @Test
     void a_read_that_overlaps_with_the_append_may_miss_it() {
-        story.together("append 1 1", "read 1 []").ok("read 1 [1]");
+        scenario.concurrently("append 1 1", "read 1 []").ok("read 1 [1]");
 
-        judged().isValid();
+        check().isValid();
     }
 
     @Test
-    void an_acknowledged_append_that_nobody_ever_read_is_missed_by_the_last_read() {
-        story.ok("append 1 1").ok("append 1 2").ok("read 1 [1]");
+    void an_acknowledged_append_that_no_read_contains_is_detected_by_the_last_read() {
+        scenario.ok("append 1 1").ok("append 1 2").ok("read 1 [1]");
 
-        judged().isInvalid("G-single-realtime: T1 read list 1 without 2", 5L, 3L);
+        check().isInvalid("G-single-realtime: T1 read list 1 without 2", 5L, 3L);
     }
 
     @Test
-    void an_acknowledged_append_to_a_list_that_remains_empty_is_missed_too() {
-        story.ok("append 1 1").ok("read 1 []");
+    void an_acknowledged_append_to_a_list_that_remains_empty_is_detected() {
+        scenario.ok("append 1 1").ok("read 1 []");
 
-        judged().isInvalid("G-single-realtime: T1 read list 1 without 1", 3L, 1L);
+        check().isInvalid("G-single-realtime: T1 read list 1 without 1", 3L, 1L);
     }
 
     @Test
-    void overwrites_against_real_time_convict() {
-        story.ok("append 1 1").ok("append 1 2").ok("read 1 [2 1]");
+    void appends_that_contradict_real_time_order_are_detected() {
+        scenario.ok("append 1 1").ok("append 1 2").ok("read 1 [2 1]");
 
-        judged().isInvalid("G0-realtime: T2 appended 1 of list 1 behind 2 of T1; T2 had ended when T1 began", 3L, 1L);
+        check().isInvalid("G0-realtime: T2 appended 1 of list 1 behind 2 of T1; T2 had ended when T1 began", 3L, 1L);
     }
 
     @Test
-    void an_acknowledged_append_is_missed_by_what_was_appended_after_it_even_if_all_readers_began_before() {
-        Event reader = story.begin("read 1 [2]");
-        story.ok("append 1 1").ok("append 1 2");
-        story.end(reader, AppendStory.N1, "read 1 [2]");
+    void a_lost_append_is_detected_through_a_later_append_even_if_all_readers_began_earlier() {
+        Event reader = scenario.begin("read 1 [2]");
+        scenario.ok("append 1 1").ok("append 1 2");
+        scenario.end(reader, AppendScenario.N1, "read 1 [2]");
 
-        judged().isInvalid("G0-realtime: T2 appended 1 of list 1 behind 2 of T1; T2 had ended when T1 began", 4L, 2L);
+        check().isInvalid("G0-realtime: T2 appended 1 of list 1 behind 2 of T1; T2 had ended when T1 began", 4L, 2L);
     }
 
     @Test
-    void a_read_of_what_began_later_convicts() {
-        story.ok("append 1 1");
-        Event reader = story.begin("read 2 [1]");
-        story.end(reader, AppendStory.N1, "read 2 [1]");
-        story.ok("append 2 1").ok("read 1 [1]", "read 2 [1]");
+    void a_read_of_an_append_that_began_later_is_detected() {
+        scenario.ok("append 1 1");
+        Event reader = scenario.begin("read 2 [1]");
+        scenario.end(reader, AppendScenario.N1, "read 2 [1]");
+        scenario.ok("append 2 1").ok("read 1 [1]", "read 2 [1]");
 
         assertThat(raw().offences())
                 .extracting(offence -> offence.what().substring(0, 12))
@@ -220,12 +220,12 @@ class AppendCheckerTest {
     }
 
     @Test
-    void real_time_reaches_through_any_number_of_others() {
-        story.ok("append 1 1");
+    void real_time_order_is_transitive() {
+        scenario.ok("append 1 1");
         for (int i = 0; i < 50; i++) {
-            story.ok("append 2 " + i);
+            scenario.ok("append 2 " + i);
         }
-        story.ok("read 1 []").ok("read 1 [1]");
+        scenario.ok("read 1 []").ok("read 1 [1]");
         CheckResult result = raw();
 
         assertThat(result.offences())
@@ -238,69 +238,69 @@ class AppendCheckerTest {
 
     @Test
     void an_append_of_unknown_outcome_may_be_there_or_not() {
-        story.ok("append 1 1").info("append 1 2").info("append 1 3").ok("read 1 [1 3]");
+        scenario.ok("append 1 1").info("append 1 2").info("append 1 3").ok("read 1 [1 3]");
 
-        assertThat(judged().isValid().figures()).containsEntry("in-effect", 3L);
+        assertThat(check().isValid().figures()).containsEntry("in-effect", 3L);
     }
 
     @Test
     void an_append_of_unknown_outcome_may_still_take_effect_later() {
-        story.ok("append 1 1").info("append 1 2").ok("read 1 [1]").ok("read 1 [1 2]");
+        scenario.ok("append 1 1").info("append 1 2").ok("read 1 [1]").ok("read 1 [1 2]");
 
-        judged().isValid();
+        check().isValid();
     }
 
     @Test
     void an_append_of_unknown_outcome_that_was_read_has_happened_with_all_the_rest_of_its_transaction() {
-        story.ok("append 1 1").info("append 1 2", "append 2 1").ok("read 1 [1 2]", "read 2 []");
+        scenario.ok("append 1 1").info("append 1 2", "append 2 1").ok("read 1 [1 2]", "read 2 []");
 
-        judged().isInvalid("G-single: T1 read list 2 without", 5L, 3L);
+        check().isInvalid("G-single: T1 read list 2 without", 5L, 3L);
     }
 
     @Test
-    void what_a_dying_primary_showed_to_a_reader_and_never_acknowledged_may_go_with_it() {
-        story.ok("append 1 1").info("append 1 2").ok("read 1 [1 2]");
-        story.ok(primary("n2", 2), "read 1 [1]", "append 1 3").ok(primary("n2", 2), "read 1 [1 3]");
+    void an_unacknowledged_append_that_was_read_may_be_lost_in_a_failover() {
+        scenario.ok("append 1 1").info("append 1 2").ok("read 1 [1 2]");
+        scenario.ok(primary("n2", 2), "read 1 [1]", "append 1 3").ok(primary("n2", 2), "read 1 [1 3]");
 
-        assertThat(judged().isValid().figures()).containsEntry("seen-and-lost", 1L);
+        assertThat(check().isValid().figures()).containsEntry("seen-and-lost", 1L);
     }
 
     @Test
-    void the_same_without_another_append_may_go_too() {
-        story.ok("append 1 1").info("append 1 2").ok("read 1 [1 2]").ok(primary("n2", 2), "read 1 [1]");
+    void an_unacknowledged_append_may_be_lost_in_a_failover_without_a_later_append() {
+        scenario.ok("append 1 1").info("append 1 2").ok("read 1 [1 2]").ok(primary("n2", 2), "read 1 [1]");
 
-        assertThat(judged().isValid().figures()).containsEntry("seen-and-lost", 1L);
+        assertThat(check().isValid().figures()).containsEntry("seen-and-lost", 1L);
     }
 
     @Test
-    void what_vanishes_in_the_same_epoch_convicts() {
-        story.ok("append 1 1").info("append 1 2").ok("read 1 [1 2]").ok("read 1 [1]");
+    void an_append_lost_within_the_same_epoch_is_detected() {
+        scenario.ok("append 1 1").info("append 1 2").ok("read 1 [1 2]").ok("read 1 [1]");
 
-        judged().isInvalid("G-single-realtime: T1 read list 1 without 2", 7L, 3L, 5L);
+        check().isInvalid("G-single-realtime: T1 read list 1 without 2", 7L, 3L, 5L);
     }
 
     @Test
-    void what_an_acknowledged_writer_had_read_convicts_when_it_vanishes() {
-        story.ok("append 1 1").info("append 1 2").ok("read 1 [1 2]", "append 2 1");
-        story.ok(primary("n2", 2), "read 1 [1]", "read 2 [1]");
+    void the_loss_of_an_append_that_an_acknowledged_writer_had_read_is_detected() {
+        scenario.ok("append 1 1").info("append 1 2").ok("read 1 [1 2]", "append 2 1");
+        scenario.ok(primary("n2", 2), "read 1 [1]", "read 2 [1]");
 
         assertThat(raw().verdict()).isEqualTo(Verdict.INVALID);
     }
 
     @Test
-    void what_an_acknowledged_writer_had_read_convicts_when_a_longer_list_without_it_was_read_by_another() {
-        story.ok("append 1 1").info("append 1 2").ok("read 1 [1 2]", "append 2 1");
-        story.ok(primary("n2", 2), "append 1 3", "append 1 4");
-        story.ok(primary("n2", 2), "read 1 [1 3 4]", "read 2 [1]", "append 2 2");
+    void a_longer_list_without_an_append_that_an_acknowledged_writer_had_read_is_detected() {
+        scenario.ok("append 1 1").info("append 1 2").ok("read 1 [1 2]", "append 2 1");
+        scenario.ok(primary("n2", 2), "append 1 3", "append 1 4");
+        scenario.ok(primary("n2", 2), "read 1 [1 3 4]", "read 2 [1]", "append 2 2");
 
-        judged().isInvalid("incompatible-order: list 1 was read as [1, 3, 4] and as [1, 2]", 9L, 5L);
+        check().isInvalid("incompatible-order: list 1 was read as [1, 3, 4] and as [1, 2]", 9L, 5L);
     }
 
     @Test
-    void what_vanishes_and_comes_back_elsewhere_convicts() {
-        story.ok("append 1 1").info("append 1 2").ok("read 1 [1 2]");
-        story.ok(primary("n2", 2), "read 1 [1]", "append 1 3");
-        story.ok(primary("n2", 2), "read 1 [1 3 2]", "append 2 1").ok(primary("n2", 2), "read 2 [1]");
+    void an_append_that_is_lost_and_reappears_at_another_position_is_detected() {
+        scenario.ok("append 1 1").info("append 1 2").ok("read 1 [1 2]");
+        scenario.ok(primary("n2", 2), "read 1 [1]", "append 1 3");
+        scenario.ok(primary("n2", 2), "read 1 [1 3 2]", "append 2 1").ok(primary("n2", 2), "read 2 [1]");
 
         assertThat(raw().offences())
                 .first()
@@ -309,18 +309,18 @@ class AppendCheckerTest {
     }
 
     @Test
-    void what_a_reader_missed_while_another_saw_it_has_not_vanished() {
-        story.ok("append 1 1").info("append 1 2");
-        Event early = story.begin("read 1 [1]");
-        story.ok("read 1 [1 2]");
-        story.end(early, primary("n2", 2), "read 1 [1]");
+    void an_append_that_only_one_of_two_concurrent_readers_saw_is_not_lost() {
+        scenario.ok("append 1 1").info("append 1 2");
+        Event early = scenario.begin("read 1 [1]");
+        scenario.ok("read 1 [1 2]");
+        scenario.end(early, primary("n2", 2), "read 1 [1]");
 
         assertThat(raw().figures()).containsEntry("seen-and-lost", 0L);
     }
 
     @Test
-    void an_acknowledged_append_that_a_reader_saw_convicts_when_it_vanishes_with_its_primary() {
-        story.ok("append 1 1").ok("append 1 2").ok("read 1 [1 2]").ok(primary("n2", 2), "read 1 [1]");
+    void an_acknowledged_append_that_was_read_and_lost_in_a_failover_is_detected() {
+        scenario.ok("append 1 1").ok("append 1 2").ok("read 1 [1 2]").ok(primary("n2", 2), "read 1 [1]");
 
         assertThat(raw().verdict()).isEqualTo(Verdict.INVALID);
         assertThat(raw().figures()).containsEntry("seen-and-lost", 0L);
@@ -328,29 +328,29 @@ class AppendCheckerTest {
 
     @Test
     void a_standby_may_lag() {
-        story.ok("append 1 1").ok("append 2 1").ok(standby("n2", 1), "read 1 [1]", "read 2 []");
-        story.ok("read 1 [1]", "read 2 [1]");
+        scenario.ok("append 1 1").ok("append 2 1").ok(standby("n2", 1), "read 1 [1]", "read 2 []");
+        scenario.ok("read 1 [1]", "read 2 [1]");
 
-        assertThat(judged().isValid().figures()).containsEntry("reads-of-standbys", 1L);
+        assertThat(check().isValid().figures()).containsEntry("reads-of-standbys", 1L);
     }
 
     @Test
-    void half_of_a_transaction_convicts_on_a_standby_too() {
-        story.ok("append 1 1", "append 2 1").ok(standby("n2", 1), "read 1 [1]", "read 2 []");
-        story.ok("read 1 [1]", "read 2 [1]");
+    void a_partially_visible_transaction_is_detected_on_a_standby_too() {
+        scenario.ok("append 1 1", "append 2 1").ok(standby("n2", 1), "read 1 [1]", "read 2 []");
+        scenario.ok("read 1 [1]", "read 2 [1]");
 
-        judged().isInvalid(
+        check().isInvalid(
                         "G-single: T1 read list 2 without 1, which T2 appended; T2 appended 1 of list 1, which T1 read",
                         3L,
                         1L);
     }
 
     @Test
-    void a_standby_that_shows_what_came_later_without_what_came_before_convicts() {
-        story.ok("append 1 1").ok("append 2 1").ok(standby("n2", 1), "read 1 []", "read 2 [1]");
-        story.ok("read 1 [1]", "read 2 [1]");
+    void a_standby_that_shows_a_later_commit_without_an_earlier_one_is_detected() {
+        scenario.ok("append 1 1").ok("append 2 1").ok(standby("n2", 1), "read 1 []", "read 2 [1]");
+        scenario.ok("read 1 [1]", "read 2 [1]");
 
-        judged().isInvalid(
+        check().isInvalid(
                         "G-single-realtime: T1 read list 1 without 1, which T2 appended; T2 had ended when T3 began; "
                                 + "T3 appended 1 of list 2, which T1 read",
                         5L,
@@ -364,16 +364,16 @@ class AppendCheckerTest {
      */
     @Test
     void an_order_of_snapshots_that_no_serial_order_explains_is_allowed_on_a_standby_and_nowhere_else() {
-        Event withdrawal = story.begin("read 1 []", "read 2 []", "append 1 1");
-        story.ok("append 2 1").ok(standby("n2", 1), "read 1 []", "read 2 [1]");
-        story.end(withdrawal, AppendStory.N1, "read 1 []", "read 2 []", "append 1 1");
-        story.ok("read 1 [1]", "read 2 [1]");
-        judged().isValid();
+        Event withdrawal = scenario.begin("read 1 []", "read 2 []", "append 1 1");
+        scenario.ok("append 2 1").ok(standby("n2", 1), "read 1 []", "read 2 [1]");
+        scenario.end(withdrawal, AppendScenario.N1, "read 1 []", "read 2 []", "append 1 1");
+        scenario.ok("read 1 [1]", "read 2 [1]");
+        check().isValid();
 
-        Event other = story.begin("read 3 []", "read 4 []", "append 3 1");
-        story.ok("append 4 1").ok("read 3 []", "read 4 [1]");
-        story.end(other, AppendStory.N1, "read 3 []", "read 4 []", "append 3 1");
-        story.ok("read 3 [1]", "read 4 [1]");
+        Event other = scenario.begin("read 3 []", "read 4 []", "append 3 1");
+        scenario.ok("append 4 1").ok("read 3 []", "read 4 [1]");
+        scenario.end(other, AppendScenario.N1, "read 3 []", "read 4 []", "append 3 1");
+        scenario.ok("read 3 [1]", "read 4 [1]");
         assertThat(raw().offences())
                 .singleElement()
                 .satisfies(offence -> assertThat(offence.what()).startsWith("G2-item"));
@@ -381,69 +381,69 @@ class AppendCheckerTest {
 
     @Test
     void a_standby_may_show_two_commits_in_another_order_than_its_primary() {
-        Event one = story.begin("append 1 1");
-        Event other = story.begin("append 2 1");
-        story.ok("read 1 [1]", "read 2 []").ok(standby("n2", 1), "read 1 []", "read 2 [1]");
-        story.end(one, AppendStory.N1, "append 1 1");
-        story.end(other, AppendStory.N1, "append 2 1");
-        story.ok("read 1 [1]", "read 2 [1]");
+        Event one = scenario.begin("append 1 1");
+        Event other = scenario.begin("append 2 1");
+        scenario.ok("read 1 [1]", "read 2 []").ok(standby("n2", 1), "read 1 []", "read 2 [1]");
+        scenario.end(one, AppendScenario.N1, "append 1 1");
+        scenario.end(other, AppendScenario.N1, "append 2 1");
+        scenario.ok("read 1 [1]", "read 2 [1]");
 
-        judged().isValid();
+        check().isValid();
     }
 
     @Test
     void a_standby_may_show_what_its_primary_does_not_show_yet() {
-        Event waiting = story.begin("append 1 1");
-        story.ok(standby("n2", 1), "read 1 [1]").ok("read 1 []");
-        story.end(waiting, AppendStory.N1, "append 1 1");
-        story.ok("read 1 [1]");
+        Event waiting = scenario.begin("append 1 1");
+        scenario.ok(standby("n2", 1), "read 1 [1]").ok("read 1 []");
+        scenario.end(waiting, AppendScenario.N1, "append 1 1");
+        scenario.ok("read 1 [1]");
 
-        judged().isValid();
+        check().isValid();
     }
 
     @Test
     void a_superseded_primary_may_show_what_it_had_and_is_counted() {
-        story.ok("append 1 1").ok(primary("n2", 2), "append 1 2").ok(primary("n1", 1), "read 1 [1]");
-        story.ok(primary("n2", 2), "read 1 [1 2]");
+        scenario.ok("append 1 1").ok(primary("n2", 2), "append 1 2").ok(primary("n1", 1), "read 1 [1]");
+        scenario.ok(primary("n2", 2), "read 1 [1 2]");
 
-        judged().isValid();
+        check().isValid();
         assertThat(raw().figures()).containsEntry("reads-of-superseded-primaries", 1L);
     }
 
     @Test
-    void a_superseded_primary_that_acknowledges_an_append_after_a_stale_read_convicts() {
-        story.ok("append 1 1").ok(primary("n2", 2), "append 1 2").ok(primary("n1", 1), "read 1 [1]", "append 2 1");
-        story.ok(primary("n2", 2), "read 1 [1 2]", "read 2 [1]");
+    void a_superseded_primary_that_acknowledges_an_append_after_a_stale_read_is_detected() {
+        scenario.ok("append 1 1").ok(primary("n2", 2), "append 1 2").ok(primary("n1", 1), "read 1 [1]", "append 2 1");
+        scenario.ok(primary("n2", 2), "read 1 [1 2]", "read 2 [1]");
 
         assertThat(raw().verdict()).isEqualTo(Verdict.INVALID);
     }
 
     @Test
-    void a_standby_that_shows_another_order_convicts() {
-        story.together("append 1 1", "append 1 2").ok("read 1 [1 2]").ok(standby("n2", 1), "read 1 [2]");
+    void a_standby_that_shows_a_different_order_is_detected() {
+        scenario.concurrently("append 1 1", "append 1 2").ok("read 1 [1 2]").ok(standby("n2", 1), "read 1 [2]");
 
-        judged().isInvalid("incompatible-order: list 1 was read as [1, 2] and as [2]", 5L, 7L);
+        check().isInvalid("incompatible-order: list 1 was read as [1, 2] and as [2]", 5L, 7L);
     }
 
     @Test
-    void a_list_that_nobody_read_in_the_end_leaves_it_open() {
-        story.ok("append 1 1").ok("read 1 [1]").ok("append 1 2");
-        judged().isUnknown("1 lists were not read after their last acknowledged append");
+    void a_list_without_a_final_read_is_inconclusive() {
+        scenario.ok("append 1 1").ok("read 1 [1]").ok("append 1 2");
+        check().isUnknown("1 lists were not read after their last acknowledged append");
 
-        story.ok(standby("n2", 1), "read 1 [1 2]");
-        judged().isUnknown("1 lists were not read");
+        scenario.ok(standby("n2", 1), "read 1 [1 2]");
+        check().isUnknown("1 lists were not read");
     }
 
     @Test
-    void without_an_acknowledged_append_nobody_is_acquitted() {
-        story.info("append 1 1").ok("read 1 [1]");
+    void the_check_is_inconclusive_without_an_acknowledged_append() {
+        scenario.info("append 1 1").ok("read 1 [1]");
 
-        judged().isUnknown("no append was acknowledged");
+        check().isUnknown("no append was acknowledged");
     }
 
     @Test
     void a_workload_that_appends_an_element_twice_proves_nothing() {
-        story.ok("append 1 1").fail("append 1 1").ok("read 1 []");
+        scenario.ok("append 1 1").fail("append 1 1").ok("read 1 []");
 
         assertThat(raw().verdict()).isNotEqualTo(Verdict.VALID);
     }

@@ -1,9 +1,9 @@
 package io.quorate.chaos.check.append;
 
-import static io.quorate.chaos.check.append.AppendStory.N1;
+import static io.quorate.chaos.check.append.AppendScenario.N1;
 
 import io.quorate.chaos.history.Event;
-import io.quorate.chaos.history.HandMade;
+import io.quorate.chaos.history.HistoryBuilder;
 import io.quorate.chaos.history.History;
 import io.quorate.chaos.history.Operation.Transaction;
 import io.quorate.chaos.history.Stamp;
@@ -59,7 +59,7 @@ final class SimulatedLists {
 
     private final Random random;
     private final Defect defect;
-    private final HandMade story = new HandMade();
+    private final HistoryBuilder builder = new HistoryBuilder();
     private final Map<Long, List<Long>> lists = new HashMap<>();
     private final Map<Long, List<Long>> past = new HashMap<>();
     private final Map<Long, List<Long>> standby = new HashMap<>();
@@ -88,9 +88,9 @@ final class SimulatedLists {
                 simulated.advance(i);
             }
         }
-        all.forEach(key -> simulated.story.ok(
+        all.forEach(key -> simulated.builder.ok(
                 new Transaction(List.of(new Step.Read(key, Optional.of(list(simulated.lists, key))))), N1));
-        return simulated.story.history();
+        return simulated.builder.history();
     }
 
     /** Advances the client by one step and returns true if it began a transaction. */
@@ -98,7 +98,7 @@ final class SimulatedLists {
         Running running = clients.get(client);
         if (running == null) {
             List<Step> steps = steps();
-            clients.set(client, new Running(steps, story.invoke(new Transaction(steps)), snapshot()));
+            clients.set(client, new Running(steps, builder.invoke(new Transaction(steps)), snapshot()));
             return true;
         }
         List<Step> result = running.result;
@@ -107,9 +107,9 @@ final class SimulatedLists {
         } else {
             clients.set(client, null);
             if (random.nextInt(20) == 0) {
-                story.info(running.invocation);
+                builder.info(running.invocation);
             } else {
-                story.ok(running.invocation, new Transaction(result), running.stamp);
+                builder.ok(running.invocation, new Transaction(result), running.stamp);
             }
         }
         return false;
@@ -143,7 +143,7 @@ final class SimulatedLists {
 
     private List<Step> apply(Running running) {
         boolean isOnStandby = random.nextInt(2) == 0 && running.steps.stream().allMatch(Step.Read.class::isInstance);
-        running.stamp = isOnStandby ? HandMade.standby("n2", 1) : N1;
+        running.stamp = isOnStandby ? HistoryBuilder.standby("n2", 1) : N1;
         Map<Long, List<Long>> readFrom = isOnStandby ? standby : readFrom(running);
         Map<Long, List<Long>> own = new HashMap<>();
         List<Step> done = new ArrayList<>();

@@ -25,7 +25,7 @@ class SimulatedListsTest {
     }
 
     @Test
-    void what_a_correct_store_did_is_never_convicted() {
+    void the_history_of_a_correct_store_is_always_valid() {
         LongStream.range(0, 60).forEach(seed -> {
             CheckResult result = check(SimulatedLists.history(seed, Defect.NONE, 300));
             assertThat(result.verdict()).as("seed %d: %s", seed, result).isEqualTo(Verdict.VALID);
@@ -34,7 +34,7 @@ class SimulatedListsTest {
 
     @ParameterizedTest
     @EnumSource(value = Defect.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
-    void a_defect_is_always_convicted(Defect defect) {
+    void a_defect_is_always_detected(Defect defect) {
         LongStream.range(0, 20).forEach(seed -> {
             CheckResult result = check(SimulatedLists.history(seed, defect, 300));
             assertThat(result.verdict()).as("seed %d: %s", seed, result).isEqualTo(Verdict.INVALID);
@@ -43,7 +43,7 @@ class SimulatedListsTest {
 
     @Test
     @Timeout(120)
-    void large_histories_are_acquitted_and_convicted_in_time() {
+    void large_valid_and_invalid_histories_are_checked_in_time() {
         assertThat(check(SimulatedLists.history(1, Defect.NONE, 20_000)).verdict())
                 .isEqualTo(Verdict.VALID);
         assertThat(check(SimulatedLists.history(1, Defect.FORGETS, 20_000)).verdict())
@@ -51,14 +51,14 @@ class SimulatedListsTest {
     }
 
     @Test
-    void real_time_is_drawn_with_few_lines_and_lacks_nothing() {
+    void real_time_order_is_complete_with_few_edges() {
         History history = SimulatedLists.history(3, Defect.NONE, 400);
         DependencyGraph graph = GraphBuilder.graph(new Transactions(history, new Findings()), Map.of());
 
-        long lines = IntStream.range(0, graph.size())
+        long edges = IntStream.range(0, graph.size())
                 .mapToLong(node -> graph.from(node).size())
                 .sum();
-        assertThat(lines).isLessThanOrEqualTo((long) SimulatedLists.CLIENTS * graph.size());
+        assertThat(edges).isLessThanOrEqualTo((long) SimulatedLists.CLIENTS * graph.size());
         for (int node = 0; node < graph.size(); node++) {
             assertThat(reachable(graph, node)).isEqualTo(later(graph, node));
         }

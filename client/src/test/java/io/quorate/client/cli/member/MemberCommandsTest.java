@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Status;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.AddMemberReply;
 import io.quorate.proto.v1.AddMemberRequest;
@@ -39,8 +39,8 @@ class MemberCommandsTest {
         agent.close();
     }
 
-    private Typed.Result run(String... arguments) {
-        return new Typed().endpoints(agent.endpoint()).run(arguments);
+    private ClusterctlRunner.Result run(String... arguments) {
+        return new ClusterctlRunner().endpoints(agent.endpoint()).run(arguments);
     }
 
     private AddMemberRequest sent() {
@@ -48,10 +48,10 @@ class MemberCommandsTest {
     }
 
     @Test
-    void add_sends_what_was_typed_and_says_what_comes_next() {
+    void add_sends_the_arguments_and_prints_the_next_steps() {
         agent.service().added(with(ADDED));
 
-        Typed.Result result = run(
+        ClusterctlRunner.Result result = run(
                 "member", "add", "n4", "--raft", "h4:1", "--api", "h4:2", "--postgres", "h4:3", "--in-place-of", "n3");
 
         assertThat(result.out()).isEqualTo("""
@@ -66,7 +66,7 @@ class MemberCommandsTest {
     }
 
     @Test
-    void add_with_a_host_takes_the_ports_of_the_others_and_prints_the_line_to_run_there() {
+    void add_with_a_host_uses_the_ports_of_other_members_and_prints_the_join_command() {
         MemberStatus first = MemberStatus.newBuilder()
                 .setMember(Member.newBuilder()
                         .setName("n1")
@@ -78,7 +78,7 @@ class MemberCommandsTest {
                 .added(with(ADDED))
                 .status(with(Statuses.healthy().clearMembers().addMembers(first).build()));
 
-        Typed.Result result = run("member", "add", "n4", "--host", "h4");
+        ClusterctlRunner.Result result = run("member", "add", "n4", "--host", "h4");
 
         assertThat(result.out()).as(result.err()).isEqualTo("quorate-agent join h1:2 n4.20810.a.b\n");
         assertThat(result.err()).contains("n4 is a member now", "like a password");
@@ -98,15 +98,15 @@ class MemberCommandsTest {
     }
 
     @Test
-    void a_member_whose_line_cannot_be_made_was_added_all_the_same() {
+    void add_succeeds_even_if_the_join_token_cannot_be_created() {
         agent.service()
                 .added(with(ADDED))
                 .invited(failing(Status.FAILED_PRECONDITION.withDescription("authority.key is not among the secrets")));
 
         String[] add = {"member", "add", "n4", "--raft", "h4:1", "--api", "h4:2", "--postgres", "h4:3", "--host", "h4"};
-        Typed.Result refused = run(add);
+        ClusterctlRunner.Result refused = run(add);
         agent.service().invited(failing(Status.UNAVAILABLE));
-        Typed.Result unreached = run(Stream.concat(Stream.of("--timeout", "1s", "-o", "json"), Stream.of(add))
+        ClusterctlRunner.Result unreached = run(Stream.concat(Stream.of("--timeout", "1s", "-o", "json"), Stream.of(add))
                 .toArray(String[]::new));
 
         assertThat(refused.status()).as(refused.err()).isEqualTo(ExitCode.OK.number());
@@ -125,13 +125,13 @@ class MemberCommandsTest {
     }
 
     @Test
-    void invite_prints_the_line_anew() {
+    void invite_prints_a_new_join_command() {
         assertThat(run("member", "invite", "n4").out()).isEqualTo("quorate-agent join h1:2 n4.20810.a.b\n");
     }
 
     @Test
     void add_without_a_host_needs_every_address() {
-        Typed.Result result = run("member", "add", "n4", "--api", "h4:2");
+        ClusterctlRunner.Result result = run("member", "add", "n4", "--api", "h4:2");
 
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
         assertThat(result.err())
@@ -142,7 +142,7 @@ class MemberCommandsTest {
     void replace_sends_the_member_as_it_is_recorded() {
         agent.service().added(with(ADDED));
 
-        Typed.Result result = run("member", "replace", "n2", "--dry-run");
+        ClusterctlRunner.Result result = run("member", "replace", "n2", "--dry-run");
 
         assertThat(result.out()).isEqualTo("n4 can be added; nothing was changed\n");
         assertThat(sent().getMember().getName()).isEqualTo("n2");
@@ -152,7 +152,7 @@ class MemberCommandsTest {
     }
 
     @Test
-    void remove_tells_the_reason_of_a_refusal() {
+    void remove_reports_the_reason_for_a_rejection() {
         agent.service().removed(with(RemoveMemberReply.getDefaultInstance()));
         assertThat(run("-o", "json", "member", "remove", "n3").out()).isEqualTo("""
                 {
@@ -162,13 +162,13 @@ class MemberCommandsTest {
                 """);
         agent.service().removed(failing(Status.FAILED_PRECONDITION.withDescription("n1 is the primary")));
 
-        Typed.Result refused = run("member", "remove", "n1");
+        ClusterctlRunner.Result refused = run("member", "remove", "n1");
 
         assertThat(refused.err()).contains("refused: n1 is the primary");
         assertThat(refused.status()).isEqualTo(ExitCode.REFUSED.number());
     }
 
-    private static MemberStatus asked(boolean isInMaintenance) {
+    private static MemberStatus maintenanceRequested(boolean isInMaintenance) {
         return MemberStatus.newBuilder()
                 .setMember(Member.newBuilder()
                         .setName("n3")
@@ -179,16 +179,16 @@ class MemberCommandsTest {
     }
 
     @Test
-    void set_returns_when_nothing_rests_on_the_node_any_more() {
+    void set_waits_until_the_cluster_no_longer_depends_on_the_node() {
         agent.service()
-                .part(with(ChangeMemberReply.newBuilder()
-                        .setMember(asked(false).getMember())
+                .memberChanged(with(ChangeMemberReply.newBuilder()
+                        .setMember(maintenanceRequested(false).getMember())
                         .build()))
-                .status(with(Statuses.healthy().addMembers(asked(true)).build()));
+                .status(with(Statuses.healthy().addMembers(maintenanceRequested(true)).build()));
 
-        Typed.Result done = run("member", "set", "n3", "--maintenance", "on", "--no-sync", "--no-failover");
-        agent.service().status(with(Statuses.healthy().addMembers(asked(false)).build()));
-        Typed.Result waiting = run("--timeout", "400ms", "member", "set", "n3", "--maintenance", "on");
+        ClusterctlRunner.Result done = run("member", "set", "n3", "--maintenance", "on", "--no-sync", "--no-failover");
+        agent.service().status(with(Statuses.healthy().addMembers(maintenanceRequested(false)).build()));
+        ClusterctlRunner.Result waiting = run("--timeout", "400ms", "member", "set", "n3", "--maintenance", "on");
 
         assertThat(done.out()).as(done.err()).isEqualTo("""
                 n3 has priority 0 (never chosen); writes may wait for it
@@ -205,7 +205,7 @@ class MemberCommandsTest {
     }
 
     @Test
-    void set_names_what_is_wrong() {
+    void set_reports_invalid_arguments() {
         assertThat(run("member", "set", "n3").err()).contains("nothing to change of 'n3'");
         assertThat(run("member", "set", "n3", "--maintenance", "yes").err()).contains("'yes', expected on or off");
         assertThat(run("member", "set", "n3", "--priority", "5", "--no-failover")
@@ -215,7 +215,7 @@ class MemberCommandsTest {
 
     @Test
     void list_shows_what_is_recorded() {
-        agent.service().status(with(Statuses.healthy().addMembers(asked(false)).build()));
+        agent.service().status(with(Statuses.healthy().addMembers(maintenanceRequested(false)).build()));
 
         assertThat(run("member", "list").out().replaceAll(" +", " "))
                 .startsWith("NAME KIND PRIORITY SYNC MAINTENANCE RAFT API POSTGRES\n")

@@ -10,7 +10,7 @@ import io.grpc.Status;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.FakeClusterService;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.FailoverRequest;
@@ -52,8 +52,8 @@ class StepCommandsTest {
         n1.close();
     }
 
-    private Typed typed() {
-        return new Typed().endpoints(n1.endpoint());
+    private ClusterctlRunner typed() {
+        return new ClusterctlRunner().endpoints(n1.endpoint());
     }
 
     private SwitchoverRequest sent() {
@@ -65,7 +65,7 @@ class StepCommandsTest {
     void phases_go_to_stderr_and_the_result_to_stdout() {
         service.steps(with(List.of(CHECKPOINT, DONE)));
 
-        Typed.Result result = typed().run("switchover", "--to", "n2", "--yes");
+        ClusterctlRunner.Result result = typed().run("switchover", "--to", "n2", "--yes");
 
         assertThat(result.err()).isEqualTo("   0.02 s  checkpoint" + System.lineSeparator());
         assertThat(result.out()).isEqualTo("switchover done after 0.7 s: n2 is primary, epoch 4\n");
@@ -80,7 +80,7 @@ class StepCommandsTest {
                 .addMissing("n3 does not stream from n2: password authentication failed")
                 .build()));
 
-        Typed.Result result = typed().run("switchover", "--yes");
+        ClusterctlRunner.Result result = typed().run("switchover", "--yes");
 
         assertThat(result.out())
                 .isEqualTo(
@@ -93,7 +93,7 @@ class StepCommandsTest {
     void the_result_in_json_is_one_object() throws IOException {
         service.steps(with(List.of(CHECKPOINT, DONE)));
 
-        Typed.Result result = typed().run("-o", "json", "switchover", "--yes");
+        ClusterctlRunner.Result result = typed().run("-o", "json", "switchover", "--yes");
 
         JsonNode json = new ObjectMapper().readTree(result.out());
         assertThat(json.get("primary").asText()).isEqualTo("n2");
@@ -102,20 +102,20 @@ class StepCommandsTest {
     }
 
     @Test
-    void a_dry_run_asks_nobody_and_says_that_nothing_was_changed() {
+    void a_dry_run_does_not_prompt_and_says_that_nothing_was_changed() {
         service.steps(with(DONE));
 
-        Typed.Result result = typed().run("switchover", "--dry-run");
+        ClusterctlRunner.Result result = typed().run("switchover", "--dry-run");
 
         assertThat(sent().getDryRun()).isTrue();
         assertThat(result.out()).contains("switchover is possible").contains("nothing was changed");
     }
 
     @Test
-    void a_person_at_a_terminal_is_asked_and_may_agree() {
+    void prompts_for_confirmation_at_a_terminal() {
         service.steps(with(DONE));
 
-        Typed.Result result = typed().atTerminal("y\n").run("switchover", "--to", "n2");
+        ClusterctlRunner.Result result = typed().atTerminal("y\n").run("switchover", "--to", "n2");
 
         assertThat(result.err()).startsWith("Switch over cluster demo from n1 to n2? [y/N] ");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
@@ -124,7 +124,7 @@ class StepCommandsTest {
     @Test
     void anything_but_yes_changes_nothing() {
         for (String answer : List.of("n\n", "\n", "", "yeah\n")) {
-            Typed.Result result = typed().atTerminal(answer).run("switchover");
+            ClusterctlRunner.Result result = typed().atTerminal(answer).run("switchover");
 
             assertThat(result.err()).contains("Nothing was done.");
             assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
@@ -136,7 +136,7 @@ class StepCommandsTest {
     void a_failover_warns_of_the_loss_also_when_it_does_not_ask() {
         service.steps(with(DONE));
 
-        Typed.Result result = typed().run("failover", "--to", "n2", "--yes");
+        ClusterctlRunner.Result result = typed().run("failover", "--to", "n2", "--yes");
 
         assertThat(result.err()).startsWith("Unreplicated writes may be lost");
         assertThat(result.out()).startsWith("failover done");
@@ -147,7 +147,7 @@ class StepCommandsTest {
     void a_refusal_is_exit_code_1() {
         service.steps(failing(Status.FAILED_PRECONDITION.withDescription("n2 is 20 MB behind")));
 
-        Typed.Result result = typed().run("switchover", "--yes");
+        ClusterctlRunner.Result result = typed().run("switchover", "--yes");
 
         assertThat(result.err()).isEqualTo("clusterctl: refused: n2 is 20 MB behind" + System.lineSeparator());
         assertThat(result.out()).isEmpty();
@@ -162,7 +162,7 @@ class StepCommandsTest {
                 .setDetail("time-out")
                 .build()));
 
-        Typed.Result result = typed().run("switchover", "--yes");
+        ClusterctlRunner.Result result = typed().run("switchover", "--yes");
 
         assertThat(result.out()).isEqualTo("switchover failed after 0.7 s: time-out; n1 is primary\n");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
@@ -173,17 +173,17 @@ class StepCommandsTest {
         service.steps(failing(
                 Status.INVALID_ARGUMENT.withDescription("node 'n9' is not a member, expected one of n1, n2, n3")));
 
-        Typed.Result result = typed().run("switchover", "--to", "n9", "--yes");
+        ClusterctlRunner.Result result = typed().run("switchover", "--to", "n9", "--yes");
 
         assertThat(result.err()).contains("node 'n9' is not a member, expected one of n1, n2, n3");
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
     }
 
     @Test
-    void nobody_who_coordinates_is_exit_code_3() {
+    void a_missing_coordinator_is_exit_code_3() {
         service.status(with(Statuses.partial().clearMembers().build())).steps(FakeClusterService.elsewhere(""));
 
-        Typed.Result result = typed().run("switchover", "--yes", "--timeout", "1500ms");
+        ClusterctlRunner.Result result = typed().run("switchover", "--yes", "--timeout", "1500ms");
 
         assertThat(result.err()).contains("no agent coordinates", n1.endpoint().toString());
         assertThat(result.status()).isEqualTo(ExitCode.NO_QUORUM.number());
@@ -196,7 +196,7 @@ class StepCommandsTest {
             n1.close();
         });
 
-        Typed.Result result = typed().run("switchover", "--yes");
+        ClusterctlRunner.Result result = typed().run("switchover", "--yes");
 
         assertThat(result.err()).contains("checkpoint", "the outcome is not known", "clusterctl history");
         assertThat(result.out()).isEmpty();
@@ -204,7 +204,7 @@ class StepCommandsTest {
     }
 
     @Test
-    void a_stream_without_an_end_is_exit_code_4_at_the_time_out() {
+    void an_unfinished_stream_is_exit_code_4_after_the_timeout() {
         service.steps(observer -> observer.onNext(CHECKPOINT));
 
         assertThat(typed().run("switchover", "--yes", "--timeout", "1").status())
@@ -217,7 +217,7 @@ class StepCommandsTest {
                 .setPause(state(PauseState.Kind.KIND_PAUSED))
                 .build()));
 
-        Typed.Result result = typed().run("pause");
+        ClusterctlRunner.Result result = typed().run("pause");
 
         assertThat(result.out()).startsWith("paused");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
@@ -236,7 +236,7 @@ class StepCommandsTest {
             });
         });
 
-        Typed.Result result = typed().run("resume");
+        ClusterctlRunner.Result result = typed().run("resume");
 
         assertThat(result.out()).startsWith("running");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
@@ -246,7 +246,7 @@ class StepCommandsTest {
     void a_resume_whose_holder_does_not_answer_is_exit_code_4() {
         service.resume(with(resuming())).status(with(statusWith(PauseState.Kind.KIND_RESUMING)));
 
-        Typed.Result result = typed().run("resume", "--timeout", "1");
+        ClusterctlRunner.Result result = typed().run("resume", "--timeout", "1");
 
         assertThat(result.out()).startsWith("resuming");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());

@@ -9,7 +9,7 @@ import io.quorate.client.FakeAgent;
 import io.quorate.client.NodeAnswers;
 import io.quorate.client.SettingsVersions;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.Typed;
+import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.ChangeSettingsReply;
 import io.quorate.proto.v1.ChangeSettingsRequest;
@@ -47,8 +47,8 @@ class SettingsCommandsTest {
         agent.close();
     }
 
-    private Typed.Result run(String... arguments) {
-        return new Typed().endpoints(agent.endpoint()).run(arguments);
+    private ClusterctlRunner.Result run(String... arguments) {
+        return new ClusterctlRunner().endpoints(agent.endpoint()).run(arguments);
     }
 
     private ChangeSettingsRequest sent() {
@@ -56,8 +56,8 @@ class SettingsCommandsTest {
     }
 
     @Test
-    void set_changes_what_was_typed_and_leaves_the_rest() {
-        Typed.Result result = run(
+    void set_changes_only_the_given_settings() {
+        ClusterctlRunner.Result result = run(
                 "settings",
                 "set",
                 "work_mem=128MB",
@@ -102,17 +102,17 @@ class SettingsCommandsTest {
 
     @Test
     void both_names_of_the_verification_option_cannot_be_combined() {
-        Typed.Result result = run("backup", "setup", "--verify", "0 5 * * 6", "--proof", "0 5 * * 0");
+        ClusterctlRunner.Result result = run("backup", "setup", "--verify", "0 5 * * 6", "--proof", "0 5 * * 0");
 
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
         assertThat(agent.service().commands()).isEmpty();
     }
 
     @Test
-    void a_change_of_what_is_there_already_or_of_another_version_is_not_sent() {
+    void a_no_op_change_or_a_version_mismatch_is_not_sent() {
         assertThat(run("settings", "set", "work_mem=64MB").out()).contains("nothing to change");
 
-        Typed.Result refused = run("settings", "set", "work_mem=1MB", "--if-version", "1");
+        ClusterctlRunner.Result refused = run("settings", "set", "work_mem=1MB", "--if-version", "1");
 
         assertThat(refused.err()).contains("the settings are at version 2, not at 1");
         assertThat(refused.status()).isEqualTo(ExitCode.REFUSED.number());
@@ -120,17 +120,17 @@ class SettingsCommandsTest {
     }
 
     @Test
-    void what_a_server_does_not_take_is_told_with_the_reason() {
+    void a_value_that_a_server_rejects_is_reported_with_the_reason() {
         agent.service().changed(failing(Status.INVALID_ARGUMENT.withDescription("invalid value (says n1)")));
 
-        Typed.Result result = run("settings", "set", "work_mem=64XB");
+        ClusterctlRunner.Result result = run("settings", "set", "work_mem=64XB");
 
         assertThat(result.err()).contains("invalid value (says n1)");
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
     }
 
     @Test
-    void restore_takes_all_of_an_earlier_version() {
+    void restore_applies_a_whole_earlier_version() {
         assertThat(run("settings", "restore", "1", "--dry-run").out()).contains("nothing was changed");
 
         assertThat(sent().getParametersList())
@@ -142,14 +142,14 @@ class SettingsCommandsTest {
 
     @Test
     void edit_records_what_the_editor_saved() {
-        Typed.Result result = new Typed()
+        ClusterctlRunner.Result result = new ClusterctlRunner()
                 .endpoints(agent.endpoint())
                 .variable("EDITOR", "sed -i s/64MB/65MB/")
                 .run("settings", "edit");
 
         assertThat(result.out()).startsWith("- work_mem = '64MB'\n+ work_mem = '65MB'\n");
         assertThat(sent().getHbaLinesCount()).isEqualTo(1);
-        Typed.Result failed = new Typed()
+        ClusterctlRunner.Result failed = new ClusterctlRunner()
                 .endpoints(agent.endpoint())
                 .variable("EDITOR", "false")
                 .run("settings", "edit");
@@ -157,11 +157,11 @@ class SettingsCommandsTest {
     }
 
     @Test
-    void a_file_in_another_encoding_changes_nothing_that_servers_would_misread(@TempDir Path directory)
+    void values_in_a_file_must_be_valid_utf8(@TempDir Path directory)
             throws IOException {
         Path file = directory.resolve("settings");
         Files.writeString(file, "# B\u00fcro\r\nwork_mem = 'B\u00fcro'\r\n", StandardCharsets.ISO_8859_1);
-        Typed.Result refused = run("settings", "edit", "--file", file.toString());
+        ClusterctlRunner.Result refused = run("settings", "edit", "--file", file.toString());
         assertThat(refused.status()).isEqualTo(2);
         assertThat(refused.err()).contains("work_mem").contains("UTF-8");
 
@@ -170,8 +170,8 @@ class SettingsCommandsTest {
     }
 
     @Test
-    void what_was_typed_with_a_mistake_is_kept() throws IOException {
-        Typed.Result result = new Typed()
+    void an_edited_file_with_an_error_is_kept() throws IOException {
+        ClusterctlRunner.Result result = new ClusterctlRunner()
                 .endpoints(agent.endpoint())
                 .variable("EDITOR", "sed -i s/^work_mem.*/nonsense/")
                 .run("settings", "edit");

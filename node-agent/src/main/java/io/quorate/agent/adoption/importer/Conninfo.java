@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 record Conninfo(String host, String port) {
     private static final Pattern URI = Pattern.compile(
             "postgres(?:ql)?://(?:[^/?#]*@)?(\\[[^\\]]*]|[^:/?#]*)(?::([0-9]*))?(?:[/?#].*)?", Pattern.DOTALL);
-    private static final String USUAL_PORT = "5432";
+    private static final String DEFAULT_PORT = "5432";
 
     /** Parses a connection string. Returns empty if it is malformed or names no host that other nodes could reach. */
     static Optional<Conninfo> parse(String text) {
@@ -31,7 +31,7 @@ record Conninfo(String host, String port) {
     private static Optional<Conninfo> of(String host, @Nullable String port) {
         return host.isEmpty() || host.startsWith("/")
                 ? Optional.empty()
-                : Optional.of(new Conninfo(host, port == null || port.isEmpty() ? USUAL_PORT : port));
+                : Optional.of(new Conninfo(host, port == null || port.isEmpty() ? DEFAULT_PORT : port));
     }
 
     /** Splits a keyword/value connection string, or returns empty if libpq would reject it. */
@@ -49,7 +49,7 @@ record Conninfo(String host, String port) {
             }
             boolean isQuoted = start < text.length() && text.charAt(start) == '\'';
             StringBuilder value = new StringBuilder();
-            int end = end(text, isQuoted ? start + 1 : start, isQuoted, value);
+            int end = readValue(text, isQuoted ? start + 1 : start, isQuoted, value);
             if (isQuoted && end >= text.length()) {
                 return Optional.empty();
             }
@@ -63,14 +63,14 @@ record Conninfo(String host, String port) {
      * Appends a value to {@code value} and returns the index where it ends, at its closing quote or at whitespace. A
      * backslash escapes the next character.
      */
-    private static int end(String text, int start, boolean isQuoted, StringBuilder value) {
+    private static int readValue(String text, int start, boolean isQuoted, StringBuilder value) {
         int i = start;
         while (i < text.length()) {
-            char letter = text.charAt(i);
-            if (isQuoted ? letter == '\'' : Character.isWhitespace(letter)) {
+            char character = text.charAt(i);
+            if (isQuoted ? character == '\'' : Character.isWhitespace(character)) {
                 return i;
             }
-            if (letter == '\\' && i + 1 < text.length()) {
+            if (character == '\\' && i + 1 < text.length()) {
                 i++;
             }
             value.append(text.charAt(i));

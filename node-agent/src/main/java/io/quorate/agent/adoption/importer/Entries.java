@@ -58,10 +58,10 @@ final class Entries {
     }
 
     /** Returns the settings that have not been taken, by their names within this section. */
-    Map<String, Entry> rest() {
-        Map<String, Entry> rest = new LinkedHashMap<>(entries);
-        rest.values().removeIf(Entry::isBare);
-        return rest;
+    Map<String, Entry> remaining() {
+        Map<String, Entry> remaining = new LinkedHashMap<>(entries);
+        remaining.values().removeIf(Entry::isBare);
+        return remaining;
     }
 
     Optional<Entry> first() {

@@ -15,7 +15,7 @@ record Entry(String source, int line, String name, String text, boolean isBare) 
     }
 
     /** Returns the message prefixed with the location and name of this setting. */
-    String told(String sentence) {
+    String message(String sentence) {
         return source + (line == 0 ? "" : ":" + line) + ": " + name + ": " + sentence;
     }
 }

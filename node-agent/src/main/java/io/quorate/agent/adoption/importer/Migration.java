@@ -11,7 +11,7 @@ import java.util.Set;
  * effects.
  */
 public final class Migration {
-    static final String NEITHER =
+    static final String UNRECOGNIZED_FORMAT =
             "unrecognized file format: expected a Patroni configuration (scope, name, postgresql), the output of 'patronictl show-config', or a repmgr configuration (node_name, conninfo)";
 
     private Migration() {}
@@ -21,15 +21,15 @@ public final class Migration {
      *
      * @param cluster the name of the Quorate cluster; empty to use the name in the file
      * @param standbys the other data nodes
-     * @param shown the output of {@code patronictl show-config}
+     * @param showConfig the output of {@code patronictl show-config}
      * @param environment Patroni's environment variables
      */
-    public record Known(
+    public record Options(
             Optional<String> cluster,
             Set<NodeId> standbys,
-            Optional<ForeignText> shown,
+            Optional<ImportSource> showConfig,
             Map<String, String> environment) {
-        public Known {
+        public Options {
             standbys = Set.copyOf(standbys);
             environment = Map.copyOf(environment);
         }
@@ -40,7 +40,7 @@ public final class Migration {
      *
      * @throws ConfigException with a list of all values that cannot be imported as they are
      */
-    public static Imported of(ForeignText text, Known known) throws ConfigException {
-        return text.isAssignments() ? new RepmgrImport(text, known).run() : new PatroniImport(text, known).run();
+    public static Imported of(ImportSource text, Options options) throws ConfigException {
+        return text.isAssignments() ? new RepmgrImport(text, options).run() : new PatroniImport(text, options).run();
     }
 }

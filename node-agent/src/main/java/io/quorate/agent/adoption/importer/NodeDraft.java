@@ -11,9 +11,9 @@ import java.util.TreeMap;
 
 /** Collects the node settings from an imported file. */
 final class NodeDraft {
-    private static final int LONGEST_NAME = 30;
+    private static final int MAX_NAME_LENGTH = 30;
 
-    private final Notes notes;
+    private final ImportMessages notes;
     private final Map<String, String> own = new TreeMap<>();
     private Optional<String> cluster = Optional.empty();
     private Optional<String> name = Optional.empty();
@@ -21,7 +21,7 @@ final class NodeDraft {
     private int priority = Member.DEFAULT_PRIORITY;
     private boolean mayAcknowledge = true;
 
-    NodeDraft(Notes notes) {
+    NodeDraft(ImportMessages notes) {
         this.notes = notes;
     }
 
@@ -39,20 +39,20 @@ final class NodeDraft {
 
     /** Converts a name to a valid Quorate name, which allows fewer characters than Patroni and repmgr do. */
     private Optional<String> name(Entry entry) {
-        String theirs = entry.text().strip();
-        String plain = theirs.toLowerCase(Locale.ROOT)
+        String original = entry.text().strip();
+        String plain = original.toLowerCase(Locale.ROOT)
                 .replaceAll("[^a-z0-9]+", "-")
                 .replaceAll("^-|-$", "")
                 .replaceAll("^(?=[0-9])", "n");
-        String ours = plain.substring(0, Math.min(plain.length(), LONGEST_NAME)).replaceAll("-$", "");
-        if (!NodeId.isValid(ours)) {
-            notes.problem(entry, "invalid value \"" + theirs + "\": expected a name that contains letters");
+        String converted = plain.substring(0, Math.min(plain.length(), MAX_NAME_LENGTH)).replaceAll("-$", "");
+        if (!NodeId.isValid(converted)) {
+            notes.problem(entry, "invalid value \"" + original + "\": expected a name that contains letters");
             return Optional.empty();
         }
-        if (!ours.equals(theirs)) {
-            notes.remark(entry, "'" + theirs + "' is renamed to " + ours + ": a name in Quorate must be " + NodeId.RULE);
+        if (!converted.equals(original)) {
+            notes.remark(entry, "'" + original + "' is renamed to " + converted + ": a name in Quorate must be " + NodeId.RULE);
         }
-        return Optional.of(ours);
+        return Optional.of(converted);
     }
 
     void postgres(Entry entry, Address address) {
@@ -74,7 +74,7 @@ final class NodeDraft {
      */
     void set(Entry entry, String path, String text) {
         try {
-            own.put(path, NodeFile.written(path, text));
+            own.put(path, NodeFile.formatValue(path, text));
         } catch (IllegalArgumentException e) {
             notes.problem(entry, String.valueOf(e.getMessage()));
         }

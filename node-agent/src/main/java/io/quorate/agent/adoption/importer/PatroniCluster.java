@@ -33,15 +33,15 @@ final class PatroniCluster {
 
     private final Entries shared;
     private final Entries file;
-    private final Notes notes;
-    private final SharedDraft settings;
+    private final ImportMessages notes;
+    private final ClusterSettingsDraft settings;
 
     /**
      * Creates the importer.
      *
      * @param shared the dynamic configuration from the DCS; empty if it is unknown
      */
-    PatroniCluster(Entries shared, Entries file, Notes notes, SharedDraft settings) {
+    PatroniCluster(Entries shared, Entries file, ImportMessages notes, ClusterSettingsDraft settings) {
         this.shared = shared;
         this.file = file;
         this.notes = notes;

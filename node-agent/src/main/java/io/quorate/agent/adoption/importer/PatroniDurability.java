@@ -8,7 +8,7 @@ final class PatroniDurability {
     private static final int KILOBYTE = 1024;
 
     private final Entries shared;
-    private final Notes notes;
+    private final ImportMessages notes;
     private final NodeDraft node;
     private final int standbys;
 
@@ -18,7 +18,7 @@ final class PatroniDurability {
      * @param shared the known part of Patroni's dynamic configuration
      * @param standbys the number of other data nodes that the cluster will have
      */
-    PatroniDurability(Entries shared, Notes notes, NodeDraft node, int standbys) {
+    PatroniDurability(Entries shared, ImportMessages notes, NodeDraft node, int standbys) {
         this.shared = shared;
         this.notes = notes;
         this.node = node;
@@ -52,14 +52,14 @@ final class PatroniDurability {
     }
 
     private void strict(Entry entry, Optional<Entry> count) {
-        int asked =
+        int required =
                 count.flatMap(found -> notes.read(found, PatroniValues::number)).orElse(1);
-        if (asked <= standbys) {
+        if (required <= standbys) {
             node.set(entry, "durability", "strict");
         } else {
             notes.remark(
                     entry,
-                    "the equivalent is 'durability: strict', which requires " + asked + " standbys: list the other nodes, such as n2=db2, to have it set");
+                    "the equivalent is 'durability: strict', which requires " + required + " standbys: list the other nodes, such as n2=db2, to have it set");
         }
     }
 }

@@ -24,26 +24,26 @@ final class PatroniImport {
             "PATRONI_RESTAPI_LISTEN", "restapi.listen",
             "PATRONI_SUPERUSER_USERNAME", "postgresql.authentication.superuser.username");
 
-    private static final Set<String> OF_A_NODE = Set.of(
+    private static final Set<String> NODE_KEYS = Set.of(
             "scope", "name", "restapi", "postgresql.listen", "postgresql.connect_address", "postgresql.data_dir");
-    private static final Set<String> OF_ALL = Set.of("ttl", "loop_wait", "retry_timeout", "postgresql", "slots");
+    private static final Set<String> CLUSTER_KEYS = Set.of("ttl", "loop_wait", "retry_timeout", "postgresql", "slots");
 
-    private final ForeignText text;
-    private final Migration.Known known;
-    private final Notes notes = new Notes();
+    private final ImportSource text;
+    private final Migration.Options options;
+    private final ImportMessages notes = new ImportMessages();
 
-    PatroniImport(ForeignText text, Migration.Known known) {
+    PatroniImport(ImportSource text, Migration.Options options) {
         this.text = text;
-        this.known = known;
+        this.options = options;
     }
 
     Imported run() throws ConfigException {
         Entries file = YamlEntries.read(text, notes);
         // A file with only a bootstrap section is a node's file whose other settings come from the environment.
-        if (OF_A_NODE.stream().noneMatch(file::has) && !file.has("bootstrap")) {
-            return ofAll(file);
+        if (NODE_KEYS.stream().noneMatch(file::has) && !file.has("bootstrap")) {
+            return importClusterOnly(file);
         }
-        known.environment().forEach((variable, value) -> {
+        options.environment().forEach((variable, value) -> {
             String name = VARIABLES.get(variable);
             if (name != null) {
                 file.replace(name, new Entry("environment", 0, variable, value));
@@ -53,17 +53,17 @@ final class PatroniImport {
         NodeDraft draft = new NodeDraft(notes);
         PatroniNode node = new PatroniNode(file, text, notes, draft);
         Optional<Entry> scope = file.take("scope");
-        known.cluster()
+        options.cluster()
                 .ifPresentOrElse(
                         draft::cluster,
                         () -> scope.ifPresentOrElse(
                                 draft::cluster,
                                 () -> notes.problem(
-                                        text.whole("scope"),
+                                        text.fileEntry("scope"),
                                         "setting is missing: expected the cluster name in the file, or the option --cluster NAME")));
         node.read();
-        new PatroniDurability(shared, notes, draft, known.standbys().size()).read();
-        Set<String> nodes = known.standbys().stream().map(NodeId::name).collect(Collectors.toCollection(TreeSet::new));
+        new PatroniDurability(shared, notes, draft, options.standbys().size()).read();
+        Set<String> nodes = options.standbys().stream().map(NodeId::name).collect(Collectors.toCollection(TreeSet::new));
         draft.node().ifPresent(own -> nodes.add(own.id().name()));
         return finish(draft.node(), shared, file, nodes);
     }
@@ -76,34 +76,34 @@ final class PatroniImport {
         Map<String, Entry> written = file.takeBelow(STORED);
         Optional<Entry> section =
                 written.values().stream().findFirst().map(first -> new Entry(first.source(), first.line(), STORED, ""));
-        if (known.shown().isPresent()) {
+        if (options.showConfig().isPresent()) {
             section.ifPresent(entry -> notes.remark(entry, "ignored, because --show-config provides the configuration that is in effect"));
-            return YamlEntries.read(known.shown().get(), notes);
+            return YamlEntries.read(options.showConfig().get(), notes);
         }
         notes.remark(
-                section.orElse(text.whole(STORED)),
+                section.orElse(text.fileEntry(STORED)),
                 "Patroni reads this section only once, when the cluster is created. The current values are in its DCS: pass the output of 'patronictl show-config' with --show-config");
         return new Entries(written);
     }
 
     /** Imports the output of 'patronictl show-config', which has no node settings. */
-    private Imported ofAll(Entries shared) throws ConfigException {
-        if (OF_ALL.stream().noneMatch(shared::has)) {
-            throw new ConfigException(List.of(text.source() + ": " + Migration.NEITHER));
+    private Imported importClusterOnly(Entries shared) throws ConfigException {
+        if (CLUSTER_KEYS.stream().noneMatch(shared::has)) {
+            throw new ConfigException(List.of(text.source() + ": " + Migration.UNRECOGNIZED_FORMAT));
         }
         return finish(
                 Optional.empty(),
                 shared,
                 new Entries(Map.of()),
-                known.standbys().stream().map(NodeId::name).collect(Collectors.toSet()));
+                options.standbys().stream().map(NodeId::name).collect(Collectors.toSet()));
     }
 
     private Imported finish(Optional<Imported.Node> node, Entries shared, Entries file, Set<String> nodes)
             throws ConfigException {
-        SharedDraft settings = new SharedDraft(known.standbys().size(), notes);
+        ClusterSettingsDraft settings = new ClusterSettingsDraft(options.standbys().size(), notes);
         new PatroniCluster(shared, file, notes, settings).readSettings(nodes);
         for (Entries rest : List.of(shared, file)) {
-            PatroniReplacements.ALL.tell(rest.rest(), notes);
+            PatroniReplacements.ALL.addRemarks(rest.remaining(), notes);
         }
         notes.throwIfAnyProblem();
         return new Imported(node, settings.settings(), notes.remarks());

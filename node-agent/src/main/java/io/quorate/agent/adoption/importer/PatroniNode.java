@@ -10,14 +10,14 @@ import java.util.Set;
 final class PatroniNode {
     private static final int POSTGRES_PORT = 5432;
     private static final int HTTP_PORT = 8008;
-    private static final Set<String> EVERYWHERE = Set.of("", "*", "0.0.0.0", "::");
+    private static final Set<String> WILDCARD_HOSTS = Set.of("", "*", "0.0.0.0", "::");
 
     private final Entries file;
-    private final ForeignText text;
-    private final Notes notes;
+    private final ImportSource text;
+    private final ImportMessages notes;
     private final NodeDraft node;
 
-    PatroniNode(Entries file, ForeignText text, Notes notes, NodeDraft node) {
+    PatroniNode(Entries file, ImportSource text, ImportMessages notes, NodeDraft node) {
         this.file = file;
         this.text = text;
         this.notes = notes;
@@ -46,7 +46,7 @@ final class PatroniNode {
     Optional<Entry> required(String name, String what) {
         Optional<Entry> entry = file.take(name).filter(found -> !found.text().isBlank());
         if (entry.isEmpty()) {
-            notes.problem(text.whole(name), "setting is missing: expected " + what);
+            notes.problem(text.fileEntry(name), "setting is missing: expected " + what);
         }
         return entry;
     }
@@ -56,7 +56,7 @@ final class PatroniNode {
         Optional<Entry> connect = file.take("postgresql.connect_address").or(() -> listen);
         if (connect.isEmpty()) {
             notes.problem(
-                    text.whole("postgresql.connect_address"),
+                    text.fileEntry("postgresql.connect_address"),
                     "setting is missing: expected the address at which the other nodes reach this PostgreSQL server, such as 10.0.0.1:5432");
             return;
         }
@@ -77,15 +77,15 @@ final class PatroniNode {
      * @param known the address at which the other nodes reach this node
      */
     private Optional<Address> listen(Entry entry, Hosts hosts, Optional<Address> known) {
-        Optional<String> everywhere =
-                hosts.names().stream().filter(EVERYWHERE::contains).findFirst();
-        boolean isIpv6 = everywhere.filter("::"::equals).isPresent()
+        Optional<String> wildcard =
+                hosts.names().stream().filter(WILDCARD_HOSTS::contains).findFirst();
+        boolean isIpv6 = wildcard.filter("::"::equals).isPresent()
                 || known.filter(address -> address.host().contains(":")).isPresent();
-        String host = everywhere
+        String host = wildcard
                 .map(all -> isIpv6 ? "::" : "0.0.0.0")
                 .or(() -> known.map(Address::host).filter(hosts.names()::contains))
                 .orElse(hosts.names().get(0));
-        if (everywhere.isEmpty() && hosts.names().size() > 1) {
+        if (wildcard.isEmpty() && hosts.names().size() > 1) {
             notes.remark(entry, "only " + host + " is imported, because Quorate listens either on one address or on all (0.0.0.0)");
         }
         return notes.read(entry, value -> hosts.address(host));
@@ -114,12 +114,12 @@ final class PatroniNode {
         priority.flatMap(entry -> notes.read(entry, PatroniValues::number))
                 .ifPresent(number -> node.priority(number <= 0 ? 0 : number + Member.DEFAULT_PRIORITY - 1));
         never.ifPresent(is -> node.priority(is ? 0 : Member.DEFAULT_PRIORITY));
-        boolean isUnsync = file.take("tags.nosync").flatMap(this::isTrue).orElse(false);
+        boolean isNoSync = file.take("tags.nosync").flatMap(this::isTrue).orElse(false);
         boolean isLast = file.take("tags.sync_priority")
                 .flatMap(entry -> notes.read(entry, PatroniValues::number))
                 .filter(number -> number <= 0)
                 .isPresent();
-        if (isUnsync || isLast) {
+        if (isNoSync || isLast) {
             node.neverAcknowledges();
         }
     }

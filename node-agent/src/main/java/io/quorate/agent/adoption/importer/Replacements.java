@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 /** A table that explains what replaces the settings that have no direct equivalent in Quorate. */
 final class Replacements {
     private static final String ANY = "*";
-    private static final int MOST_NAMES = 10;
+    private static final int MAX_NAMES = 10;
 
     private final Map<String, String> sentences = new LinkedHashMap<>();
 
@@ -31,31 +31,31 @@ final class Replacements {
     }
 
     /** Returns true if the table has an entry for each of the given settings. */
-    boolean cover(Map<String, Entry> rest) {
-        return rest.keySet().stream().allMatch(name -> key(name).isPresent());
+    boolean coversAll(Map<String, Entry> remaining) {
+        return remaining.keySet().stream().allMatch(name -> key(name).isPresent());
     }
 
     /**
      * Adds one remark for each group of settings that share the same explanation.
      *
-     * @param rest the settings that were not imported, by the names that the table uses
+     * @param remaining the settings that were not imported, by the names that the table uses
      */
-    void tell(Map<String, Entry> rest, Notes notes) {
+    void addRemarks(Map<String, Entry> remaining, ImportMessages notes) {
         Map<String, Entry> first = new LinkedHashMap<>();
         Map<String, Set<String>> names = new HashMap<>();
-        rest.forEach((name, entry) -> {
+        remaining.forEach((name, entry) -> {
             Optional<String> key = key(name);
             String sentence = key.map(sentences::get).orElse("unknown setting, which has no equivalent in Quorate");
             first.putIfAbsent(sentence, entry);
-            names.computeIfAbsent(sentence, each -> new LinkedHashSet<>()).add(whole(entry, name, key.orElse(name)));
+            names.computeIfAbsent(sentence, each -> new LinkedHashSet<>()).add(displayName(entry, name, key.orElse(name)));
         });
         first.forEach((sentence, entry) -> notes.remark(
                 new Entry(entry.source(), entry.line(), joined(names.getOrDefault(sentence, Set.of())), ""), sentence));
     }
 
     private static String joined(Set<String> names) {
-        String first = names.stream().limit(MOST_NAMES).collect(Collectors.joining(", "));
-        return names.size() <= MOST_NAMES ? first : first + " and " + (names.size() - MOST_NAMES) + " more";
+        String first = names.stream().limit(MAX_NAMES).collect(Collectors.joining(", "));
+        return names.size() <= MAX_NAMES ? first : first + " and " + (names.size() - MAX_NAMES) + " more";
     }
 
     private Optional<String> key(String name) {
@@ -69,7 +69,7 @@ final class Replacements {
     }
 
     /** Returns the name to report, which is that of the matching section instead of the individual setting. */
-    private static String whole(Entry entry, String name, String key) {
+    private static String displayName(Entry entry, String name, String key) {
         String before = entry.name().substring(0, entry.name().length() - name.length());
         return before + (key.endsWith(ANY) ? name : key);
     }

@@ -11,21 +11,21 @@ final class RepmgrImport {
     /** The default cluster name. repmgr has no cluster name, and this is Debian's default name for a server. */
     private static final String CLUSTER = "main";
 
-    private final ForeignText text;
-    private final Migration.Known known;
-    private final Notes notes = new Notes();
+    private final ImportSource text;
+    private final Migration.Options options;
+    private final ImportMessages notes = new ImportMessages();
     private final NodeDraft node = new NodeDraft(notes);
 
-    RepmgrImport(ForeignText text, Migration.Known known) {
+    RepmgrImport(ImportSource text, Migration.Options options) {
         this.text = text;
-        this.known = known;
+        this.options = options;
     }
 
     Imported run() throws ConfigException {
         Entries file = RepmgrText.read(text);
         boolean isNamed = file.has("node_name") || file.has("conninfo");
-        if (!isNamed && !RepmgrReplacements.ALL.cover(file.rest())) {
-            throw new ConfigException(List.of(text.source() + ": " + Migration.NEITHER));
+        if (!isNamed && !RepmgrReplacements.ALL.coversAll(file.remaining())) {
+            throw new ConfigException(List.of(text.source() + ": " + Migration.UNRECOGNIZED_FORMAT));
         }
         cluster();
         required(file, "node_name", "the node name").ifPresent(node::node);
@@ -43,18 +43,18 @@ final class RepmgrImport {
                 .flatMap(entry -> notes.read(entry, PatroniValues::number))
                 .ifPresent(number -> node.priority((Math.max(0, number) + 1) / 2));
         notes.remark(
-                text.whole("postgresql.conf"),
+                text.fileEntry("postgresql.conf"),
                 "the PostgreSQL parameters are in that file and not in repmgr's: the adoption takes them over");
-        RepmgrReplacements.ALL.tell(file.rest(), notes);
+        RepmgrReplacements.ALL.addRemarks(file.remaining(), notes);
         notes.throwIfAnyProblem();
         return new Imported(node.node(), PostgresSettings.NONE, notes.remarks());
     }
 
     private void cluster() {
-        node.cluster(known.cluster().orElse(CLUSTER));
-        if (known.cluster().isEmpty()) {
+        node.cluster(options.cluster().orElse(CLUSTER));
+        if (options.cluster().isEmpty()) {
             notes.remark(
-                    text.whole("cluster"),
+                    text.fileEntry("cluster"),
                     "repmgr has no cluster name. The cluster will be named " + CLUSTER + ", which cannot be changed later, unless you specify --cluster NAME");
         }
     }
@@ -62,7 +62,7 @@ final class RepmgrImport {
     private Optional<Entry> required(Entries file, String name, String what) {
         Optional<Entry> entry = file.take(name).filter(found -> !found.text().isBlank());
         if (entry.isEmpty()) {
-            notes.problem(text.whole(name), "setting is missing: expected " + what);
+            notes.problem(text.fileEntry(name), "setting is missing: expected " + what);
         }
         return entry;
     }

@@ -23,15 +23,15 @@ final class RepmgrText {
      */
     private static final String ESCAPED = "bfnrt";
 
-    private static final String MEANT = "\b\f\n\r\t";
+    private static final String UNESCAPED = "\b\f\n\r\t";
     private static final int OCTAL = 8;
-    private static final int MOST_DIGITS = 3;
-    private static final int MOST_PROBLEMS = 20;
+    private static final int MAX_DIGITS = 3;
+    private static final int MAX_PROBLEMS = 20;
 
     private RepmgrText() {}
 
     /** Parses the file. If a name appears twice, the last value applies. */
-    static Entries read(ForeignText file) throws ConfigException {
+    static Entries read(ImportSource file) throws ConfigException {
         Map<String, Entry> entries = new LinkedHashMap<>();
         List<String> problems = new ArrayList<>();
         int number = 0;
@@ -53,12 +53,12 @@ final class RepmgrText {
                 entries.put(name, entry);
             } else {
                 // Do not include the value in the message, because conninfo may contain a password.
-                problems.add(entry.told(
+                problems.add(entry.message(
                         "mismatched quotes: expected 'VALUE' on one line, with '' for a quote inside the value"));
             }
         }
         if (!problems.isEmpty()) {
-            throw new ConfigException(problems.subList(0, Math.min(problems.size(), MOST_PROBLEMS)));
+            throw new ConfigException(problems.subList(0, Math.min(problems.size(), MAX_PROBLEMS)));
         }
         return new Entries(entries);
     }
@@ -72,16 +72,16 @@ final class RepmgrText {
         StringBuilder value = new StringBuilder();
         int i = 1;
         while (i < text.length()) {
-            char letter = text.charAt(i);
-            boolean isDoubled = letter == QUOTE && text.startsWith("''", i);
-            if (letter == QUOTE && !isDoubled) {
+            char character = text.charAt(i);
+            boolean isDoubled = character == QUOTE && text.startsWith("''", i);
+            if (character == QUOTE && !isDoubled) {
                 String rest = text.substring(i + 1).strip();
                 return rest.isEmpty() || rest.charAt(0) == COMMENT ? Optional.of(value.toString()) : Optional.empty();
             }
-            if (letter == BACKSLASH) {
+            if (character == BACKSLASH) {
                 i = escape(text, i + 1, value);
             } else {
-                value.append(letter);
+                value.append(character);
                 i += isDoubled ? 2 : 1;
             }
         }
@@ -91,7 +91,7 @@ final class RepmgrText {
     /** Appends the character of an escape sequence, and returns the index after the sequence. */
     private static int escape(String text, int start, StringBuilder value) {
         int end = start;
-        while (end < text.length() && end < start + MOST_DIGITS && Character.digit(text.charAt(end), OCTAL) >= 0) {
+        while (end < text.length() && end < start + MAX_DIGITS && Character.digit(text.charAt(end), OCTAL) >= 0) {
             end++;
         }
         if (end > start) {
@@ -100,7 +100,7 @@ final class RepmgrText {
         }
         if (start < text.length()) {
             int known = ESCAPED.indexOf(text.charAt(start));
-            value.append(known < 0 ? text.charAt(start) : MEANT.charAt(known));
+            value.append(known < 0 ? text.charAt(start) : UNESCAPED.charAt(known));
         }
         return start + 1;
     }

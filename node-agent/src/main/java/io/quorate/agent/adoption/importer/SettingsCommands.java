@@ -18,9 +18,9 @@ public final class SettingsCommands {
     /** Returns the command lines in execution order, or an empty list if there are no settings. */
     public static List<String> of(PostgresSettings settings) {
         List<String> arguments = new ArrayList<>();
-        settings.parameters().forEach((name, value) -> arguments.add(word(name + "=" + value)));
-        settings.hbaLines().forEach(line -> arguments.add("--add-hba " + word(line)));
-        settings.identLines().forEach(line -> arguments.add("--add-ident " + word(line)));
+        settings.parameters().forEach((name, value) -> arguments.add(shellQuote(name + "=" + value)));
+        settings.hbaLines().forEach(line -> arguments.add("--add-hba " + shellQuote(line)));
+        settings.identLines().forEach(line -> arguments.add("--add-ident " + shellQuote(line)));
         arguments.addAll(slots(settings, slot -> !slot.isLogical()));
         List<String> lines = new ArrayList<>(command(arguments));
         if (settings.hasLogicalSlots()) {
@@ -37,7 +37,7 @@ public final class SettingsCommands {
         return settings.slots().stream()
                 .filter(isWanted)
                 .map(slot -> "--add-slot "
-                        + word(slot.name() + (slot.isLogical() ? ":" + slot.database() + ":" + slot.plugin() : "")))
+                        + shellQuote(slot.name() + (slot.isLogical() ? ":" + slot.database() + ":" + slot.plugin() : "")))
                 .toList();
     }
 
@@ -48,7 +48,7 @@ public final class SettingsCommands {
     }
 
     /** Quotes arbitrary text as a single shell word. */
-    public static String word(String text) {
+    public static String shellQuote(String text) {
         return PLAIN.matcher(text).matches() ? text : "'" + text.replace("'", "'\\''") + "'";
     }
 }

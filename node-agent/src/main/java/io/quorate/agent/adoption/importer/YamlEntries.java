@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  */
 final class YamlEntries {
     /** The maximum number of YAML nodes, because aliases can expand a small file without bound. */
-    private static final int MOST_NODES = 10_000;
+    private static final int MAX_NODES = 10_000;
 
     private static final String MERGE = "<<";
 
@@ -29,10 +29,10 @@ final class YamlEntries {
     private static final Pattern PLACEHOLDER = Pattern.compile("^[^#]*\\{[{%]");
 
     private final String source;
-    private final Notes notes;
+    private final ImportMessages notes;
     private final Map<String, Node> anchors = new HashMap<>();
     private final Map<String, Entry> entries = new LinkedHashMap<>();
-    private int seen;
+    private int nodeCount;
 
     /**
      * A parsed YAML node.
@@ -42,12 +42,12 @@ final class YamlEntries {
      */
     private record Node(int line, Optional<String> text, Map<String, Node> children) {}
 
-    private YamlEntries(String source, Notes notes) {
+    private YamlEntries(String source, ImportMessages notes) {
         this.source = source;
         this.notes = notes;
     }
 
-    static Entries read(ForeignText file, Notes notes) throws ConfigException {
+    static Entries read(ImportSource file, ImportMessages notes) throws ConfigException {
         return new YamlEntries(file.source(), notes).read(file.text());
     }
 
@@ -167,9 +167,9 @@ final class YamlEntries {
     }
 
     private void flatten(String name, Node node) throws ConfigException {
-        seen++;
-        if (seen > MOST_NODES) {
-            throw problem(node.line(), "too many settings: expected at most " + MOST_NODES);
+        nodeCount++;
+        if (nodeCount > MAX_NODES) {
+            throw problem(node.line(), "too many settings: expected at most " + MAX_NODES);
         }
         if (node.children().isEmpty()) {
             String text = node.text().orElse("");

@@ -123,7 +123,7 @@ final class ArchiveContinuity {
                     wal.name(history, gap.first()),
                     wal.name(history, gap.last()),
                     lastTimeBefore(gap.first()),
-                    endOfFirstSound(backup -> start(backup) > gap.last())));
+                    endOfFirstIntact(backup -> start(backup) > gap.last())));
         }
         for (Timeline timeline : missingHistories) {
             Predicate<Backup> isLater = backup -> !timeline.isAfter(wal.timeline(history, start(backup)));
@@ -132,7 +132,7 @@ final class ArchiveContinuity {
                     .reduce((earlier, later) -> later)
                     .flatMap(fork -> lastTimeBefore(wal.number(fork.lsn())));
             String name = TimelineHistory.fileName(timeline);
-            gaps.add(new ArchiveGap(name, name, from, endOfFirstSound(isLater)));
+            gaps.add(new ArchiveGap(name, name, from, endOfFirstIntact(isLater)));
         }
         gaps.sort(Comparator.comparing(gap -> gap.until().orElse(Instant.MAX)));
         return gaps;
@@ -147,7 +147,7 @@ final class ArchiveContinuity {
                         .reduce((earlier, later) -> later));
     }
 
-    private Optional<Instant> endOfFirstSound(Predicate<Backup> isAfterGap) {
+    private Optional<Instant> endOfFirstIntact(Predicate<Backup> isAfterGap) {
         return backups.stream()
                 .filter(isAfterGap)
                 .filter(backup -> !backup.stored().isDamaged() && !lacksOwnWal(backup))

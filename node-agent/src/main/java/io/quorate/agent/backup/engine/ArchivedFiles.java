@@ -39,7 +39,7 @@ final class ArchivedFiles implements AutoCloseable {
 
     private static final int CACHED_FILES = 3;
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final BackupPlan plan;
     private final long system;
     private final Optional<Path> local;
@@ -58,13 +58,13 @@ final class ArchivedFiles implements AutoCloseable {
         }
     }
 
-    private ArchivedFiles(ServerContext on, BackupPlan plan, long system, Optional<Path> local, Deadline deadline) {
-        this.on = on;
+    private ArchivedFiles(ServerContext context, BackupPlan plan, long system, Optional<Path> local, Deadline deadline) {
+        this.context = context;
         this.plan = plan;
         this.system = system;
         this.local = local;
         this.deadline = deadline;
-        this.work = on.files().beside(".reading-wal");
+        this.work = context.files().sibling(".reading-wal");
     }
 
     /**
@@ -74,11 +74,11 @@ final class ArchivedFiles implements AutoCloseable {
      * @param local the {@code pg_wal} of this system, if this host has its data
      */
     static ArchivedFiles open(
-            ServerContext on, BackupPlan plan, List<Long> systems, long system, Optional<Path> local, Deadline deadline)
+            ServerContext context, BackupPlan plan, List<Long> systems, long system, Optional<Path> local, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        ArchivedFiles files = new ArchivedFiles(on, plan, system, local, deadline);
+        ArchivedFiles files = new ArchivedFiles(context, plan, system, local, deadline);
         files.close();
-        on.writer().makeDirectory(files.work);
+        context.writer().makeDirectory(files.work);
         boolean isListed = false;
         try {
             // In this order, a segment that is archived and recycled meanwhile is in one of the lists.
@@ -138,7 +138,7 @@ final class ArchivedFiles implements AutoCloseable {
                 names.add(file.group(3) == null ? file.group(4) : file.group(3));
             }
         };
-        new PgBackRest(on, plan).list("archive/" + plan.stanza(), visitor, deadline);
+        new PgBackRest(context, plan).list("archive/" + plan.stanza(), visitor, deadline);
     }
 
     /** Returns the names of the segments and history files, sorted by timeline and then by location. */
@@ -161,10 +161,10 @@ final class ArchivedFiles implements AutoCloseable {
                 Files.deleteIfExists(cached.removeFirst());
             }
             List<String> command = new ArrayList<>(List.of(PgBackRest.PROGRAM, "archive-get"));
-            command.addAll(plan.whereabouts());
+            command.addAll(plan.locationOptions());
             command.addAll(List.of("--log-level-console=off", "--log-level-stderr=warn", "--no-archive-async"));
             command.addAll(List.of("--pg1-path=" + identity(), name, copy.toString()));
-            ProgramRun run = on.programs().other(command, deadline, line -> {});
+            ProgramRun run = context.programs().runExternal(command, deadline, line -> {});
             if (!run.isSuccess()) {
                 Files.deleteIfExists(copy);
                 throw new Unreadable(name, "pgbackrest " + run.summary());
@@ -176,21 +176,21 @@ final class ArchivedFiles implements AutoCloseable {
 
     /** Creates a data directory that has only a control file: pgBackRest selects the archive by its version and system identifier. */
     private Path identity() throws IOException, OperationFailed, InterruptedException {
-        ServerFiles empty = new ServerFiles(work.resolve("data"), on.files().state());
+        ServerFiles empty = new ServerFiles(work.resolve("data"), context.files().state());
         if (Files.notExists(empty.data())) {
             for (String directory : List.of("", "global", "pg_wal", "pg_wal/archive_status", "pg_wal/summaries")) {
-                on.writer().makeDirectory(empty.data().resolve(directory));
+                context.writer().makeDirectory(empty.data().resolve(directory));
             }
-            on.writer().writeForThisRun(empty.data().resolve("PG_VERSION"), version + "\n");
-            on.writer().writeForThisRun(empty.control(), "");
-            String unused = on.programs()
-                    .ofRelease(version, deadline)
+            context.writer().writeForThisRun(empty.data().resolve("PG_VERSION"), version + "\n");
+            context.writer().writeForThisRun(empty.control(), "");
+            String unused = context.programs()
+                    .forMajorVersion(version, deadline)
                     .output(
                             "pg_resetwal",
                             List.of("-f", "--wal-segsize=1", "-D", empty.data().toString()),
                             deadline);
-            on.writer()
-                    .writeForThisRun(empty.control(), NewIdentity.changed(Files.readAllBytes(empty.control()), system));
+            context.writer()
+                    .writeForThisRun(empty.control(), NewIdentity.withSystemIdentifier(Files.readAllBytes(empty.control()), system));
         }
         return empty.data();
     }

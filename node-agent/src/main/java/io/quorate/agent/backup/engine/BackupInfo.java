@@ -43,7 +43,7 @@ public record BackupInfo(
         Optional<String> archiveId,
         Map<String, Details> details) {
     /** The annotation that backups made by Quorate have. */
-    static final String MAKER = "quorate";
+    static final String CREATOR_ANNOTATION = "quorate";
 
     /** The annotation with which verification marks a backup. Its value lists the damaged files, separated by spaces. */
     static final String DAMAGED = "quorate-damaged";
@@ -226,7 +226,7 @@ public record BackupInfo(
         Map<String, Details> details = new HashMap<>();
         boolean areAllOwn = true;
         for (JsonNode backup : stanza.path("backup")) {
-            areAllOwn &= backup.path("annotation").has(MAKER);
+            areAllOwn &= backup.path("annotation").has(CREATOR_ANNOTATION);
             backups.add(backup(backup, systems.getOrDefault(database(backup), 0L), database(backup) != present));
             details.put(backup.path("label").asText(), details(backup));
             backup.path("tablespace")

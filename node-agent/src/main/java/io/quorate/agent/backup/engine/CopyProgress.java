@@ -20,14 +20,14 @@ final class CopyProgress implements Consumer<String> {
     private final Consumer<String> phases;
     private final LongSupplier nanoTime;
     private final long start;
-    private long toldAt;
-    private int told;
+    private long reportedAt;
+    private int reportedPercent;
 
     CopyProgress(Consumer<String> phases, LongSupplier nanoTime) {
         this.phases = phases;
         this.nanoTime = nanoTime;
         this.start = nanoTime.getAsLong();
-        this.toldAt = start;
+        this.reportedAt = start;
     }
 
     @Override
@@ -38,14 +38,14 @@ final class CopyProgress implements Consumer<String> {
         }
         int percent = Math.min(ALL, Integer.parseInt(matcher.group(1)));
         long now = nanoTime.getAsLong();
-        if (percent >= told + STEP && now - toldAt >= QUIET.toNanos()) {
-            toldAt = now;
-            told = percent - percent % STEP;
+        if (percent >= reportedPercent + STEP && now - reportedAt >= QUIET.toNanos()) {
+            reportedAt = now;
+            reportedPercent = percent - percent % STEP;
             long minutes = Duration.ofNanos(now - start)
                     .multipliedBy(ALL - percent)
                     .dividedBy(percent)
                     .toMinutes();
-            phases.accept(told + " % copied" + (minutes == 0 ? "" : ", about " + minutes + " min left"));
+            phases.accept(reportedPercent + " % copied" + (minutes == 0 ? "" : ", about " + minutes + " min left"));
         }
     }
 }

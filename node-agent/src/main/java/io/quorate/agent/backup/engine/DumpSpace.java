@@ -24,16 +24,16 @@ final class DumpSpace {
     private final boolean isShared;
     private final long minimum;
 
-    DumpSpace(ServerContext on, Path directory) throws IOException {
+    DumpSpace(ServerContext context, Path directory) throws IOException {
         this.directory = directory;
-        this.isShared = isShared(on, Volume.device(directory));
-        this.minimum = on.settings().reserved().bytes() + MARGIN;
+        this.isShared = isShared(context, Volume.device(directory));
+        this.minimum = context.settings().reserved().bytes() + MARGIN;
     }
 
-    private static boolean isShared(ServerContext on, long device) throws IOException {
-        List<Path> needed = new ArrayList<>(DataVolumes.of(on.files().data()).values());
-        needed.add(on.files().state());
-        needed.add(on.settings().reserved().directory());
+    private static boolean isShared(ServerContext context, long device) throws IOException {
+        List<Path> needed = new ArrayList<>(DataVolumes.of(context.files().data()).values());
+        needed.add(context.files().state());
+        needed.add(context.settings().reserved().directory());
         for (Path other : needed) {
             if (Volume.device(other) == device) {
                 return true;

@@ -4,7 +4,7 @@ import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
@@ -39,7 +39,7 @@ final class DumpWriter {
     private static final String UNFINISHED = ".part";
     private static final int LONGEST_CAUSE = 400;
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Path directory;
     private final Deadline deadline;
     private final DumpSpace space;
@@ -52,19 +52,19 @@ final class DumpWriter {
      */
     record Outcome(List<String> failures, List<String> closed) {}
 
-    DumpWriter(ServerContext on, Path directory, Deadline deadline) throws IOException {
-        this.space = new DumpSpace(on, directory);
-        this.on = on;
+    DumpWriter(ServerContext context, Path directory, Deadline deadline) throws IOException {
+        this.space = new DumpSpace(context, directory);
+        this.context = context;
         this.directory = directory;
         this.deadline = deadline;
     }
 
     Outcome write() throws IOException, SQLException, OperationFailed, InterruptedException {
         List<ListedDatabase> databases = databases();
-        on.writer().makeDirectory(directory);
+        context.writer().makeDirectory(directory);
         for (String name : fileNames()) {
             if (name.endsWith(UNFINISHED)) {
-                on.writer().delete(directory.resolve(name));
+                context.writer().delete(directory.resolve(name));
             }
         }
         List<String> failures = new ArrayList<>();
@@ -94,10 +94,10 @@ final class DumpWriter {
      * Lists the databases, and fails if this server is not the primary. A primary behind a network partition may not
      * know yet that it has been replaced.
      */
-    private List<ListedDatabase> databases() throws SQLException, NotBegun {
-        try (ServerSession session = on.sessions().open(Deadline.in(CONNECT))) {
+    private List<ListedDatabase> databases() throws SQLException, OperationNotStarted {
+        try (ServerSession session = context.sessions().open(Deadline.in(CONNECT))) {
             if (session.isTrue("SELECT pg_is_in_recovery()")) {
-                throw new NotBegun("this server is not the primary");
+                throw new OperationNotStarted("this server is not the primary");
             }
             return ListedDatabase.parse(session.rows(ListedDatabase.QUERY).stream()
                     .map(row -> row.get(0).orElseThrow())
@@ -111,7 +111,7 @@ final class DumpWriter {
             return Optional.empty();
         }
         List<Optional<String>> database;
-        try (ServerSession session = on.sessions().open(Deadline.in(CONNECT))) {
+        try (ServerSession session = context.sessions().open(Deadline.in(CONNECT))) {
             database = session.row("SELECT current_database(), getdatabaseencoding()");
         }
         Optional<String> failure = run(
@@ -153,7 +153,7 @@ final class DumpWriter {
      * database that is the only write.
      */
     private Optional<String> readBack() throws OperationFailed, InterruptedException {
-        ProgramRun run = on.programs()
+        ProgramRun run = context.programs()
                 .run("pg_restore", List.of("--file=/dev/null", unfinished().toString()), restartedDeadline());
         return failure("pg_restore", run)
                 .map(cause -> "could not read the dump file back; check the free space in " + directory + ": " + cause);
@@ -161,9 +161,9 @@ final class DumpWriter {
 
     private Optional<String> run(String program, List<String> arguments) throws OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(List.of(
-                "--host=" + on.files().socketDirectory(),
-                "--port=" + on.settings().port(),
-                "--username=" + on.settings().superuser(),
+                "--host=" + context.files().socketDirectory(),
+                "--port=" + context.settings().port(),
+                "--username=" + context.settings().superuser(),
                 "--no-password",
                 "--no-sync",
                 "--file=" + unfinished()));
@@ -172,7 +172,7 @@ final class DumpWriter {
         // The first shortage is kept, because other processes may free space before the program has been killed.
         Supplier<Optional<String>> measure =
                 () -> Objects.requireNonNull(shortage.updateAndGet(first -> first.or(space::shortage)));
-        ProgramRun run = on.programs()
+        ProgramRun run = context.programs()
                 .runWhile(program, all, restartedDeadline(), () -> measure.get().isEmpty());
         return measure.get().or(() -> failure(program, run));
     }
@@ -195,7 +195,7 @@ final class DumpWriter {
      */
     private Optional<String> finish(Optional<String> failure, String name) throws IOException {
         if (failure.isPresent()) {
-            on.writer().delete(unfinished());
+            context.writer().delete(unfinished());
             return failure;
         }
         try (FileChannel file = FileChannel.open(unfinished(), StandardOpenOption.WRITE)) {
@@ -203,12 +203,12 @@ final class DumpWriter {
         } catch (IOException e) {
             return finish(Optional.of("could not flush the file: " + e.getMessage()), name);
         }
-        on.writer().rename(unfinished(), directory.resolve(name));
+        context.writer().rename(unfinished(), directory.resolve(name));
         return Optional.empty();
     }
 
     private Path unfinished() {
-        return directory.resolve(on.settings().node() + UNFINISHED);
+        return directory.resolve(context.settings().node() + UNFINISHED);
     }
 
     private Set<String> fileNames() throws IOException {
@@ -224,11 +224,11 @@ final class DumpWriter {
                 .map(line -> line + "\n")
                 .collect(Collectors.joining());
         if (text.isEmpty()) {
-            on.writer().delete(directory.resolve(OMISSIONS));
+            context.writer().delete(directory.resolve(OMISSIONS));
             return;
         }
         try {
-            on.writer().write(directory.resolve(OMISSIONS), text);
+            context.writer().write(directory.resolve(OMISSIONS), text);
         } catch (IOException e) {
             throw new IOException(
                     "could not write " + directory.resolve(OMISSIONS) + ": " + e.getMessage() + "; "

@@ -5,7 +5,7 @@ import io.quorate.agent.os.FileTree;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  */
 public final class Dumps {
     /** The tolerated difference between the clocks of the nodes. */
-    private static final Duration CLOCKS = Duration.ofMinutes(5);
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(5);
 
     private static final String COMPLETE = "";
     /** The suffix of a dump in which some databases are missing. The files of the others are usable. */
@@ -44,16 +44,16 @@ public final class Dumps {
     private static final DateTimeFormatter NAME = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmm'Z'", Locale.ROOT);
     private static final int MOST_FAILURES_REPORTED = 5;
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final DumpPlan plan;
-    private final Path place;
+    private final Path clusterDirectory;
 
     /**
      * A completed dump.
      *
      * @param closed the quoted names of the databases that were omitted because they do not accept connections
      */
-    public record Made(Path directory, List<String> closed) {
+    public record CompletedDump(Path directory, List<String> closed) {
         @Override
         public String toString() {
             return directory
@@ -63,10 +63,10 @@ public final class Dumps {
         }
     }
 
-    public Dumps(ServerContext on, DumpPlan plan) {
-        this.on = on;
+    public Dumps(ServerContext context, DumpPlan plan) {
+        this.context = context;
         this.plan = plan;
-        this.place = Path.of(plan.directory()).resolve(on.settings().cluster());
+        this.clusterDirectory = Path.of(plan.directory()).resolve(context.settings().cluster());
     }
 
     /**
@@ -91,7 +91,7 @@ public final class Dumps {
     }
 
     private Optional<LocalDateTime> newest(String suffix, Instant now) throws IOException {
-        return until(LocalDateTime.ofInstant(now.plus(CLOCKS), ZoneOffset.UTC), suffix).stream()
+        return until(LocalDateTime.ofInstant(now.plus(MAX_CLOCK_SKEW), ZoneOffset.UTC), suffix).stream()
                 .max(LocalDateTime::compareTo);
     }
 
@@ -101,10 +101,10 @@ public final class Dumps {
      *
      * @throws OperationFailed if the dump is incomplete
      */
-    public Made make(Instant now, Deadline deadline)
+    public CompletedDump make(Instant now, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         requireMounted();
-        on.writer().makeDirectory(place);
+        context.writer().makeDirectory(clusterDirectory);
         rememberDirectory();
         removeUnfinished();
         Optional<LocalDateTime> continued = newest(INCOMPLETE, now)
@@ -112,14 +112,14 @@ public final class Dumps {
                         !plan.isDue(Optional.of(begun.toInstant(ZoneOffset.UTC)), now, ZoneId.systemDefault()));
         LocalDateTime time =
                 continued.orElse(LocalDateTime.ofInstant(now, ZoneOffset.UTC).truncatedTo(ChronoUnit.MINUTES));
-        Path partial = path(time, "." + on.settings().node() + PARTIAL);
+        Path partial = path(time, "." + context.settings().node() + PARTIAL);
         Path written = continued.isPresent() ? path(time, INCOMPLETE) : partial;
         DumpWriter.Outcome outcome;
         Path made;
         try {
-            outcome = new DumpWriter(on, written, deadline).write();
+            outcome = new DumpWriter(context, written, deadline).write();
             made = path(time, outcome.failures().isEmpty() ? COMPLETE : INCOMPLETE);
-            on.writer().rename(written, made);
+            context.writer().rename(written, made);
         } finally {
             if (Files.exists(partial)) {
                 FileTree.remove(partial);
@@ -129,7 +129,7 @@ public final class Dumps {
         if (!outcome.failures().isEmpty()) {
             throw new OperationFailed(summary(outcome.failures()) + "; the other databases are in " + made);
         }
-        return new Made(made, outcome.closed());
+        return new CompletedDump(made, outcome.closed());
     }
 
     private static String summary(List<String> failures) {
@@ -142,19 +142,19 @@ public final class Dumps {
      * Fails if the dump volume is not mounted. An unused mount point is an ordinary directory, but it lacks the
      * cluster's subdirectory.
      */
-    private void requireMounted() throws IOException, NotBegun {
+    private void requireMounted() throws IOException, OperationNotStarted {
         if (!Files.isDirectory(Path.of(plan.directory()))) {
-            throw new NotBegun(plan.directory() + " is not a directory; mount or create it");
+            throw new OperationNotStarted(plan.directory() + " is not a directory; mount or create it");
         }
-        if (isDirectoryRemembered() && !Files.isDirectory(place)) {
-            throw new NotBegun(place + " held the dumps of this cluster and is missing now. Mount " + plan.directory() + ", or, if the dumps were removed on purpose, create " + place + " as the PostgreSQL user");
+        if (isDirectoryRemembered() && !Files.isDirectory(clusterDirectory)) {
+            throw new OperationNotStarted(clusterDirectory + " held the dumps of this cluster and is missing now. Mount " + plan.directory() + ", or, if the dumps were removed on purpose, create " + clusterDirectory + " as the PostgreSQL user");
         }
     }
 
     /** Records on this node that the cluster's subdirectory exists, if it does. May block on a network file system. */
     public void rememberDirectory() throws IOException {
-        if (Files.isDirectory(place)) {
-            boolean unused = on.writer().writeChanged(record(), place + "\n");
+        if (Files.isDirectory(clusterDirectory)) {
+            boolean unused = context.writer().writeChanged(record(), clusterDirectory + "\n");
         }
     }
 
@@ -163,7 +163,7 @@ public final class Dumps {
      * directory.
      */
     public boolean isDirectoryRemembered() throws IOException {
-        return Files.exists(record()) && RawText.read(record()).equals(RawText.of(place + "\n"));
+        return Files.exists(record()) && RawText.read(record()).equals(RawText.of(clusterDirectory + "\n"));
     }
 
     /**
@@ -171,12 +171,12 @@ public final class Dumps {
      */
     public void forgetDirectory() throws IOException {
         if (isDirectoryRemembered()) {
-            on.writer().delete(record());
+            context.writer().delete(record());
         }
     }
 
     private Path record() {
-        return on.files().state().resolve("dump_directory.txt");
+        return context.files().state().resolve("dump_directory.txt");
     }
 
     /**
@@ -201,13 +201,13 @@ public final class Dumps {
 
     /** Renames a dump and then deletes it, so that a half-removed dump does not keep the name of a usable one. */
     private void remove(LocalDateTime time, String suffix) throws IOException {
-        on.writer().rename(path(time, suffix), path(time, PARTIAL));
+        context.writer().rename(path(time, suffix), path(time, PARTIAL));
         FileTree.remove(path(time, PARTIAL));
     }
 
     /** Removes the partial dumps that a crashed agent or the previous primary has left. */
     private void removeUnfinished() throws IOException {
-        try (DirectoryStream<Path> entries = Files.newDirectoryStream(place, "[0-9]*Z*" + PARTIAL)) {
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(clusterDirectory, "[0-9]*Z*" + PARTIAL)) {
             for (Path entry : entries) {
                 FileTree.remove(entry);
             }
@@ -215,13 +215,13 @@ public final class Dumps {
     }
 
     private Path path(LocalDateTime time, String suffix) {
-        return place.resolve(NAME.format(time) + suffix);
+        return clusterDirectory.resolve(NAME.format(time) + suffix);
     }
 
     private List<LocalDateTime> until(LocalDateTime latest, String suffix) throws IOException {
         List<LocalDateTime> found = new ArrayList<>();
-        if (Files.isDirectory(place)) {
-            try (DirectoryStream<Path> entries = Files.newDirectoryStream(place, "*Z" + suffix)) {
+        if (Files.isDirectory(clusterDirectory)) {
+            try (DirectoryStream<Path> entries = Files.newDirectoryStream(clusterDirectory, "*Z" + suffix)) {
                 for (Path entry : entries) {
                     String name = String.valueOf(entry.getFileName());
                     time(name.substring(0, name.length() - suffix.length()))

@@ -23,11 +23,11 @@ import java.util.zip.CRC32C;
  */
 final class NewIdentity {
     /** The offset of the timeline IDs in pg_control, unchanged since PostgreSQL 11 (pg_control.h). */
-    private static final int TIMELINES = 48;
+    private static final int TIMELINE_OFFSET = 48;
     /**
      * The lowest possible offset of the checksum. It follows the content, whose length differs between major versions.
      */
-    private static final int SHORTEST = 200;
+    private static final int MIN_CONTENT_LENGTH = 200;
 
     private static final int ALIGNMENT = 4;
     private static final int MICROSECONDS = 12;
@@ -47,9 +47,9 @@ final class NewIdentity {
      *
      * @return the new system identifier, unsigned
      */
-    long giveTo(ServerFiles files, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+    long assignTo(ServerFiles files, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         long system = random();
-        writer.write(files.control(), changed(Files.readAllBytes(files.control()), system));
+        writer.write(files.control(), withSystemIdentifier(Files.readAllBytes(files.control()), system));
         String unused =
                 programs.output("pg_resetwal", List.of("-D", files.data().toString()), deadline);
         try (DirectoryStream<Path> histories = Files.newDirectoryStream(files.wal(), "*" + TimelineHistory.SUFFIX)) {
@@ -74,11 +74,11 @@ final class NewIdentity {
      *
      * @throws OperationFailed if the file has no valid checksum, or was written by a machine with another byte order
      */
-    static byte[] changed(byte[] control, long system) throws OperationFailed {
+    static byte[] withSystemIdentifier(byte[] control, long system) throws OperationFailed {
         ByteBuffer file = ByteBuffer.wrap(control.clone()).order(ByteOrder.nativeOrder());
         CRC32C sum = new CRC32C();
-        sum.update(control, 0, SHORTEST);
-        int end = SHORTEST;
+        sum.update(control, 0, MIN_CONTENT_LENGTH);
+        int end = MIN_CONTENT_LENGTH;
         while (file.getInt(end) != (int) sum.getValue()) {
             sum.update(control, end, ALIGNMENT);
             end += ALIGNMENT;
@@ -87,8 +87,8 @@ final class NewIdentity {
             }
         }
         file.putLong(0, system);
-        file.putInt(TIMELINES, 1);
-        file.putInt(TIMELINES + Integer.BYTES, 1);
+        file.putInt(TIMELINE_OFFSET, 1);
+        file.putInt(TIMELINE_OFFSET + Integer.BYTES, 1);
         sum.reset();
         sum.update(file.array(), 0, end);
         file.putInt(end, (int) sum.getValue());

@@ -6,7 +6,7 @@ import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
@@ -42,11 +42,11 @@ public final class PgBackRest {
      * The options for a restore next to live data. They ensure that no link of the backup points into that data,
      * whatever pgBackRest's configuration file says.
      */
-    public static final List<String> OWN_PLACES_ONLY = List.of("--no-link-all", "--reset-link-map");
+    public static final List<String> NO_LINK_OPTIONS = List.of("--no-link-all", "--reset-link-map");
 
     static final String PROGRAM = "pgbackrest";
 
-    private static final Duration QUESTION = Duration.ofMinutes(1);
+    private static final Duration QUERY_TIMEOUT = Duration.ofMinutes(1);
     /** The exit code of pgBackRest when it cannot find a server that it needs. */
     private static final int NO_SERVER = 56;
 
@@ -62,11 +62,11 @@ public final class PgBackRest {
     private static final int MAX_FILES_MARKED = 20;
     private static final String OUTPUT_PREFIX = "backups-";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final BackupPlan plan;
 
-    public PgBackRest(ServerContext on, BackupPlan plan) {
-        this.on = on;
+    public PgBackRest(ServerContext context, BackupPlan plan) {
+        this.context = context;
         this.plan = plan;
     }
 
@@ -90,7 +90,7 @@ public final class PgBackRest {
             throws IOException, OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(more);
         all.add("--output=json");
-        return query("info", all, answer -> BackupInfo.parse(Files.readString(answer)), deadline.atMost(QUESTION));
+        return query("info", all, outputFile -> BackupInfo.parse(Files.readString(outputFile)), deadline.atMost(QUERY_TIMEOUT));
     }
 
     /** Returns the contents of the repository, and throws {@link StanzaMissing} if the stanza does not exist. */
@@ -145,11 +145,11 @@ public final class PgBackRest {
         Path unused = query(
                 "repo-ls",
                 List.of("--recurse", "--output=json", directory),
-                answer -> {
-                    try (InputStream json = Files.newInputStream(answer)) {
+                outputFile -> {
+                    try (InputStream json = Files.newInputStream(outputFile)) {
                         RepositoryListing.read(json, visitor);
                     }
-                    return answer;
+                    return outputFile;
                 },
                 deadline);
     }
@@ -163,24 +163,24 @@ public final class PgBackRest {
             throws IOException, OperationFailed, InterruptedException {
         // Write the output to a file, because it may be long and a program's captured output is kept only for messages.
         // The name is unique, because any thread may run a query.
-        Path answer = on.files().state().resolve(OUTPUT_PREFIX + UUID.randomUUID() + ".json");
+        Path outputFile = context.files().state().resolve(OUTPUT_PREFIX + UUID.randomUUID() + ".json");
         List<String> command = new ArrayList<>(
-                List.of("/bin/sh", "-c", "umask 077 && exec \"$@\" >\"$0\"", answer.toString(), PROGRAM));
+                List.of("/bin/sh", "-c", "umask 077 && exec \"$@\" >\"$0\"", outputFile.toString(), PROGRAM));
         command.addAll(List.of("--repo=1", "--log-level-console=off", "--log-level-stderr=warn"));
         command.addAll(options(name, more));
         try {
-            require(name, on.programs().other(command, deadline, line -> {}));
-            return reader.read(answer);
+            require(name, context.programs().runExternal(command, deadline, line -> {}));
+            return reader.read(outputFile);
         } finally {
-            Files.deleteIfExists(answer);
+            Files.deleteIfExists(outputFile);
         }
     }
 
     /** Removes the output files of queries that an earlier agent did not finish. */
-    public static void removeLeftoverOutput(ServerContext on) throws IOException {
-        if (Files.isDirectory(on.files().state())) {
+    public static void removeLeftoverOutput(ServerContext context) throws IOException {
+        if (Files.isDirectory(context.files().state())) {
             try (DirectoryStream<Path> files =
-                    Files.newDirectoryStream(on.files().state(), OUTPUT_PREFIX + "*.json")) {
+                    Files.newDirectoryStream(context.files().state(), OUTPUT_PREFIX + "*.json")) {
                 for (Path file : files) {
                     Files.deleteIfExists(file);
                 }
@@ -236,19 +236,19 @@ public final class PgBackRest {
      */
     public void makeReady(Set<Long> earlier, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        long present = on.programs().controlData(on.files().data(), deadline).systemIdentifier();
+        long present = context.programs().controlData(context.files().data(), deadline).systemIdentifier();
         long last = infoOfExistingStanza(deadline).contents().system();
         if (last == present) {
             return;
         }
         if (!earlier.contains(last)) {
-            throw new NotBegun(ofAnother(last));
+            throw new OperationNotStarted(foreignStanzaMessage(last));
         }
         // The name stanza-upgrade would be misleading in a message after a restore.
         require("could not update the stanza", run("stanza-upgrade", server(deadline), phase -> {}, deadline));
     }
 
-    String ofAnother(long system) {
+    String foreignStanzaMessage(long system) {
         return "stanza " + plan.stanza() + " belongs to another database system (system identifier " + Long.toUnsignedString(system) + "); choose another name with 'clusterctl backup setup --stanza NAME'";
     }
 
@@ -266,12 +266,12 @@ public final class PgBackRest {
         // Exclude the fence. A restored copy must not have it, because pgBackRest could not write its own signal files
         // there.
         more.addAll(List.of("--type=" + type, "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal"));
-        more.add("--annotation=" + BackupInfo.MAKER + "=" + on.settings().node());
+        more.add("--annotation=" + BackupInfo.CREATOR_ANNOTATION + "=" + context.settings().node());
         more.add("--no-expire-auto");
         if (plan.isFromStandby()) {
-            List<String> ofStandby = new ArrayList<>(more);
-            ofStandby.add("--backup-standby");
-            ProgramRun run = run(host, "backup", ofStandby, phases, deadline);
+            List<String> standbyOptions = new ArrayList<>(more);
+            standbyOptions.add("--backup-standby");
+            ProgramRun run = run(host, "backup", standbyOptions, phases, deadline);
             if (run.exitCode() != NO_SERVER) {
                 require("backup", run);
                 return true;
@@ -296,7 +296,7 @@ public final class PgBackRest {
         if (isTurnedOff || !plan.mayExpire(info.backups())) {
             return;
         }
-        Optional<Integer> count = plan.kept(info.areAllOwn());
+        Optional<Integer> count = plan.retainedFullBackups(info.areAllOwn());
         // Without --repo, pgBackRest would also expire backups in other repositories, which Quorate does not inspect.
         List<String> more = new ArrayList<>(List.of("--repo=1"));
         if (info.backups().stream().anyMatch(StoredBackup::isDamaged)) {
@@ -352,7 +352,7 @@ public final class PgBackRest {
             throws IOException, InterruptedException {
         try {
             List<String> help = command(host, "help", List.of(command, name));
-            ProgramRun run = on.programs().other(help, deadline.atMost(QUESTION), line -> {});
+            ProgramRun run = context.programs().runExternal(help, deadline.atMost(QUERY_TIMEOUT), line -> {});
             require("help", run);
             return currentValue(run.output());
         } catch (OperationFailed e) {
@@ -371,12 +371,12 @@ public final class PgBackRest {
     /**
      * Restores a backup.
      *
-     * @param place the target, which must be an empty directory
+     * @param directory the target, which must be an empty directory
      */
-    void restore(StoredBackup backup, Path place, List<String> more, Consumer<String> phases, Deadline deadline)
+    void restore(StoredBackup backup, Path directory, List<String> more, Consumer<String> phases, Deadline deadline)
             throws OperationFailed, InterruptedException {
         List<String> all =
-                new ArrayList<>(List.of("--pg1-path=" + place, "--archive-mode=off", "--set=" + backup.label()));
+                new ArrayList<>(List.of("--pg1-path=" + directory, "--archive-mode=off", "--set=" + backup.label()));
         // Ignore db-include and db-exclude from pgbackrest.conf; they would restore some databases empty.
         all.addAll(List.of("--reset-db-include", "--reset-db-exclude"));
         all.addAll(more);
@@ -390,17 +390,17 @@ public final class PgBackRest {
     private List<String> server(Deadline deadline) throws OperationFailed {
         String database;
         // The database postgres, which is pgBackRest's default, may have been dropped or may refuse connections.
-        try (ServerSession session = on.sessions().open(deadline.atMost(QUESTION))) {
+        try (ServerSession session = context.sessions().open(deadline.atMost(QUERY_TIMEOUT))) {
             database = session.text("SELECT current_database()");
         } catch (SQLException e) {
             throw new OperationFailed("could not connect to PostgreSQL", e);
         }
         return List.of(
                 "--pg1-database=" + database,
-                "--pg1-path=" + on.files().data(),
-                "--pg1-socket-path=" + on.files().socketDirectory(),
-                "--pg1-port=" + on.settings().port(),
-                "--pg1-user=" + on.settings().superuser());
+                "--pg1-path=" + context.files().data(),
+                "--pg1-socket-path=" + context.files().socketDirectory(),
+                "--pg1-port=" + context.settings().port(),
+                "--pg1-user=" + context.settings().superuser());
     }
 
     private ProgramRun run(String command, List<String> more, Consumer<String> phases, Deadline deadline)
@@ -422,7 +422,7 @@ public final class PgBackRest {
             throws OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(more);
         all.add("--log-level-console=detail");
-        return on.programs().other(command(host, command, all), deadline, new CopyProgress(phases, System::nanoTime));
+        return context.programs().runExternal(command(host, command, all), deadline, new CopyProgress(phases, System::nanoTime));
     }
 
     private List<String> command(Optional<RepositoryHost> host, String command, List<String> more) {
@@ -437,7 +437,7 @@ public final class PgBackRest {
 
     private List<String> options(String command, List<String> more) {
         List<String> all = new ArrayList<>(List.of(command));
-        all.addAll(plan.whereabouts());
+        all.addAll(plan.locationOptions());
         all.addAll(more);
         return all;
     }
@@ -449,12 +449,12 @@ public final class PgBackRest {
     }
 
     private static String failure(String command, ProgramRun run) {
-        String words = run.output()
+        String errors = run.output()
                 .lines()
                 .filter(line -> line.contains("ERROR:") || line.contains("HINT:"))
                 .map(line -> line.replaceFirst(".*?(ERROR|HINT): *", "").strip())
                 .distinct()
                 .collect(Collectors.joining("; "));
-        return "pgbackrest " + command + ": " + (words.isEmpty() || run.isTimedOut() ? run.summary() : words);
+        return "pgbackrest " + command + ": " + (errors.isEmpty() || run.isTimedOut() ? run.summary() : errors);
     }
 }

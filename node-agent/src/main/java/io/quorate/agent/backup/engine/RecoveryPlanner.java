@@ -6,7 +6,7 @@ import io.quorate.agent.backup.model.RecoveryPlan;
 import io.quorate.agent.backup.model.RecoveryTarget;
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.backup.model.StoredBackup;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
@@ -71,7 +71,7 @@ final class RecoveryPlanner {
     /**
      * Returns the recovery plan.
      *
-     * @throws NotBegun with the cause and a hint, if the target cannot be restored
+     * @throws OperationNotStarted with the cause and a hint, if the target cannot be restored
      */
     RecoveryPlan plan(Consumer<String> phases) throws IOException, OperationFailed, InterruptedException {
         if (point.target() instanceof RecoveryTarget.BackupEnd end) {
@@ -88,7 +88,7 @@ final class RecoveryPlanner {
         return time.isPresent() ? toTime(candidates, time.get()) : toRecord(candidates, phases);
     }
 
-    private StoredBackup labelled(String label) throws NotBegun {
+    private StoredBackup labelled(String label) throws OperationNotStarted {
         return backups.stream()
                 .filter(backup -> backup.label().equals(label))
                 .findFirst()
@@ -111,7 +111,7 @@ final class RecoveryPlanner {
             TimelineChoice choice = choice(wal, system);
             Lineage lineage =
                     point.timeline().isPresent() ? choice.named(point.timeline().get()) : choice.latest(warnings);
-            StoredBackup backup = newestSound(ancestors(candidates, system, lineage));
+            StoredBackup backup = newestIntact(ancestors(candidates, system, lineage));
             Optional<Lsn> gap = gapAfter(wal, lineage, backup);
             if (gap.isPresent()) {
                 throw outOfReach(wal, lineage, backup, gap);
@@ -133,7 +133,7 @@ final class RecoveryPlanner {
                                     + all.get(all.size() - 1).end());
         }
         // After an undo, the newest backup before the target time can be of data that was no longer in use.
-        List<NotBegun> refusals = new ArrayList<>();
+        List<OperationNotStarted> refusals = new ArrayList<>();
         for (long system : earlier.stream().map(StoredBackup::system).distinct().toList()) {
             try {
                 return toTime(
@@ -142,7 +142,7 @@ final class RecoveryPlanner {
                                 .toList(),
                         system,
                         time);
-            } catch (NotBegun refusal) {
+            } catch (OperationNotStarted refusal) {
                 refusals.add(refusal);
                 warnings.clear();
             }
@@ -165,7 +165,7 @@ final class RecoveryPlanner {
             if (usable.isEmpty()) {
                 throw noBackup("backup " + earlier.get(0).label() + " contains commits from after that time");
             }
-            StoredBackup backup = newestSound(usable);
+            StoredBackup backup = newestIntact(usable);
             // Search for the resumption first, so that a segment that this search cannot read counts as a gap.
             Optional<WalRecord> resumption = choice.resumption(lineage, time);
             Optional<Lsn> gap = gapAfter(wal, lineage, backup);
@@ -201,7 +201,7 @@ final class RecoveryPlanner {
         } else {
             return;
         }
-        throw new NotBegun(
+        throw new OperationNotStarted(
                 point + " cannot be restored: " + cause + lastReachable(wal, lineage, backup, resumption.start()));
     }
 
@@ -239,7 +239,7 @@ final class RecoveryPlanner {
     }
 
     /** A match, with the backups from which it can be reached, newest first. */
-    private record Found(long system, Match match, List<StoredBackup> backups) {}
+    private record Candidate(long system, Match match, List<StoredBackup> backups) {}
 
     private RecoveryPlan toRecord(List<StoredBackup> candidates, Consumer<String> phases)
             throws IOException, OperationFailed, InterruptedException {
@@ -247,22 +247,22 @@ final class RecoveryPlanner {
             throw noBackup("the repository has no backups");
         }
         phases.accept("searching the WAL for " + point);
-        List<Found> all = new ArrayList<>();
+        List<Candidate> all = new ArrayList<>();
         for (long system :
                 candidates.stream().map(StoredBackup::system).distinct().toList()) {
             all.addAll(search(system, candidates, phases));
         }
-        Found found = single(all);
+        Candidate found = single(all);
         Match match = found.match();
         if (match.objection().isPresent()) {
-            throw new NotBegun(match.objection().get());
+            throw new OperationNotStarted(match.objection().get());
         }
         if (found.backups().isEmpty()) {
             throw noBackup("no " + (point.backup().isPresent() ? "chosen " : "") + "backup ends before the "
                     + match.description() + " on timeline " + match.timeline());
         }
         phases.accept("found the " + match.description() + " on timeline " + match.timeline());
-        StoredBackup backup = newestSound(found.backups());
+        StoredBackup backup = newestIntact(found.backups());
         try (SystemWal wal = archive.open(found.system())) {
             Optional<Lsn> gap = gapAfter(wal, match.lineage(), backup);
             if (gap.filter(match.stop().end()::isAfter).isPresent()) {
@@ -272,7 +272,7 @@ final class RecoveryPlanner {
         return planned(backup, Optional.of(match.lineage()), Optional.of(match.stop()));
     }
 
-    private List<Found> search(long system, List<StoredBackup> candidates, Consumer<String> phases)
+    private List<Candidate> search(long system, List<StoredBackup> candidates, Consumer<String> phases)
             throws IOException, OperationFailed, InterruptedException {
         try (SystemWal wal = archive.open(system)) {
             Optional<WalPosition> chosen =
@@ -293,10 +293,10 @@ final class RecoveryPlanner {
             }
             warnings.addAll(wal.unreadable().values());
             return matches.stream()
-                    .map(match -> new Found(system, match, leadingTo(match, system, candidates)))
+                    .map(match -> new Candidate(system, match, leadingTo(match, system, candidates)))
                     .toList();
-        } catch (NotBegun unreadable) {
-            throw new NotBegun("could not search the WAL of database system " + Long.toUnsignedString(system) + ": "
+        } catch (OperationNotStarted unreadable) {
+            throw new OperationNotStarted("could not search the WAL of database system " + Long.toUnsignedString(system) + ": "
                     + unreadable.getMessage() + "; --backup LABEL restricts the search to the WAL after one backup");
         }
     }
@@ -311,15 +311,15 @@ final class RecoveryPlanner {
                 .toList();
     }
 
-    private Found single(List<Found> all) throws NotBegun {
+    private Candidate single(List<Candidate> all) throws OperationNotStarted {
         if (all.isEmpty()) {
-            throw new NotBegun(point + " cannot be restored: the target is not in the WAL"
+            throw new OperationNotStarted(point + " cannot be restored: the target is not in the WAL"
                     + point.backup().map(label -> " after backup " + label).orElse("")
                     + ". It may be older than the backups, not yet written or not archived"
                     + warnings.stream().map(warning -> "; " + warning).collect(Collectors.joining()));
         }
         if (all.size() > 1) {
-            throw new NotBegun(point + " is ambiguous, with " + all.size() + " matches: "
+            throw new OperationNotStarted(point + " is ambiguous, with " + all.size() + " matches: "
                     + all.stream()
                             .skip(Math.max(0, all.size() - LISTED_MATCHES))
                             .map(RecoveryPlanner::describe)
@@ -328,7 +328,7 @@ final class RecoveryPlanner {
         return all.get(0);
     }
 
-    private static String describe(Found found) {
+    private static String describe(Candidate found) {
         Match match = found.match();
         String what = match.description() + " on timeline " + match.timeline() + " of database system "
                 + Long.toUnsignedString(found.system());
@@ -353,7 +353,7 @@ final class RecoveryPlanner {
      * Returns the candidates that are ancestors of the lineage, excluding backups of other database systems and of
      * abandoned timelines.
      */
-    private List<StoredBackup> ancestors(List<StoredBackup> candidates, long system, Lineage lineage) throws NotBegun {
+    private List<StoredBackup> ancestors(List<StoredBackup> candidates, long system, Lineage lineage) throws OperationNotStarted {
         List<StoredBackup> ancestors = candidates.stream()
                 .filter(backup -> backup.system() == system)
                 .filter(backup -> backup.walEnd().map(lineage::contains).orElse(true))
@@ -372,7 +372,7 @@ final class RecoveryPlanner {
     }
 
     /** Returns the newest intact backup. A damaged backup is used only if the operator has named it. */
-    private StoredBackup newestSound(List<StoredBackup> usable) throws NotBegun {
+    private StoredBackup newestIntact(List<StoredBackup> usable) throws OperationNotStarted {
         if (point.backup().isPresent()) {
             return usable.get(0);
         }
@@ -394,7 +394,7 @@ final class RecoveryPlanner {
                 : wal.gapAfter(lineage, new Lsn(backup.walEnd().get().lsn().value() - 1));
     }
 
-    private NotBegun outOfReach(SystemWal wal, Lineage lineage, StoredBackup backup, Optional<Lsn> gap)
+    private OperationNotStarted outOfReach(SystemWal wal, Lineage lineage, StoredBackup backup, Optional<Lsn> gap)
             throws IOException, OperationFailed, InterruptedException {
         String last = wal.lastSegment(lineage).orElse("the backup");
         String cause = gap.isPresent()
@@ -405,7 +405,7 @@ final class RecoveryPlanner {
                 && point.time().stream()
                         .flatMap(time -> otherSystems(backup, time.toInstant()))
                         .anyMatch(other -> wasInUse(other, backup, Instant.MAX));
-        return new NotBegun(point + " cannot be restored: " + cause + (isReplaced ? "; the data that replaced this data has no backup that ends before that time" : "") + lastReachable(wal, lineage, backup, gap.orElse(Lineage.END)) + (gap.isEmpty() || skipped.isEmpty() ? "" : "; the later backup " + skipped.get(0) + " is damaged: use --backup " + skipped.get(0) + " to restore from it despite its damage"));
+        return new OperationNotStarted(point + " cannot be restored: " + cause + (isReplaced ? "; the data that replaced this data has no backup that ends before that time" : "") + lastReachable(wal, lineage, backup, gap.orElse(Lineage.END)) + (gap.isEmpty() || skipped.isEmpty() ? "" : "; the later backup " + skipped.get(0) + " is damaged: use --backup " + skipped.get(0) + " to restore from it despite its damage"));
     }
 
     private static String gapCause(SystemWal wal, String segment, String last) {
@@ -422,8 +422,8 @@ final class RecoveryPlanner {
                 .orElse("; no commit after the backup can be restored (--to " + backup.label() + ")");
     }
 
-    private NotBegun noBackup(String detail) {
-        return new NotBegun("there is no backup from which " + point + " can be restored: " + detail);
+    private OperationNotStarted noBackup(String detail) {
+        return new OperationNotStarted("there is no backup from which " + point + " can be restored: " + detail);
     }
 
     private RecoveryPlan planned(StoredBackup backup, Optional<Lineage> lineage, Optional<RecoveryPlan.Stop> stop) {

@@ -35,7 +35,7 @@ public final class RepositoryInspection {
     /** The minimum interval between new backups when each of them loses its own WAL. */
     private static final Duration RETRY_AFTER_LOST_WAL = Duration.ofHours(1);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final PgBackRest tool;
     private final StanzaRecord stanza;
 
@@ -49,13 +49,13 @@ public final class RepositoryInspection {
     /** Checks whether the primary's current state can be restored from a backup, apart from missing files. */
     @FunctionalInterface
     public interface Coverage {
-        boolean leadsToPresent(StoredBackup newest) throws IOException, OperationFailed, InterruptedException;
+        boolean canRecoverToPresent(StoredBackup newest) throws IOException, OperationFailed, InterruptedException;
     }
 
-    public RepositoryInspection(ServerContext on, BackupPlan plan, PgBackRest tool) {
-        this.on = on;
+    public RepositoryInspection(ServerContext context, BackupPlan plan, PgBackRest tool) {
+        this.context = context;
         this.tool = tool;
-        this.stanza = new StanzaRecord(on, plan);
+        this.stanza = new StanzaRecord(context, plan);
     }
 
     /** Returns whether the backup belongs to this history, and not to WAL that a failover has discarded. */
@@ -73,8 +73,8 @@ public final class RepositoryInspection {
         // All expectations are read before the repository, so that files which arrive meanwhile are not reported as
         // missing.
         long segmentBytes =
-                on.programs().controlData(on.files().data(), deadline).walSegmentBytes();
-        TimelineHistory history = on.history().newest().orElseGet(TimelineHistory::first);
+                context.programs().controlData(context.files().data(), deadline).walSegmentBytes();
+        TimelineHistory history = context.history().newest().orElseGet(TimelineHistory::first);
         Horizon horizon = horizon(history, new ArchivedWal(segmentBytes));
         Optional<String> expected = stanza.expectedBackup();
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
@@ -101,12 +101,12 @@ public final class RepositoryInspection {
      * timeline until the new primary has archived the inherited files, so those are not reported as missing.
      */
     private Horizon horizon(TimelineHistory history, ArchivedWal numbering) throws IOException {
-        Optional<WalPosition> mark = ArchivedPosition.read(on).filter(known -> history.includes(known.timeline()));
+        Optional<WalPosition> mark = ArchivedPosition.read(context).filter(known -> history.includes(known.timeline()));
         if (mark.isEmpty()) {
             return new Horizon(0, new Timeline(1));
         }
         Timeline timeline = mark.get().timeline();
-        WalSegments local = new WalSegments(on.files().wal());
+        WalSegments local = new WalSegments(context.files().wal());
         long end = numbering.number(mark.get().lsn());
         // The stored position is a few seconds old, so advance it past the segments archived since.
         while (timeline.equals(history.timeline()) && local.isArchived(numbering.name(history, end))) {
@@ -142,7 +142,7 @@ public final class RepositoryInspection {
                 .isPresent()) {
             stanza.forgetLostBackup();
         }
-        stanza.noteExisting(contents.newestSoundLabel(now), now);
+        stanza.noteExisting(contents.newestValidLabel(now), now);
         Optional<StoredBackup> newest = info.newest();
         Optional<String> needed = Optional.empty();
         Optional<String> damage = Optional.empty();
@@ -188,7 +188,7 @@ public final class RepositoryInspection {
         boolean isRepeated = withoutWal.size() > 1
                 && withoutWal.contains(newest.label())
                 && newest.end().plus(RETRY_AFTER_LOST_WAL).isAfter(now);
-        return (isInterrupted && !isRepeated) || !coverage.leadsToPresent(newest)
+        return (isInterrupted && !isRepeated) || !coverage.canRecoverToPresent(newest)
                 ? Optional.of(BackupPlan.INCREMENTAL)
                 : Optional.empty();
     }

@@ -9,9 +9,9 @@ import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigText;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.wal.HistoryFiles;
@@ -49,7 +49,7 @@ public final class RestoredData {
     private static final String HALF_DROPPED = "SELECT string_agg(datname, ', ') FROM pg_database"
             + " WHERE xmax::text <> '0' AND (datconnlimit = -2 OR pg_database_size(oid) = 0)";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final RestorePoint point;
     private final ServerFiles files;
     private final PgBackRest tool;
@@ -58,14 +58,14 @@ public final class RestoredData {
     /**
      * Creates a restore into the given directory.
      *
-     * @param place the target directory, which must not exist yet
+     * @param directory the target directory, which must not exist yet
      */
-    public RestoredData(ServerContext on, RestorePoint point, Path place) {
-        this.on = on;
+    public RestoredData(ServerContext context, RestorePoint point, Path directory) {
+        this.context = context;
         this.point = point;
-        this.files = new ServerFiles(place, on.files().state());
-        this.tool = new PgBackRest(on, point.plan());
-        this.server = new ScratchServer(on, place, ScratchServer.Use.RESTORE);
+        this.files = new ServerFiles(directory, context.files().state());
+        this.tool = new PgBackRest(context, point.plan());
+        this.server = new ScratchServer(context, directory, ScratchServer.Use.RESTORE);
     }
 
     /** Finds the data directories on this host. Their {@code pg_wal} has the segments that are not archived yet. */
@@ -85,24 +85,24 @@ public final class RestoredData {
      * Chooses the backup and the timeline.
      *
      * @param retained the database systems whose data this host has retained
-     * @throws NotBegun if the target is in the future, ambiguous or unreachable
+     * @throws OperationNotStarted if the target is in the future, ambiguous or unreachable
      */
     public RecoveryPlan plan(LocalData local, List<Long> retained, Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        Optional<String> missing = new BackupTrial(on, point.plan()).ofProgram(deadline);
+        Optional<String> missing = new BackupPlanValidation(context, point.plan()).programProblem(deadline);
         if (missing.isPresent()) {
-            throw new NotBegun(missing.get());
+            throw new OperationNotStarted(missing.get());
         }
         Instant now = Instant.now();
         if (point.time().filter(time -> time.toInstant().isAfter(now)).isPresent()) {
-            throw new NotBegun(point + " is in the future (the time on this node is " + now.truncatedTo(ChronoUnit.SECONDS) + "); specify an earlier time, or latest");
+            throw new OperationNotStarted(point + " is in the future (the time on this node is " + now.truncatedTo(ChronoUnit.SECONDS) + "); specify an earlier time, or latest");
         }
         BackupInfo info = tool.infoWithFileCheck(deadline);
-        Optional<Long> present = DataDirectoryLook.systemIdentifier(on.files());
+        Optional<Long> present = DataDirectoryProbe.systemIdentifier(context.files());
         Optional<RecoveryPlanner.Running> running = present.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new RecoveryPlanner.Running(
-                        present.get(), lineageOf(on.files()).timeline()));
+                        present.get(), lineageOf(context.files()).timeline()));
         List<Long> systems = Stream.of(
                         info.systems(), retained, present.stream().toList())
                 .flatMap(List::stream)
@@ -114,13 +114,13 @@ public final class RestoredData {
                         running,
                         system -> wal(info, system, local.of(system), deadline))
                 .plan(phases);
-        return plan.withWarnings(RecoveryReport.unlogged(on.files()).stream().toList());
+        return plan.withWarnings(RecoveryReport.unlogged(context.files()).stream().toList());
     }
 
     private SystemWal wal(BackupInfo info, long system, Optional<ServerFiles> local, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         return new SystemWal(
-                ArchivedFiles.open(on, point.plan(), info.systems(), system, local.map(ServerFiles::wal), deadline));
+                ArchivedFiles.open(context, point.plan(), info.systems(), system, local.map(ServerFiles::wal), deadline));
     }
 
     private static Lineage lineageOf(ServerFiles data) throws IOException {
@@ -130,12 +130,12 @@ public final class RestoredData {
     /**
      * Copies the backup while the cluster is still serving clients.
      *
-     * @param places the pgBackRest options that map the tablespaces
+     * @param tablespaceOptions the pgBackRest options that map the tablespaces
      */
-    public void fetch(StoredBackup source, List<String> places, Consumer<String> phases, Deadline deadline)
+    public void fetch(StoredBackup source, List<String> tablespaceOptions, Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        on.writer().makeDirectory(files.data());
-        List<String> more = new ArrayList<>(places);
+        context.writer().makeDirectory(files.data());
+        List<String> more = new ArrayList<>(tablespaceOptions);
         // The target is set before the replay. Newer versions of pgBackRest refuse a backup that does not lead to the
         // latest timeline, and recovery options from its configuration file would remain in the restored data.
         more.addAll(List.of("--type=default", "--target-timeline=current", "--reset-recovery-option", "--no-delta"));
@@ -145,19 +145,19 @@ public final class RestoredData {
     /**
      * Replays WAL from the archive up to the target and shuts the server down. The data keeps its system identifier.
      */
-    public RecoveryResult recover(RecoveryPlan plan, boolean isBesideTablespaces, Deadline deadline)
+    public RecoveryResult recover(RecoveryPlan plan, boolean hasOtherTablespaces, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         try (SystemWal wal = wal(tool.info(deadline), plan.backup().system(), Optional.empty(), deadline)) {
             copyHistories(wal);
             WalSupply supply = new WalSupply(
-                    point.plan(), lastSegment(wal, plan.lineage()), Optional.empty(), isBesideTablespaces);
+                    point.plan(), lastSegment(wal, plan.lineage()), Optional.empty(), hasOtherTablespaces);
             RecoveryEnd end = replay(plan, plan.lineage(), supply, Optional.empty(), wal, deadline);
             end.correctHistory(new HistoryFiles(files.data()));
             // The recovery has archived nothing, and a later one needs the history file of the new timeline.
-            new WalSegments(files.wal()).await(on.writer(), TimelineHistory.fileName(end.started()));
+            new WalSegments(files.wal()).enqueue(context.writer(), TimelineHistory.fileName(end.started()));
             return result(plan, end, lastCommit(wal, plan.lineage(), end), Optional.empty());
         } finally {
-            server.end();
+            server.stopAndCleanUp();
         }
     }
 
@@ -169,7 +169,7 @@ public final class RestoredData {
         HistoryFiles histories = new HistoryFiles(files.data());
         for (Timeline timeline : wal.histories()) {
             histories.write(timeline, wal.history(timeline));
-            new WalSegments(files.wal()).markArchived(on.writer(), TimelineHistory.fileName(timeline));
+            new WalSegments(files.wal()).markArchived(context.writer(), TimelineHistory.fileName(timeline));
         }
         Optional<Timeline> newest = Stream.concat(wal.histories().stream(), wal.timelines().stream())
                 .max(Comparator.naturalOrder());
@@ -184,13 +184,13 @@ public final class RestoredData {
      * @param origin the data from which the backup was taken, shut down cleanly; empty if it no longer exists. It has
      *     the WAL that the archive lacks
      * @param replaced the data that was in use until now, shut down cleanly
-     * @param isBesideTablespaces true if other data on this host has tablespaces
+     * @param hasOtherTablespaces true if other data on this host has tablespaces
      */
     public Recovered recoverAsNew(
             RecoveryPlan plan,
             Optional<ServerFiles> origin,
             ServerFiles replaced,
-            boolean isBesideTablespaces,
+            boolean hasOtherTablespaces,
             Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         Instant stopped = Files.getLastModifiedTime(replaced.control()).toInstant();
@@ -212,7 +212,7 @@ public final class RestoredData {
             Optional<Timeline> target = lineage.map(Lineage::timeline);
             Optional<WalPosition> known = shutdown.filter(last -> target.equals(Optional.of(last.timeline())));
             WalSupply supply = new WalSupply(
-                    point.plan(), lastSegment(wal, lineage), origin.map(ServerFiles::wal), isBesideTablespaces);
+                    point.plan(), lastSegment(wal, lineage), origin.map(ServerFiles::wal), hasOtherTablespaces);
             RecoveryEnd end = replay(plan, lineage, supply, known, wal, deadline);
             Optional<Instant> lastCommit = lastCommit(wal, lineage, end);
             Instant since = point.time()
@@ -231,14 +231,14 @@ public final class RestoredData {
                                     estimate,
                                     point.time().isPresent());
             RecoveryResult result = result(plan, end, lastCommit, loss);
-            long system = new NewIdentity(on.writer(), server.programs(deadline)).giveTo(files, deadline);
+            long system = new NewIdentity(context.writer(), server.programs(deadline)).assignTo(files, deadline);
             // pg_resetwal records a wal_level with which no start behind the fence is possible. Running the server once
             // records its own value.
             server.serve(supply, "could not start a server on the restored data", deadline);
             shutDown(deadline);
             return new Recovered(system, result);
         } finally {
-            server.end();
+            server.stopAndCleanUp();
         }
     }
 
@@ -273,7 +273,7 @@ public final class RestoredData {
             throw new OperationFailed("the archive has a gap: its last segment is " + supply.last().orElse("unknown") + ", but recovery ended at LSN " + reached + "; use --to lsn:" + reached + " to restore everything before the gap");
         }
         if (point.time().isPresent() || plan.stop().isPresent()) {
-            requireWholeDatabases(lastCommit(wal, lineage, end), deadline);
+            requireNoPartialDrop(lastCommit(wal, lineage, end), deadline);
         }
         shutDown(deadline);
         return end;
@@ -307,7 +307,7 @@ public final class RestoredData {
                 .filter(line -> !ConfigText.nameIn(line).orElse("").startsWith("recovery_target"))
                 .forEach(line -> text.append(line.endsWith("\n") ? line : line + "\n"));
         settings.forEach((name, value) -> text.append(ConfigText.setting(name, value)));
-        on.writer().write(file, RawText.bytes(text.toString()));
+        context.writer().write(file, RawText.bytes(text.toString()));
     }
 
     private static Optional<Instant> lastCommit(SystemWal wal, Optional<Lineage> lineage, RecoveryEnd end)
@@ -333,9 +333,9 @@ public final class RestoredData {
      * Fails if a DROP DATABASE is in progress at the recovery point, because it has already removed the database's
      * files. One that began before the backup was aborted, and is ignored.
      */
-    private void requireWholeDatabases(Optional<Instant> lastCommit, Deadline deadline)
+    private void requireNoPartialDrop(Optional<Instant> lastCommit, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        String dropped = server.ask(
+        String dropped = server.runQuery(
                         HALF_DROPPED + " AND age(xmax) <= age('" + server.firstTransaction() + "'::xid)", deadline)
                 .orElseThrow(() -> new OperationFailed("could not list the databases in the restored data"));
         if (!dropped.isEmpty()) {

@@ -19,12 +19,12 @@ record Retention(int amount, boolean isInDays) {
      */
     int fullBackupsToKeep(List<StoredBackup> backups, Instant now) {
         List<StoredBackup> full = backups.stream().filter(StoredBackup::isFull).toList();
-        int sound = 0;
+        int intact = 0;
         for (int i = full.size() - 1; i >= 0; i--) {
             StoredBackup backup = full.get(i);
             if (!backup.isDamaged()) {
-                sound++;
-                if (isInDays ? backup.end().isBefore(now.minus(Duration.ofDays(amount))) : sound >= amount) {
+                intact++;
+                if (isInDays ? backup.end().isBefore(now.minus(Duration.ofDays(amount))) : intact >= amount) {
                     return full.size() - i;
                 }
             }

@@ -9,7 +9,7 @@ import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.ControlData;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
@@ -44,7 +44,7 @@ final class ScratchServer {
      * Maps parameters to their pg_controldata labels. Recovery needs each to be at least as high as on the server that
      * wrote the WAL.
      */
-    private static final Map<String, String> OF_CONTROL = Map.of(
+    private static final Map<String, String> CONTROL_DATA_LABELS = Map.of(
             "max_connections", "max_connections setting",
             "max_worker_processes", "max_worker_processes setting",
             "max_wal_senders", "max_wal_senders setting",
@@ -61,15 +61,15 @@ final class ScratchServer {
     private static final int LIMITS_ORIGINS = 18;
 
     /** The first major version that prefetches WAL during recovery. */
-    private static final int READS_AHEAD = 15;
+    private static final int FIRST_WITH_PREFETCH = 15;
 
     /** The timeout for {@code pg_ctl -t}, one year. The deadline of the operation limits the wait instead. */
     private static final String NO_TIMEOUT = "31536000";
 
     private static final String SCRIPT_OUTPUT = "script.out";
 
-    private static final Duration TO_OPEN = Duration.ofMinutes(2);
-    private static final Duration TO_END = Duration.ofSeconds(30);
+    private static final Duration OPEN_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL = Duration.ofMillis(200);
 
     /** The purpose of a temporary server. One server for each purpose may run at the same time. */
@@ -84,7 +84,7 @@ final class ScratchServer {
         }
     }
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Path data;
     private final Use use;
     private final Path work;
@@ -93,15 +93,15 @@ final class ScratchServer {
     /** The control data as the backup had it, because pg_resetwal resets some of it. */
     private Optional<ControlData> first = Optional.empty();
     /** The raw lines of postgresql.auto.conf that were removed while the server runs. */
-    private Optional<String> laidAside = Optional.empty();
+    private Optional<String> savedAutoConfig = Optional.empty();
 
     private String maintenanceDatabase = UpstreamConfig.DATABASE;
 
-    ScratchServer(ServerContext on, Path data, Use use) {
-        this.on = on;
+    ScratchServer(ServerContext context, Path data, Use use) {
+        this.context = context;
         this.data = data;
         this.use = use;
-        this.work = on.files().state().resolve(use.name().toLowerCase(Locale.ROOT));
+        this.work = context.files().state().resolve(use.name().toLowerCase(Locale.ROOT));
         this.processes = new DataDirectoryProcesses(data);
         this.serverWork = new ProcessWork(processes::all);
     }
@@ -111,9 +111,9 @@ final class ScratchServer {
      * been moved.
      */
     PostgresPrograms programs(Deadline deadline) throws OperationFailed, InterruptedException {
-        int release = DataDirectoryLook.majorVersion(data)
+        int majorVersion = DataDirectoryProbe.majorVersion(data)
                 .orElseThrow(() -> new OperationFailed("the restored data in " + data + " has no PG_VERSION"));
-        return on.programs().ofRelease(release, deadline);
+        return context.programs().forMajorVersion(majorVersion, deadline);
     }
 
     /**
@@ -131,7 +131,7 @@ final class ScratchServer {
                 failure,
                 whileWorking(deadline),
                 () -> programs.controlData(data, deadline).isInProduction());
-        await(failure, deadline.atMost(TO_OPEN), () -> findMaintenanceDatabase(deadline));
+        await(failure, deadline.atMost(OPEN_TIMEOUT), () -> findMaintenanceDatabase(deadline));
     }
 
     /**
@@ -139,7 +139,7 @@ final class ScratchServer {
      * postgres may have been dropped or may refuse connections.
      */
     private boolean findMaintenanceDatabase(Deadline deadline) throws OperationFailed, InterruptedException {
-        for (String database : List.of(UpstreamConfig.DATABASE, on.settings().applicationDatabase(), "template1")) {
+        for (String database : List.of(UpstreamConfig.DATABASE, context.settings().applicationDatabase(), "template1")) {
             if (client("psql", List.of("-Xqc", "", "--dbname=" + database), line -> {}, deadline)
                     .isSuccess()) {
                 maintenanceDatabase = database;
@@ -157,10 +157,10 @@ final class ScratchServer {
     private void start(WalSupply supply, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         PostgresPrograms programs = programs(deadline);
         removeWork();
-        on.writer().makeDirectory(work);
-        on.writer().writeForThisRun(work.resolve("fetch-wal.sh"), supply.script(data, work, programs.directory()));
-        on.writer().writeForThisRun(work.resolve("hba.conf"), "local all all trust\n");
-        on.writer().writeForThisRun(work.resolve("postgresql.conf"), configuration(programs, deadline));
+        context.writer().makeDirectory(work);
+        context.writer().writeForThisRun(work.resolve("fetch-wal.sh"), supply.script(data, work, programs.directory()));
+        context.writer().writeForThisRun(work.resolve("hba.conf"), "local all all trust\n");
+        context.writer().writeForThisRun(work.resolve("postgresql.conf"), configuration(programs, deadline));
         keepOnlyRecovery();
         String options = "-c config_file="
                 + WalSupply.quoted(work.resolve("postgresql.conf").toString());
@@ -181,27 +181,27 @@ final class ScratchServer {
         Map<String, String> settings = new TreeMap<>();
         settings.put("hba_file", work.resolve("hba.conf").toString());
         settings.put("listen_addresses", "");
-        settings.put("unix_socket_directories", on.files().socketDirectory().toString());
+        settings.put("unix_socket_directories", context.files().socketDirectory().toString());
         settings.put("port", String.valueOf(use.port));
         settings.put("restore_command", "/bin/sh " + script.replace("%", "%%") + " %f \"%p\"");
         settings.put("hot_standby", "off");
         settings.put("archive_mode", "off");
-        if (use == Use.RESTORE && DataDirectoryLook.majorVersion(data).orElse(0) >= READS_AHEAD) {
+        if (use == Use.RESTORE && DataDirectoryProbe.majorVersion(data).orElse(0) >= FIRST_WITH_PREFETCH) {
             // Prefetching would request a segment beyond the target, and that request may be refused.
             settings.put("recovery_prefetch", "off");
         }
         settings.put("autovacuum", "off");
         settings.put("max_logical_replication_workers", "0");
-        boolean hasOwnLimit = DataDirectoryLook.majorVersion(data).orElse(0) >= LIMITS_ORIGINS;
+        boolean hasOwnLimit = DataDirectoryProbe.majorVersion(data).orElse(0) >= LIMITS_ORIGINS;
         settings.put(hasOwnLimit ? "max_active_replication_origins" : "max_replication_slots", MOST_ORIGINS);
         settings.put("log_timezone", "UTC");
         settings.put("track_commit_timestamp", control.fields().getOrDefault("track_commit_timestamp setting", "off"));
         // The parameters may have been raised since the backup, so the current data's values count too.
-        Optional<Path> living = Stream.concat(Stream.of(on.files().data()), Staging.displaced(on.files()).stream())
-                .filter(place -> DataDirectoryLook.majorVersion(place).equals(DataDirectoryLook.majorVersion(data)))
+        Optional<Path> current = Stream.concat(Stream.of(context.files().data()), Staging.displaced(context.files()).stream())
+                .filter(directory -> DataDirectoryProbe.majorVersion(directory).equals(DataDirectoryProbe.majorVersion(data)))
                 .findFirst();
-        ControlData present = living.isPresent() ? programs.controlData(living.get(), deadline) : control;
-        OF_CONTROL.forEach((name, field) -> Stream.of(control, present)
+        ControlData present = current.isPresent() ? programs.controlData(current.get(), deadline) : control;
+        CONTROL_DATA_LABELS.forEach((name, field) -> Stream.of(control, present)
                 .flatMap(each -> Stream.ofNullable(each.fields().get(field)))
                 .max(Comparator.comparingInt(Integer::parseInt))
                 .ifPresent(most -> settings.put(name, most)));
@@ -226,10 +226,10 @@ final class ScratchServer {
                 others.append(line);
             }
         }
-        if (laidAside.isEmpty()) {
-            laidAside = Optional.of(others.toString());
+        if (savedAutoConfig.isEmpty()) {
+            savedAutoConfig = Optional.of(others.toString());
         }
-        on.writer().write(file, RawText.bytes(target.toString()));
+        context.writer().write(file, RawText.bytes(target.toString()));
     }
 
     private void await(String failure, Deadline deadline, Deadline.Condition condition)
@@ -237,7 +237,7 @@ final class ScratchServer {
         deadline.await(
                 "for the server on the restored data", POLL, () -> processes.postmaster().isEmpty() || condition.holds());
         if (processes.postmaster().isEmpty()) {
-            throw new OperationFailed(failure + ": " + complaint());
+            throw new OperationFailed(failure + ": " + failureCause());
         }
     }
 
@@ -260,7 +260,7 @@ final class ScratchServer {
         return next.substring(next.indexOf(':') + 1);
     }
 
-    private String complaint() throws IOException {
+    private String failureCause() throws IOException {
         Optional<String> refusal = WalSupply.refusal(work);
         if (refusal.isPresent()) {
             return refusal.get();
@@ -294,15 +294,15 @@ final class ScratchServer {
     ProgramRun client(String program, List<String> arguments, Consumer<String> reader, Deadline deadline)
             throws OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(List.of(
-                "--host=" + on.files().socketDirectory(),
+                "--host=" + context.files().socketDirectory(),
                 "--port=" + use.port,
-                "--username=" + on.settings().superuser()));
+                "--username=" + context.settings().superuser()));
         all.addAll(arguments);
         return programs(deadline).run(program, all, whileWorking(deadline), reader);
     }
 
     /** Returns the result of a query, or empty if it fails. */
-    Optional<String> ask(String query, Deadline deadline) throws OperationFailed, InterruptedException {
+    Optional<String> runQuery(String query, Deadline deadline) throws OperationFailed, InterruptedException {
         try {
             return script(maintenanceDatabase, query, line -> {}, deadline).isSuccess()
                     ? Optional.of(scriptOutput())
@@ -316,7 +316,7 @@ final class ScratchServer {
     ProgramRun script(String database, String script, Consumer<String> reader, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         Path file = work.resolve("script.sql");
-        on.writer().writeForThisRun(file, script);
+        context.writer().writeForThisRun(file, script);
         List<String> arguments = List.of(
                 "-AtXq",
                 "--echo-errors",
@@ -346,23 +346,23 @@ final class ScratchServer {
      * Stops the server immediately, including one that an earlier agent started. It also restores postgresql.auto.conf
      * and removes the traces of this server's start from the data.
      */
-    void end() throws IOException, InterruptedException {
+    void stopAndCleanUp() throws IOException, InterruptedException {
         try {
             if (processes.postmaster().isPresent()) {
-                stopAtOnce(Deadline.in(TO_END));
+                stopImmediately(Deadline.in(STOP_TIMEOUT));
             }
         } finally {
-            boolean unused = processes.endAll(TO_END);
+            boolean unused = processes.killAll(STOP_TIMEOUT);
         }
-        if (laidAside.isPresent() && Files.isDirectory(data)) {
-            on.writer().write(data.resolve(ServerFiles.AUTO_CONFIG), RawText.bytes(laidAside.get()));
-            on.writer().delete(data.resolve("postmaster.opts"));
+        if (savedAutoConfig.isPresent() && Files.isDirectory(data)) {
+            context.writer().write(data.resolve(ServerFiles.AUTO_CONFIG), RawText.bytes(savedAutoConfig.get()));
+            context.writer().delete(data.resolve("postmaster.opts"));
         }
         removeWork();
     }
 
     /** Requests an immediate shutdown, which unlike a kill leaves no shared memory behind. */
-    private void stopAtOnce(Deadline deadline) throws IOException, InterruptedException {
+    private void stopImmediately(Deadline deadline) throws IOException, InterruptedException {
         try {
             ProgramRun unused = programs(deadline)
                     .run("pg_ctl", List.of("stop", "-D", data.toString(), "-m", "immediate", "-w"), deadline);

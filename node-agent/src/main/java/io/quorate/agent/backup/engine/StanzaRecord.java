@@ -36,12 +36,12 @@ public final class StanzaRecord {
     private static final String LOST = "lost_backup";
     private static final String GAPS = "gaps";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Path directory;
 
-    public StanzaRecord(ServerContext on, BackupPlan plan) {
-        this.on = on;
-        this.directory = on.files().state().resolve("stanzas").resolve(plan.stanzaId());
+    public StanzaRecord(ServerContext context, BackupPlan plan) {
+        this.context = context;
+        this.directory = context.files().state().resolve("stanzas").resolve(plan.stanzaId());
     }
 
     /** Allows this node to create the stanza, unless it is known to have existed. */
@@ -128,9 +128,9 @@ public final class StanzaRecord {
         // Several threads write these files, each through its own instance.
         synchronized (StanzaRecord.class) {
             if (!read(name).equals(entries)) {
-                on.writer().makeDirectory(on.files().state().resolve("stanzas"));
-                on.writer().makeDirectory(directory);
-                on.writer()
+                context.writer().makeDirectory(context.files().state().resolve("stanzas"));
+                context.writer().makeDirectory(directory);
+                context.writer()
                         .write(
                                 directory.resolve(name),
                                 entries.stream()

@@ -112,7 +112,7 @@ final class TargetSearch {
                 String description = "restore point created at " + record.time() + " (LSN " + record.start() + ")";
                 matches.add(new Match(lineage, after, description, Optional.empty()));
             } else if (isInEpoch(lineage, record, transaction.id())) {
-                matches.add(ofTransaction(lineage, record, transaction.id()));
+                matches.add(transactionMatch(lineage, record, transaction.id()));
             }
         }
         return matches;
@@ -141,7 +141,7 @@ final class TargetSearch {
                 .isPresent();
     }
 
-    private Match ofTransaction(Lineage lineage, WalRecord record, long id) {
+    private Match transactionMatch(Lineage lineage, WalRecord record, long id) {
         String where = " at " + record.time() + " (LSN " + record.start() + ")";
         Optional<String> objection = Optional.empty();
         if (!record.isCommit()) {

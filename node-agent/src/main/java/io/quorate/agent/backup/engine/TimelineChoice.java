@@ -1,7 +1,7 @@
 package io.quorate.agent.backup.engine;
 
 import io.quorate.agent.backup.model.Lineage;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
@@ -34,7 +34,7 @@ final class TimelineChoice {
     /** Returns the lineage of the timeline that the operator has named. */
     Lineage named(Timeline timeline) throws IOException, OperationFailed, InterruptedException {
         if (!wal.timelines().contains(timeline)) {
-            throw new NotBegun("the archive has no WAL of timeline " + timeline + "; " + choices(branches()));
+            throw new OperationNotStarted("the archive has no WAL of timeline " + timeline + "; " + choices(branches()));
         }
         return wal.lineage(timeline);
     }
@@ -55,7 +55,7 @@ final class TimelineChoice {
             // The time of a checkpoint is truncated to seconds.
             if (branched.isEmpty()
                     || written.filter(branched.get().plusSeconds(1)::isBefore).isPresent()) {
-                throw new NotBegun("the latest state is ambiguous: timeline " + other.timeline()
+                throw new OperationNotStarted("the latest state is ambiguous: timeline " + other.timeline()
                         + " was still written after timeline " + newest.timeline() + " had branched off; "
                         + choices(branches));
             }
@@ -103,11 +103,11 @@ final class TimelineChoice {
             continuing(each.getKey(), each.getValue(), time).ifPresent(inUse::add);
         }
         if (inUse.isEmpty()) {
-            throw new NotBegun("no timeline in the archive is known to have been in use at " + time + "; "
+            throw new OperationNotStarted("no timeline in the archive is known to have been in use at " + time + "; "
                     + choices(branches) + ", together with --to latest or an earlier time");
         }
         if (inUse.size() > 1) {
-            throw new NotBegun(
+            throw new OperationNotStarted(
                     "the target is ambiguous: several timelines were in use at " + time + "; " + choices(inUse));
         }
         return inUse.get(0);
@@ -177,7 +177,7 @@ final class TimelineChoice {
             branches.add(wal.lineage(running.get()));
         }
         if (branches.isEmpty()) {
-            throw new NotBegun("the archive has no WAL for this backup");
+            throw new OperationNotStarted("the archive has no WAL for this backup");
         }
         return branches;
     }

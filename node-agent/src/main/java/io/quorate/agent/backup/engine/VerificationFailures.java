@@ -20,12 +20,12 @@ public final class VerificationFailures {
     private static final Pattern FORMAT =
             Pattern.compile("(\\S+) (-?[0-9]{1,19}) ([0-9]{1,15}) (true|false)\n(.*)", Pattern.DOTALL);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Path file;
 
-    public VerificationFailures(ServerContext on, String fileName) {
-        this.on = on;
-        this.file = on.files().state().resolve(fileName);
+    public VerificationFailures(ServerContext context, String fileName) {
+        this.context = context;
+        this.file = context.files().state().resolve(fileName);
     }
 
     public synchronized Optional<FailedVerification> read() throws IOException {
@@ -47,13 +47,13 @@ public final class VerificationFailures {
     public synchronized void write(Optional<FailedVerification> failure) throws IOException {
         if (failure.isPresent()) {
             FailedVerification known = failure.get();
-            on.writer()
+            context.writer()
                     .write(
                             file,
                             known.node() + " " + known.system() + " "
                                     + known.at().toEpochMilli() + " " + known.suspendsExpiry() + "\n" + known.reason());
         } else if (Files.exists(file)) {
-            on.writer().delete(file);
+            context.writer().delete(file);
         }
     }
 }

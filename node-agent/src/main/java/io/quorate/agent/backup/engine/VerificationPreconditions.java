@@ -5,7 +5,7 @@ import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.WalSegments;
@@ -26,12 +26,12 @@ public final class VerificationPreconditions {
     private static final String POSITION =
             "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final PgBackRest tool;
 
-    public VerificationPreconditions(ServerContext on, BackupPlan plan) {
-        this.on = on;
-        this.tool = new PgBackRest(on, plan);
+    public VerificationPreconditions(ServerContext context, BackupPlan plan) {
+        this.context = context;
+        this.tool = new PgBackRest(context, plan);
     }
 
     /**
@@ -42,33 +42,33 @@ public final class VerificationPreconditions {
      */
     public void require(Consumer<String> phases, Duration limit, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        ControlData control = on.programs().controlData(on.files().data(), deadline);
+        ControlData control = context.programs().controlData(context.files().data(), deadline);
         BackupInfo info = tool.infoWithFileCheck(deadline);
         StoredBackup newest = info.newest()
                 .filter(backup -> backup.system() == control.systemIdentifier())
                 .orElseThrow(
-                        () -> new NotBegun(
+                        () -> new OperationNotStarted(
                                 "this node sees no backup in the repository for the current data: there is none yet, or the nodes do not share the repository"));
         if (info.damage(newest.label())
                 .filter(damage -> !damage.isClearedByVerification())
                 .isPresent()) {
-            throw new NotBegun("backup " + RepositoryInspection.describe(tool, info, newest, deadline));
+            throw new OperationNotStarted("backup " + RepositoryInspection.describe(tool, info, newest, deadline));
         }
         Lsn position = position(control, deadline);
         long segmentBytes = control.walSegmentBytes();
         Duration stall = limit.compareTo(ARCHIVER_STALL) < 0 ? limit : ARCHIVER_STALL;
-        Deadline patience = Deadline.in(stall);
+        Deadline stallDeadline = Deadline.in(stall);
         Optional<String> last = info.lastSegment();
         while (!reaches(last, position, segmentBytes)) {
-            if (patience.hasPassed()) {
-                throw new NotBegun("the archive ends with " + last.orElse("no segment")
+            if (stallDeadline.hasPassed()) {
+                throw new OperationNotStarted("the archive ends with " + last.orElse("no segment")
                         + ", but the server's WAL is at " + position
                         + ", so recent transactions cannot be restored. Check archive_command on the primary");
             }
             phases.accept("waiting for the archive to reach " + position);
             Thread.sleep(POLL.toMillis());
             Optional<String> next = tool.info(Deadline.in(ARCHIVER_STALL)).lastSegment();
-            patience = next.equals(last) ? patience : Deadline.in(stall);
+            stallDeadline = next.equals(last) ? stallDeadline : Deadline.in(stall);
             last = next;
         }
     }
@@ -80,14 +80,14 @@ public final class VerificationPreconditions {
                 .isPresent();
     }
 
-    private Lsn position(ControlData control, Deadline deadline) throws NotBegun {
-        if (on.processes().postmaster().isEmpty()) {
+    private Lsn position(ControlData control, Deadline deadline) throws OperationNotStarted {
+        if (context.processes().postmaster().isEmpty()) {
             return control.checkpoint().lsn();
         }
-        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
+        try (ServerSession session = context.sessions().open(deadline.atMost(CONNECT))) {
             return Lsn.parse(session.text(POSITION));
         } catch (SQLException e) {
-            throw new NotBegun("could not read the WAL position of this node's server: " + e.getMessage());
+            throw new OperationNotStarted("could not read the WAL position of this node's server: " + e.getMessage());
         }
     }
 }

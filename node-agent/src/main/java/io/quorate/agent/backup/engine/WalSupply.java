@@ -18,12 +18,12 @@ import java.util.stream.Stream;
  * of the WAL.
  *
  * @param last the segment at which recovery ends, unless it reaches its target earlier
- * @param own the {@code pg_wal} directory of the stopped server that wrote this WAL, which holds the segments that are
+ * @param localWal the {@code pg_wal} directory of the stopped server that wrote this WAL, which holds the segments that are
  *     not yet archived
- * @param isBesideTablespaces true if tablespaces of live data are on the same host, so that replaying CREATE TABLESPACE
+ * @param hasLiveTablespaces true if tablespaces of live data are on the same host, so that replaying CREATE TABLESPACE
  *     would write into them
  */
-record WalSupply(BackupPlan plan, Optional<String> last, Optional<Path> own, boolean isBesideTablespaces) {
+record WalSupply(BackupPlan plan, Optional<String> last, Optional<Path> localWal, boolean hasLiveTablespaces) {
     private static final String SCRIPT = "fetch-wal.sh";
 
     /**
@@ -33,16 +33,16 @@ record WalSupply(BackupPlan plan, Optional<String> last, Optional<Path> own, boo
      */
     String script(Path data, Path work, Path binaries) throws IOException {
         String options = Stream.concat(
-                        plan.whereabouts().stream(), Stream.of("--pg1-path=" + data, "--no-archive-async"))
+                        plan.locationOptions().stream(), Stream.of("--pg1-path=" + data, "--no-archive-async"))
                 .map(WalSupply::quoted)
                 .collect(Collectors.joining(" "));
         try (InputStream body = Objects.requireNonNull(WalSupply.class.getResourceAsStream(SCRIPT), SCRIPT)) {
             return variable("work", work.toString())
                     + variable("last", last.orElse(""))
-                    + variable("own", own.map(Path::toString).orElse(""))
+                    + variable("own", localWal.map(Path::toString).orElse(""))
                     + variable(
                             "waldump",
-                            isBesideTablespaces ? binaries.resolve("pg_waldump").toString() : "")
+                            hasLiveTablespaces ? binaries.resolve("pg_waldump").toString() : "")
                     + "fetch() { " + PgBackRest.PROGRAM + " " + options + " archive-get \"$@\"; }\n"
                     + new String(body.readAllBytes(), StandardCharsets.UTF_8);
         }

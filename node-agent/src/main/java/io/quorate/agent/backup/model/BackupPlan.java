@@ -1,6 +1,6 @@
 package io.quorate.agent.backup.model;
 
-import io.quorate.agent.backup.schedule.Timetable;
+import io.quorate.agent.backup.schedule.CronSchedule;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -23,7 +23,7 @@ import java.util.function.Predicate;
  * @param config the path of the pgBackRest configuration file on each node; empty for the default path
  * @param full the schedule of full backups
  * @param incremental the schedule of incremental backups
- * @param proof the schedule for verifying the newest backup
+ * @param verification the schedule for verifying the newest backup
  * @param keep the number of full backups to keep, with the backups that depend on them; empty if it is not set
  * @param isFromStandby whether the pgBackRest configuration file lists the other nodes, and the backup should copy from
  *     a standby
@@ -32,9 +32,9 @@ public record BackupPlan(
         String stanza,
         Optional<String> repository,
         Optional<String> config,
-        Optional<Timetable> full,
-        Optional<Timetable> incremental,
-        Optional<Timetable> proof,
+        Optional<CronSchedule> full,
+        Optional<CronSchedule> incremental,
+        Optional<CronSchedule> verification,
         Optional<Integer> keep,
         boolean isFromStandby) {
     public static final String PREFIX = "backup.";
@@ -44,14 +44,14 @@ public record BackupPlan(
     private static final String REPOSITORY = PREFIX + "repository";
     private static final String FULL = PREFIX + "full";
     private static final String INCREMENTALS = PREFIX + "incremental";
-    private static final String PROOF = PREFIX + "proof";
+    private static final String VERIFICATION = PREFIX + "proof";
     private static final String KEEP = PREFIX + "keep";
     private static final String CONFIG = PREFIX + "config";
     private static final String FROM_STANDBY = PREFIX + "from_standby";
     private static final List<String> NAMES =
-            List.of(STANZA, REPOSITORY, CONFIG, FULL, INCREMENTALS, PROOF, KEEP, FROM_STANDBY);
+            List.of(STANZA, REPOSITORY, CONFIG, FULL, INCREMENTALS, VERIFICATION, KEEP, FROM_STANDBY);
 
-    private static final int USUAL_KEEP = 2;
+    private static final int DEFAULT_KEEP = 2;
 
     /**
      * Parses the backup configuration, or returns empty if backups are not enabled.
@@ -60,28 +60,28 @@ public record BackupPlan(
      * @throws IllegalArgumentException with a message for the operator that lists all errors
      */
     public static Optional<BackupPlan> of(Map<String, String> parameters) {
-        List<String> mistakes = mistakes(parameters);
-        if (!mistakes.isEmpty()) {
-            throw new IllegalArgumentException(String.join("; ", mistakes));
+        List<String> errors = errors(parameters);
+        if (!errors.isEmpty()) {
+            throw new IllegalArgumentException(String.join("; ", errors));
         }
         return Optional.ofNullable(parameters.get(STANZA))
                 .map(stanza -> new BackupPlan(
                         stanza,
                         Optional.ofNullable(parameters.get(REPOSITORY)),
                         Optional.ofNullable(parameters.get(CONFIG)),
-                        time(parameters, FULL),
-                        time(parameters, INCREMENTALS),
-                        time(parameters, PROOF),
+                        schedule(parameters, FULL),
+                        schedule(parameters, INCREMENTALS),
+                        schedule(parameters, VERIFICATION),
                         Optional.ofNullable(parameters.get(KEEP)).map(Integer::valueOf),
                         "on".equals(parameters.get(FROM_STANDBY))));
     }
 
-    private static Optional<Timetable> time(Map<String, String> parameters, String name) {
-        return Optional.ofNullable(parameters.get(name)).map(Timetable::parse);
+    private static Optional<CronSchedule> schedule(Map<String, String> parameters, String name) {
+        return Optional.ofNullable(parameters.get(name)).map(CronSchedule::parse);
     }
 
     /** Returns one message for each error in the backup parameters. */
-    public static List<String> mistakes(Map<String, String> parameters) {
+    public static List<String> errors(Map<String, String> parameters) {
         List<String> found = new ArrayList<>();
         parameters.keySet().stream()
                 .filter(name -> name.startsWith(PREFIX))
@@ -92,9 +92,9 @@ public record BackupPlan(
         check(parameters, CONFIG, "/.*", "an absolute path", found);
         check(parameters, FROM_STANDBY, "on|off", "on or off", found);
         check(parameters, KEEP, "[1-9][0-9]{0,3}", "an integer from 1 to 9999", found);
-        for (String name : List.of(FULL, INCREMENTALS, PROOF)) {
+        for (String name : List.of(FULL, INCREMENTALS, VERIFICATION)) {
             try {
-                Optional<Timetable> unused = time(parameters, name);
+                Optional<CronSchedule> unused = schedule(parameters, name);
             } catch (IllegalArgumentException wrong) {
                 found.add(name + ": " + wrong.getMessage());
             }
@@ -130,14 +130,14 @@ public record BackupPlan(
         return isDue(incremental, lastAny, now, zone) ? Optional.of(INCREMENTAL) : Optional.empty();
     }
 
-    private static boolean isDue(Optional<Timetable> times, Instant last, Instant now, ZoneId zone) {
+    private static boolean isDue(Optional<CronSchedule> times, Instant last, Instant now, ZoneId zone) {
         return times.flatMap(each -> each.lastUntil(now, zone))
                 .filter(last::isBefore)
                 .isPresent();
     }
 
     /** Returns true if the given parameters name the same stanza in the same repository. */
-    public boolean isKeptAsIn(Map<String, String> parameters) {
+    public boolean hasSameLocationAs(Map<String, String> parameters) {
         return stanza.equals(parameters.get(STANZA))
                 && repository.equals(Optional.ofNullable(parameters.get(REPOSITORY)))
                 && config.equals(Optional.ofNullable(parameters.get(CONFIG)));
@@ -161,7 +161,7 @@ public record BackupPlan(
     }
 
     /** Returns the options that every pgBackRest command needs to locate the backups. */
-    public List<String> whereabouts() {
+    public List<String> locationOptions() {
         List<String> options = new ArrayList<>(List.of("--stanza=" + stanza));
         config.ifPresent(file -> options.add("--config=" + file));
         repository.ifPresent(directory -> options.add("--repo1-path=" + directory));
@@ -174,9 +174,9 @@ public record BackupPlan(
      *
      * @param areAllOwn whether Quorate has taken all backups in the repository
      */
-    public Optional<Integer> kept(boolean areAllOwn) {
+    public Optional<Integer> retainedFullBackups(boolean areAllOwn) {
         boolean isOurs = areAllOwn && repository.isPresent() && config.isEmpty();
-        return keep.or(() -> isOurs ? Optional.of(USUAL_KEEP) : Optional.empty());
+        return keep.or(() -> isOurs ? Optional.of(DEFAULT_KEEP) : Optional.empty());
     }
 
     /**
@@ -190,11 +190,11 @@ public record BackupPlan(
         long own = all.stream()
                 .filter(backup -> backup.isFull() && !backup.isFormer() && !backup.isDamaged())
                 .count();
-        return all.stream().noneMatch(StoredBackup::isFormer) || own >= Math.max(USUAL_KEEP, keep.orElse(0));
+        return all.stream().noneMatch(StoredBackup::isFormer) || own >= Math.max(DEFAULT_KEEP, keep.orElse(0));
     }
 
     /** Returns true if a verification is due. */
-    public boolean isProofDue(Optional<Instant> last, Instant now, ZoneId zone) {
-        return proof.isPresent() && isDue(proof, last.orElse(Instant.EPOCH), now, zone);
+    public boolean isVerificationDue(Optional<Instant> last, Instant now, ZoneId zone) {
+        return verification.isPresent() && isDue(verification, last.orElse(Instant.EPOCH), now, zone);
     }
 }

@@ -1,6 +1,6 @@
 package io.quorate.agent.backup.model;
 
-import io.quorate.agent.backup.schedule.Timetable;
+import io.quorate.agent.backup.schedule.CronSchedule;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -27,7 +27,7 @@ import java.util.function.Predicate;
  * @param weekly the number of recent weeks for which one dump is kept
  * @param monthly the number of recent months for which one dump is kept
  */
-public record DumpPlan(String directory, Timetable times, int daily, int weekly, int monthly) {
+public record DumpPlan(String directory, CronSchedule times, int daily, int weekly, int monthly) {
     public static final String PREFIX = "dump.";
 
     public static final String DIRECTORY = PREFIX + "directory";
@@ -38,7 +38,7 @@ public record DumpPlan(String directory, Timetable times, int daily, int weekly,
     private static final String DAILY = PREFIX + "keep_daily";
     private static final String WEEKLY = PREFIX + "keep_weekly";
     private static final String MONTHLY = PREFIX + "keep_monthly";
-    private static final Map<String, String> USUAL = Map.of(TIMES, "0 2 * * *", DAILY, "7", WEEKLY, "4", MONTHLY, "12");
+    private static final Map<String, String> DEFAULTS = Map.of(TIMES, "0 2 * * *", DAILY, "7", WEEKLY, "4", MONTHLY, "12");
 
     /**
      * Parses the dump configuration, or returns empty if dumps are not enabled.
@@ -47,30 +47,30 @@ public record DumpPlan(String directory, Timetable times, int daily, int weekly,
      * @throws IllegalArgumentException with a message for the operator that lists all errors
      */
     public static Optional<DumpPlan> of(Map<String, String> parameters) {
-        List<String> mistakes = mistakes(parameters);
-        if (!mistakes.isEmpty()) {
-            throw new IllegalArgumentException(String.join("; ", mistakes));
+        List<String> errors = errors(parameters);
+        if (!errors.isEmpty()) {
+            throw new IllegalArgumentException(String.join("; ", errors));
         }
         return Optional.ofNullable(parameters.get(DIRECTORY))
                 .map(directory -> new DumpPlan(
                         directory,
-                        Timetable.parse(value(parameters, TIMES)),
+                        CronSchedule.parse(value(parameters, TIMES)),
                         Integer.parseInt(value(parameters, DAILY)),
                         Integer.parseInt(value(parameters, WEEKLY)),
                         Integer.parseInt(value(parameters, MONTHLY))));
     }
 
     private static String value(Map<String, String> parameters, String name) {
-        return parameters.getOrDefault(name, USUAL.getOrDefault(name, ""));
+        return parameters.getOrDefault(name, DEFAULTS.getOrDefault(name, ""));
     }
 
     /** Returns one message for each error in the dump parameters. */
-    public static List<String> mistakes(Map<String, String> parameters) {
+    public static List<String> errors(Map<String, String> parameters) {
         List<String> found = new ArrayList<>();
         parameters.keySet().stream()
                 .filter(name -> name.startsWith(PREFIX))
-                .filter(name -> !name.equals(DIRECTORY) && !USUAL.containsKey(name))
-                .forEach(name -> found.add("unknown dump parameter " + name + ": expected " + DIRECTORY + " or one of " + USUAL.keySet().stream().sorted().toList()));
+                .filter(name -> !name.equals(DIRECTORY) && !DEFAULTS.containsKey(name))
+                .forEach(name -> found.add("unknown dump parameter " + name + ": expected " + DIRECTORY + " or one of " + DEFAULTS.keySet().stream().sorted().toList()));
         String directory = parameters.getOrDefault(DIRECTORY, "/");
         if (!directory.startsWith("/")) {
             found.add("invalid value \"" + directory + "\" for " + DIRECTORY + ": expected an absolute path");
@@ -81,7 +81,7 @@ public record DumpPlan(String directory, Timetable times, int daily, int weekly,
             }
         }
         try {
-            Timetable unused = Timetable.parse(value(parameters, TIMES));
+            CronSchedule unused = CronSchedule.parse(value(parameters, TIMES));
         } catch (IllegalArgumentException wrong) {
             found.add(TIMES + ": " + wrong.getMessage());
         }

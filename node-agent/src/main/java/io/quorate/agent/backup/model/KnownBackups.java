@@ -9,12 +9,12 @@ import java.util.Optional;
  * The backups of a cluster.
  *
  * @param all all backups, oldest first
- * @param proved the last backup that this node has verified with a test restore
+ * @param verified the last backup that this node has verified with a test restore
  * @param damage what is wrong with each damaged backup, by label
  * @param externalHost the repository host, if the agent cannot start backups there
  */
 public record KnownBackups(
-        List<StoredBackup> all, Optional<Proof> proved, Map<String, String> damage, Optional<String> externalHost) {
+        List<StoredBackup> all, Optional<Verification> verified, Map<String, String> damage, Optional<String> externalHost) {
     public KnownBackups {
         all = List.copyOf(all);
         damage = Map.copyOf(damage);
@@ -26,5 +26,5 @@ public record KnownBackups(
      * @param label the label of the backup that was restored
      * @param system the identifier of its database system, unsigned
      */
-    public record Proof(String label, long system, Instant at) {}
+    public record Verification(String label, long system, Instant at) {}
 }

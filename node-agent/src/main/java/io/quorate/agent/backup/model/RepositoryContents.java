@@ -25,7 +25,7 @@ public record RepositoryContents(List<StoredBackup> backups, long system, Option
     }
 
     /** Returns the label by which nodes compare their repositories. A damaged backup is left out, because an operator may remove it. */
-    public Optional<String> newestSoundLabel(Instant now) {
+    public Optional<String> newestValidLabel(Instant now) {
         return backups.stream()
                 .filter(backup -> !backup.isDamaged() && !backup.isInFuture(now))
                 .map(StoredBackup::label)
@@ -38,7 +38,7 @@ public record RepositoryContents(List<StoredBackup> backups, long system, Option
     }
 
     /** Returns whether this backup is still in the repository, is not damaged and belongs to the current database system. */
-    public boolean hasSound(String label) {
+    public boolean hasValid(String label) {
         return backups.stream()
                 .anyMatch(backup -> backup.label().equals(label) && !backup.isDamaged() && !backup.isFormer());
     }

@@ -12,7 +12,7 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
@@ -31,13 +31,13 @@ import java.util.function.Consumer;
  */
 public final class FreshRestore {
     private static final Duration LONGEST_STALL = Duration.ofHours(2);
-    private static final Duration TO_END = Duration.ofSeconds(10);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final RestorePoint point;
 
     public FreshRestore(ServerConfig settings, ServerAccount account, RestorePoint point) {
-        this.on = ServerContext.of(settings, account, new DataDirectoryProcesses(settings.data()));
+        this.context = ServerContext.of(settings, account, new DataDirectoryProcesses(settings.data()));
         this.point = point;
     }
 
@@ -59,27 +59,27 @@ public final class FreshRestore {
 
     private List<String> restore(Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        Path data = on.files().data();
-        if (!DataDirectoryLook.isEmpty(data)) {
+        Path data = context.files().data();
+        if (!DataDirectoryProbe.isEmpty(data)) {
             throw new OperationFailed("the data directory " + data + " is not empty; move its contents away first");
         }
-        Path place = on.files().beside(".restoring");
-        if (Files.exists(place)) {
-            boolean unused = new DataDirectoryProcesses(place).endAll(TO_END);
-            FileTree.remove(place);
+        Path staging = context.files().sibling(".restoring");
+        if (Files.exists(staging)) {
+            boolean unused = new DataDirectoryProcesses(staging).killAll(KILL_TIMEOUT);
+            FileTree.remove(staging);
         }
-        on.writer().makeDirectory(on.files().state());
-        on.writer().makeDirectory(on.files().logDirectory());
-        on.writer().makeDirectory(on.files().socketDirectory());
-        RestoredData restored = new RestoredData(on, point, place);
+        context.writer().makeDirectory(context.files().state());
+        context.writer().makeDirectory(context.files().logDirectory());
+        context.writer().makeDirectory(context.files().socketDirectory());
+        RestoredData restored = new RestoredData(context, point, staging);
         RecoveryPlan plan = restored.plan(system -> Optional.empty(), List.of(), phases, deadline);
         StoredBackup source = plan.backup();
         phases.accept("starting from backup " + source.label() + ", which ended at " + source.end() + plan.lineage().map(lineage -> ", and following timeline " + lineage.timeline()).orElse(""));
         plan.warnings().forEach(warning -> phases.accept("warning: " + warning));
         restored.fetch(source, List.of(), phases, deadline);
         phases.accept("replaying WAL up to " + point);
-        RecoveryResult result = restored.recover(plan, new RetainedDirectories(on.files()).haveTablespaces(), deadline);
-        on.writer().rename(place, data);
+        RecoveryResult result = restored.recover(plan, new RetainedDirectories(context.files()).haveTablespaces(), deadline);
+        context.writer().rename(staging, data);
         List<String> report = new ArrayList<>();
         report.add("restored " + point + " into " + data + "; start the agent, and create the cluster from this data");
         report.add(result.summary());

@@ -7,20 +7,20 @@ import io.quorate.agent.backup.model.RecoveryTarget;
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.Staging;
-import io.quorate.agent.postgres.rejoin.CloneRoom;
+import io.quorate.agent.postgres.rejoin.DiskSpaceCheck;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
-import io.quorate.agent.postgres.rejoin.WalWords;
+import io.quorate.agent.postgres.rejoin.WalDescriptions;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.TimelineHistory;
-import io.quorate.agent.upgrade.check.FormerConfiguration;
+import io.quorate.agent.upgrade.check.UserFileCopier;
 import io.quorate.agent.upgrade.check.UpgradeCheck;
 import io.quorate.agent.upgrade.model.Findings;
-import io.quorate.agent.upgrade.staging.UpgradePlaces;
+import io.quorate.agent.upgrade.staging.ReplacementDirectories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -37,58 +37,58 @@ public final class RestoreRun {
     private static final Duration QUERIES = Duration.ofSeconds(30);
     private static final String AT_WRAPAROUND_LIMIT = "54000";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final RestorePoint point;
-    private final UpgradePlaces places;
+    private final ReplacementDirectories places;
     private final ServerFiles old;
     private final ServerFiles fresh;
     private final RestoredData restored;
 
-    public RestoreRun(ServerContext on, RestorePoint point) {
-        this.on = on;
+    public RestoreRun(ServerContext context, RestorePoint point) {
+        this.context = context;
         this.point = point;
-        this.places = new UpgradePlaces(on, Staging.RESTORE);
-        this.old = at(Staging.RESTORE.outgoing(on.files()));
-        this.fresh = at(Staging.RESTORE.incoming(on.files()));
-        this.restored = new RestoredData(on, point, fresh.data());
+        this.places = new ReplacementDirectories(context, Staging.RESTORE);
+        this.old = at(Staging.RESTORE.outgoing(context.files()));
+        this.fresh = at(Staging.RESTORE.incoming(context.files()));
+        this.restored = new RestoredData(context, point, fresh.data());
     }
 
     private ServerFiles at(Path data) {
-        return new ServerFiles(data, on.files().state());
+        return new ServerFiles(data, context.files().state());
     }
 
     /** Chooses the backup and the timeline, and copies the backup unless this is a dry run. */
-    public Findings prepare(boolean isTrial, Consumer<String> phases, Deadline deadline)
+    public Findings prepare(boolean isDryRun, Consumer<String> phases, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        UpgradePlaces.clear(on);
+        ReplacementDirectories.clear(context);
         List<String> subscriptions = prepareServer(deadline);
         List<Long> retained = new ArrayList<>();
-        for (Path data : new RetainedDirectories(on.files()).moved()) {
-            DataDirectoryLook.systemIdentifier(at(data)).ifPresent(retained::add);
+        for (Path data : new RetainedDirectories(context.files()).moved()) {
+            DataDirectoryProbe.systemIdentifier(at(data)).ifPresent(retained::add);
         }
-        RecoveryPlan plan = restored.plan(system -> dataOf(system, on.files()), retained, phases, deadline);
+        RecoveryPlan plan = restored.plan(system -> dataOf(system, context.files()), retained, phases, deadline);
         StoredBackup source = plan.backup();
-        CloneRoom room = new CloneRoom();
-        room.add(fresh.data(), source.databaseBytes());
-        room.add(on.settings().reserved());
-        Optional<String> shortage = room.shortage();
+        DiskSpaceCheck space = new DiskSpaceCheck();
+        space.add(fresh.data(), source.databaseBytes());
+        space.add(context.settings().reserved());
+        Optional<String> shortage = space.shortage();
         if (shortage.isPresent()) {
             return Findings.of(
                     List.of("not enough disk space for the restored data in addition to the current data: " + shortage.get()));
         }
-        Optional<Path> copy = new RetainedDirectories(on.files()).copyOf(source.system());
+        Optional<Path> copy = new RetainedDirectories(context.files()).copyOf(source.system());
         List<String> obstacles = copy.isPresent() ? versionObstacles(copy.get(), deadline) : List.of();
         if (!obstacles.isEmpty()) {
             return Findings.of(obstacles);
         }
-        phases.accept("starting from backup " + source.label() + " (" + WalWords.size(source.databaseBytes()) + "), which ended at " + source.end() + plan.lineage().map(lineage -> ", and following timeline " + lineage.timeline()).orElse(""));
+        phases.accept("starting from backup " + source.label() + " (" + WalDescriptions.size(source.databaseBytes()) + "), which ended at " + source.end() + plan.lineage().map(lineage -> ", and following timeline " + lineage.timeline()).orElse(""));
         phases.accept(expectedLoss(plan));
         if (!keepsEverything(plan)) {
             plan = plan.withWarnings(subscriptions);
         }
         // Earlier client versions print only the phases before they ask for confirmation.
         plan.warnings().forEach(warning -> phases.accept("warning: " + warning));
-        obstacles = isTrial ? List.of() : fetch(source, phases, deadline);
+        obstacles = isDryRun ? List.of() : fetch(source, phases, deadline);
         return obstacles.isEmpty() ? Findings.of(plan) : Findings.of(obstacles);
     }
 
@@ -98,15 +98,15 @@ public final class RestoreRun {
      */
     private List<String> versionObstacles(Path data, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        Optional<Integer> version = DataDirectoryLook.majorVersion(data);
+        Optional<Integer> version = DataDirectoryProbe.majorVersion(data);
         return version.isEmpty()
                 ? List.of()
-                : UpgradeCheck.versionObstacles(on, version.get(), on.files().data(), deadline);
+                : UpgradeCheck.versionObstacles(context, version.get(), context.files().data(), deadline);
     }
 
     /** Ensures that recovery can find the target in the WAL, and returns a warning for each subscription. */
     private List<String> prepareServer(Deadline deadline) throws SQLException {
-        try (ServerSession session = on.sessions().open(deadline.atMost(QUERIES))) {
+        try (ServerSession session = context.sessions().open(deadline.atMost(QUERIES))) {
             if (point.time().isPresent()) {
                 commitAfterTarget(session);
             } else if (!point.isLatest() && !(point.target() instanceof RecoveryTarget.BackupEnd)) {
@@ -135,10 +135,10 @@ public final class RestoreRun {
 
     private boolean keepsEverything(RecoveryPlan plan) throws IOException {
         return point.isLatest()
-                && DataDirectoryLook.systemIdentifier(on.files())
+                && DataDirectoryProbe.systemIdentifier(context.files())
                         .equals(Optional.of(plan.backup().system()))
                 && point.timeline()
-                        .map(on.history()
+                        .map(context.history()
                                 .newest()
                                 .orElseGet(TimelineHistory::first)
                                 .timeline()::equals)
@@ -164,9 +164,9 @@ public final class RestoreRun {
             throws IOException, OperationFailed, InterruptedException {
         boolean isUsable = false;
         try {
-            List<String> elsewhere =
-                    new RestoredPlaces(on).arguments(new PgBackRest(on, point.plan()).tablespaces(source, deadline));
-            restored.fetch(source, elsewhere, phases, deadline);
+            List<String> tablespaceArguments =
+                    new RestoreLayout(context).arguments(new PgBackRest(context, point.plan()).tablespaces(source, deadline));
+            restored.fetch(source, tablespaceArguments, phases, deadline);
             List<String> obstacles = versionObstacles(fresh.data(), deadline);
             isUsable = obstacles.isEmpty();
             return obstacles;
@@ -183,23 +183,23 @@ public final class RestoreRun {
      */
     public RestoredData.Recovered recover(RecoveryPlan plan, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        places.begin(DataDirectoryLook.majorVersion(fresh.data()));
+        places.begin(DataDirectoryProbe.majorVersion(fresh.data()));
         places.moveOld();
         RestoredData.Recovered recovered = restored.recoverAsNew(
                 plan,
                 dataOf(plan.backup().system(), old),
                 old,
-                new RetainedDirectories(on.files()).haveTablespaces(),
+                new RetainedDirectories(context.files()).haveTablespaces(),
                 deadline);
-        new RestoredPlaces(on).moveWal(old, fresh);
-        new FormerConfiguration(on.writer()).copy(old.data(), fresh.data());
+        new RestoreLayout(context).moveWal(old, fresh);
+        new UserFileCopier(context.writer()).copy(old.data(), fresh.data());
         return recovered;
     }
 
     /** Returns the data of a database system: either the current data, or data that an earlier restore has retained. */
     private Optional<ServerFiles> dataOf(long system, ServerFiles present) throws IOException {
-        return DataDirectoryLook.systemIdentifier(present).equals(Optional.of(system))
+        return DataDirectoryProbe.systemIdentifier(present).equals(Optional.of(system))
                 ? Optional.of(present)
-                : UpgradePlaces.kept(on, system).map(this::at);
+                : ReplacementDirectories.retained(context, system).map(this::at);
     }
 }

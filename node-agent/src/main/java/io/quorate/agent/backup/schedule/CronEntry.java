@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /** Computes when five crontab fields are due. Immutable. */
 final class CronEntry {
     /** 29 February falls on a given day of the week at least this often. */
-    private static final int LONGEST_INTERVAL_YEARS = 40;
+    private static final int MAX_INTERVAL_YEARS = 40;
 
     private static final int HOURS_OF_DAY = 24;
     private static final int DAYS_OF_WEEK = 7;
@@ -54,7 +54,7 @@ final class CronEntry {
      */
     Optional<Instant> lastUntil(Instant now, ZoneId zone) {
         LocalDate tomorrow = LocalDate.ofInstant(now, zone).plusDays(1);
-        LocalDate earliest = isEverDue() ? tomorrow.minusYears(LONGEST_INTERVAL_YEARS + 1) : tomorrow;
+        LocalDate earliest = isEverDue() ? tomorrow.minusYears(MAX_INTERVAL_YEARS + 1) : tomorrow;
         for (LocalDate day = tomorrow; day.isAfter(earliest); day = day.minusDays(1)) {
             Optional<Instant> last = lastOn(day, now, zone);
             if (last.isPresent()) {

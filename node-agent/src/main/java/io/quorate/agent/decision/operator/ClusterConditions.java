@@ -10,9 +10,9 @@ import java.util.Optional;
 final class ClusterConditions {
     static final Conditions<ClusterView> ANY_CHANGE = Conditions.<ClusterView>of(Condition.single(
                     "the cluster has been created",
-                    view -> when(!view.state().isFounded(), "the cluster has not been created yet")))
+                    view -> when(!view.state().isBootstrapped(), "the cluster has not been created yet")))
             .and(Condition.single(
-                    "the cluster is not being detached", view -> view.state().release().map(ClusterRelease::words)))
+                    "the cluster is not being detached", view -> view.state().release().map(ClusterRelease::describe)))
             .and(Condition.single(
                     "the cluster is not paused",
                     view -> when(
@@ -29,7 +29,7 @@ final class ClusterConditions {
 
     private ClusterConditions() {}
 
-    static Optional<String> when(boolean isSo, String refusal) {
-        return isSo ? Optional.of(refusal) : Optional.empty();
+    static Optional<String> when(boolean isTrue, String refusal) {
+        return isTrue ? Optional.of(refusal) : Optional.empty();
     }
 }

@@ -35,48 +35,48 @@ final class ClusterProblems {
     static final Duration LONG_PENDING = Duration.ofSeconds(20);
 
     private static final List<BiFunction<ClusterView, AnswerSource, Stream<Finding>>> RULES = List.of(
-            ClusterProblems::notFounded,
+            ClusterProblems::notBootstrapped,
             ClusterProblems::minority,
-            ClusterProblems::released,
+            ClusterProblems::detached,
             ClusterProblems::noPrimary,
             ClusterProblems::paused,
             ClusterProblems::switchoverPending,
-            ClusterProblems::nobodyCouldTakeOver,
+            ClusterProblems::noStandbyCouldTakeOver,
             ClusterProblems::severalSystems,
             ClusterProblems::evenVoters,
             ClusterProblems::oldAgents);
 
     private ClusterProblems() {}
 
-    static Stream<Finding> find(ClusterView view, AnswerSource vantage) {
-        return RULES.stream().flatMap(rule -> rule.apply(view, vantage));
+    static Stream<Finding> find(ClusterView view, AnswerSource source) {
+        return RULES.stream().flatMap(rule -> rule.apply(view, source));
     }
 
-    private static Stream<Finding> notFounded(ClusterView view, AnswerSource vantage) {
+    private static Stream<Finding> notBootstrapped(ClusterView view, AnswerSource source) {
         return when(
                 ProblemCode.NOT_INITIALIZED,
-                !view.state().isFounded(),
+                !view.state().isBootstrapped(),
                 LegacyText.NO_PRIMARY + ": the cluster has not been initialized yet");
     }
 
-    private static Stream<Finding> minority(ClusterView view, AnswerSource vantage) {
+    private static Stream<Finding> minority(ClusterView view, AnswerSource source) {
 
-        if (vantage.leader().isEmpty()) {
+        if (source.leader().isEmpty()) {
             return when(
                     ProblemCode.NO_QUORUM,
                     true,
-                    "no coordinator: " + vantage.node() + " cannot reach a majority of the voters");
+                    "no coordinator: " + source.node() + " cannot reach a majority of the voters");
         }
-        boolean isUnconfirmed = vantage.isCoordinating() && !vantage.isConfirmed();
+        boolean isUnconfirmed = source.isCoordinating() && !source.isConfirmed();
         return when(
                 ProblemCode.NO_QUORUM,
                 isUnconfirmed,
-                "the coordinator " + vantage.node() + " could not reach a majority of the voters");
+                "the coordinator " + source.node() + " could not reach a majority of the voters");
     }
 
-    private static Stream<Finding> released(ClusterView view, AnswerSource vantage) {
+    private static Stream<Finding> detached(ClusterView view, AnswerSource source) {
         return view.state().release().stream().map(release -> {
-            String what = LegacyText.NO_PRIMARY + ": " + release.words();
+            String what = LegacyText.NO_PRIMARY + ": " + release.describe();
             NodeId holder = release.holder();
             return release.isFinished()
                     ? Finding.ofCluster(ProblemCode.DETACHED, holder, what)
@@ -86,33 +86,33 @@ final class ClusterProblems {
 
     private static Finding detaching(ClusterView view, NodeId holder, String what) {
         Finding finding = Finding.ofCluster(ProblemCode.DETACHING, holder, what);
-        String wayBack = "run 'clusterctl detach --cancel' to keep the cluster under Quorate";
+        String cancelHint = "run 'clusterctl detach --cancel' to keep the cluster under Quorate";
         if (!view.isReachable(holder)) {
             return finding.withHint(Hint.of(
-                    "start the agent on " + holder + ", which must stop PostgreSQL there; or " + wayBack,
+                    "start the agent on " + holder + ", which must stop PostgreSQL there; or " + cancelHint,
                     "clusterctl detach --cancel",
                     Hint.SHOW_AGENT_STATUS));
         }
-        return cause(view, holder).isPresent() ? finding.withAdvice(wayBack) : finding;
+        return cause(view, holder).isPresent() ? finding.withAdvice(cancelHint) : finding;
     }
 
-    private static Stream<Finding> noPrimary(ClusterView view, AnswerSource vantage) {
+    private static Stream<Finding> noPrimary(ClusterView view, AnswerSource source) {
         ClusterState state = view.state();
-        if (!state.isFounded() || view.primary().isPresent() || state.release().isPresent()) {
+        if (!state.isBootstrapped() || view.primary().isPresent() || state.release().isPresent()) {
             return Stream.empty();
         }
         if (state.lease().isEmpty()) {
-            return vacant(view);
+            return noLeaseHolder(view);
         }
         Lease lease = state.lease().get();
         NodeId holder = lease.holder();
-        if (vantage.leader().isEmpty()) {
+        if (source.leader().isEmpty()) {
             // Without a Raft leader, this node will never see the lease expire or a promotion, so waiting does not
             // help.
             return Stream.of(Finding.ofCluster(
                     ProblemCode.PRIMARY_UNKNOWN,
-                    vantage.node(),
-                    LegacyText.NO_KNOWN_PRIMARY + ": the last that " + vantage.node() + " has heard is that " + holder
+                    source.node(),
+                    LegacyText.NO_KNOWN_PRIMARY + ": the last that " + source.node() + " has heard is that " + holder
                             + " holds the lease of epoch " + lease.epoch()));
         }
         if (!view.isReachable(holder)) {
@@ -146,22 +146,22 @@ final class ClusterProblems {
                 .orElse(finding);
     }
 
-    private static Stream<Finding> vacant(ClusterView view) {
+    private static Stream<Finding> noLeaseHolder(ClusterView view) {
         ClusterState state = view.state();
         String what = LegacyText.NO_PRIMARY + ": nobody holds the lease" + vacancy(state);
         Optional<Obstacle> obstacle =
-                state.systemIdentifier().isEmpty() || state.pause().holdsDecisions()
+                state.systemIdentifier().isEmpty() || state.pause().blocksLeaseChanges()
                         ? Optional.empty()
                         : Candidacy.of(view).choice().obstacle();
         Finding finding = Finding.ofCluster(
                 ProblemCode.NO_LEASE_HOLDER,
                 what + obstacle.map(each -> "; " + each.reason()).orElse(""));
-        if (state.pause().holdsDecisions()) {
+        if (state.pause().blocksLeaseChanges()) {
             return Stream.of(finding.withHint(
                     Hint.of("run 'clusterctl resume': the lease is not granted while the cluster is paused", "run 'clusterctl resume'")));
         }
-        return Stream.of(obstacle.map(Obstacle::way)
-                .filter(way -> !way.equals(Hint.NONE))
+        return Stream.of(obstacle.map(Obstacle::hint)
+                .filter(hint -> !hint.equals(Hint.NONE))
                 .map(finding::withHint)
                 .orElse(finding));
     }
@@ -176,7 +176,7 @@ final class ClusterProblems {
                 + (LegacyText.isOperationFailure(vacancy.reason()) ? " (" + vacancy.reason() + ")" : "");
     }
 
-    private static Stream<Finding> paused(ClusterView view, AnswerSource vantage) {
+    private static Stream<Finding> paused(ClusterView view, AnswerSource source) {
         String by = view.state().pause().requestedBy();
         return switch (view.state().pause().kind()) {
             case RUNNING -> Stream.empty();
@@ -193,9 +193,9 @@ final class ClusterProblems {
         };
     }
 
-    private static Stream<Finding> switchoverPending(ClusterView view, AnswerSource vantage) {
+    private static Stream<Finding> switchoverPending(ClusterView view, AnswerSource source) {
         Optional<Duration> pending =
-                vantage.switchoverPendingFor().filter(duration -> duration.compareTo(LONG_PENDING) > 0);
+                source.switchoverPendingFor().filter(duration -> duration.compareTo(LONG_PENDING) > 0);
         return view.state().switchover().stream()
                 .filter(switchover -> pending.isPresent() && !SwitchoverActivity.isInLongCheckpoint(view))
                 .map(switchover -> withCause(
@@ -206,7 +206,7 @@ final class ClusterProblems {
                                 + " has been pending for " + Wording.seconds(pending.orElseThrow())));
     }
 
-    private static Stream<Finding> nobodyCouldTakeOver(ClusterView view, AnswerSource vantage) {
+    private static Stream<Finding> noStandbyCouldTakeOver(ClusterView view, AnswerSource source) {
         Optional<NodeId> primary = view.primary();
         if (primary.isEmpty() || view.state().release().isPresent()) {
             return Stream.empty();
@@ -217,7 +217,7 @@ final class ClusterProblems {
                 "no standby could take over if " + primary.get() + " failed now");
     }
 
-    private static Stream<Finding> severalSystems(ClusterView view, AnswerSource vantage) {
+    private static Stream<Finding> severalSystems(ClusterView view, AnswerSource source) {
         if (view.state().systemIdentifier().isPresent()) {
             return Stream.empty();
         }
@@ -231,7 +231,7 @@ final class ClusterProblems {
                 "the nodes have existing data directories with different system identifiers: " + Wording.list(systems));
     }
 
-    private static Stream<Finding> evenVoters(ClusterView view, AnswerSource vantage) {
+    private static Stream<Finding> evenVoters(ClusterView view, AnswerSource source) {
         int voters = view.state().members().size();
         return when(
                 ProblemCode.EVEN_VOTER_COUNT,
@@ -240,15 +240,15 @@ final class ClusterProblems {
     }
 
     /** Reports agents that do not support the Raft log format that other agents support. */
-    private static Stream<Finding> oldAgents(ClusterView view, AnswerSource vantage) {
-        List<NodeId> old = FormatPlan.waitsFor(view.state(), view.statuses());
+    private static Stream<Finding> oldAgents(ClusterView view, AnswerSource source) {
+        List<NodeId> old = FormatPlan.blockingMembers(view.state(), view.statuses());
         return when(
                 ProblemCode.AGENT_OUTDATED,
                 !old.isEmpty(),
                 "the cluster still uses Raft log format " + view.state().formatVersion() + ", because the agent on " + Wording.list(old) + " is not known to support format " + (view.state().formatVersion() + 1));
     }
 
-    private static Stream<Finding> when(ProblemCode code, boolean isSo, String what) {
-        return isSo ? Stream.of(Finding.ofCluster(code, what)) : Stream.empty();
+    private static Stream<Finding> when(ProblemCode code, boolean isTrue, String what) {
+        return isTrue ? Stream.of(Finding.ofCluster(code, what)) : Stream.empty();
     }
 }

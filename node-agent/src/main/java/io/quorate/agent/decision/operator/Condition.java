@@ -13,14 +13,14 @@ import java.util.function.Function;
 record Condition<Q>(String sentence, Function<Q, List<String>> refusals) {
     /** Returns a condition that produces at most one message. */
     static <Q> Condition<Q> single(String sentence, Function<Q, Optional<String>> refusal) {
-        return new Condition<>(sentence, asked -> refusal.apply(asked).stream().toList());
+        return new Condition<>(sentence, request -> refusal.apply(request).stream().toList());
     }
 
     /**
      * Returns a condition that is only documented here. Another component enforces it when the command is applied or
      * validated.
      */
-    static <Q> Condition<Q> judgedBy(String judge, String sentence) {
-        return new Condition<>(sentence + " (checked by " + judge + ")", asked -> List.of());
+    static <Q> Condition<Q> checkedBy(String checker, String sentence) {
+        return new Condition<>(sentence + " (checked by " + checker + ")", request -> List.of());
     }
 }

@@ -42,16 +42,16 @@ final class Conditions<Q> {
         return new Conditions<>(steps.stream()
                 .map(step -> step.stream()
                         .map(each -> new Condition<R>(
-                                each.sentence(), asked -> each.refusals().apply(part.apply(asked))))
+                                each.sentence(), request -> each.refusals().apply(part.apply(request))))
                         .toList())
                 .toList());
     }
 
     /** Returns the messages of the first step that fails, or an empty list if all conditions hold. */
-    List<String> refusals(Q asked) {
+    List<String> refusals(Q request) {
         return steps.stream()
                 .map(step -> step.stream()
-                        .flatMap(condition -> condition.refusals().apply(asked).stream())
+                        .flatMap(condition -> condition.refusals().apply(request).stream())
                         .distinct()
                         .toList())
                 .filter(found -> !found.isEmpty())

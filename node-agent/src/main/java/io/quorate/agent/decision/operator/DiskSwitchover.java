@@ -28,7 +28,7 @@ public final class DiskSwitchover {
         if (!isNeeded) {
             return Optional.empty();
         }
-        return view.dataMembersBut(Optional.of(self)).stream()
+        return view.dataMembersExcept(Optional.of(self)).stream()
                 .sorted(Comparator.comparing(Member::priority).reversed().thenComparing(Member::id))
                 .map(Member::id)
                 // Require a health report. An agent of an earlier version sends none, and its data volume may be just

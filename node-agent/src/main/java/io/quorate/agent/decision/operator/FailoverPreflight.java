@@ -19,7 +19,7 @@ public final class FailoverPreflight {
                     "the target does not hold the lease",
                     target -> ClusterConditions.when(holdsLease(target), target.node() + " already holds the lease")))
             .and(Condition.single("the lease holder is not a healthy primary", FailoverPreflight::healthy))
-            .and(Target.IS_NOT_LEAVING)
+            .and(Target.NO_MAINTENANCE_REQUESTED)
             .and(new Condition<>(
                     "the target can be promoted: it runs PostgreSQL with this cluster's data, is reachable and replays WAL, and its agent reports no obstacle; its priority and any missing WAL are ignored",
                     target -> target.obstacles(obstacle -> !obstacle.isWaivable() && !holdsLease(target))));

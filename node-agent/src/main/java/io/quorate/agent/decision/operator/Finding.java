@@ -1,6 +1,6 @@
 package io.quorate.agent.decision.operator;
 
-import io.quorate.common.Harm;
+import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Hint;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
@@ -11,7 +11,7 @@ import java.util.Optional;
  * A problem that an operator should know about, with a hint on how to fix it. A problem without a node concerns the
  * whole cluster.
  */
-public record Finding(Harm harm, Optional<NodeId> node, String code, String what, Hint hint) {
+public record Finding(ProblemSeverity severity, Optional<NodeId> node, String code, String what, Hint hint) {
     static Finding ofCluster(ProblemCode code, String what) {
         return new Finding(code.harm(), Optional.empty(), code.id(), what, code.hint(""));
     }
@@ -34,12 +34,12 @@ public record Finding(Harm harm, Optional<NodeId> node, String code, String what
         return hint.text();
     }
 
-    Finding withHarm(Harm other) {
+    Finding withSeverity(ProblemSeverity other) {
         return new Finding(other, node, code, what, hint);
     }
 
     Finding withHint(Hint other) {
-        return new Finding(harm, node, code, what, other);
+        return new Finding(severity, node, code, what, other);
     }
 
     /** Replaces the text of the hint with more specific advice, and keeps its commands. */

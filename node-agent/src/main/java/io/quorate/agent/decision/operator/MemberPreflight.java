@@ -24,7 +24,7 @@ public final class MemberPreflight {
         List<Member> after = before.stream()
                 .map(member -> member.id().equals(change.node()) ? change.appliedTo(member) : member)
                 .toList();
-        boolean isLess = count(after, Member::isWaitedFor) < count(before, Member::isWaitedFor);
+        boolean isLess = count(after, Member::canBeSynchronous) < count(before, Member::canBeSynchronous);
         if (!isLess || state.settings().durability() == Durability.ASYNC) {
             return Optional.empty();
         }
@@ -33,8 +33,8 @@ public final class MemberPreflight {
         if (count(after, mayAcknowledge) <= acknowledgements) {
             return Optional.of("every primary needs " + acknowledgements + " synchronous standby(s), but only " + Wording.list(names(after, mayAcknowledge)) + " would remain eligible: " + consequence(state));
         }
-        Predicate<Member> isThere = member -> member.isWaitedFor() && view.streamsFromPrimary(member.id());
-        return view.primary().equals(Optional.of(change.node())) || count(after, isThere) >= acknowledgements
+        Predicate<Member> isAvailable = member -> member.canBeSynchronous() && view.streamsFromPrimary(member.id());
+        return view.primary().equals(Optional.of(change.node())) || count(after, isAvailable) >= acknowledgements
                 ? Optional.empty()
                 : Optional.of("too few standbys would be streaming without " + change.node() + ": " + consequence(state));
     }
@@ -45,11 +45,11 @@ public final class MemberPreflight {
                 : "automatic failover would not be possible";
     }
 
-    private static long count(List<Member> members, Predicate<Member> isOne) {
-        return names(members, isOne).size();
+    private static long count(List<Member> members, Predicate<Member> filter) {
+        return names(members, filter).size();
     }
 
-    private static List<NodeId> names(List<Member> members, Predicate<Member> isOne) {
-        return members.stream().filter(isOne).map(Member::id).toList();
+    private static List<NodeId> names(List<Member> members, Predicate<Member> filter) {
+        return members.stream().filter(filter).map(Member::id).toList();
     }
 }

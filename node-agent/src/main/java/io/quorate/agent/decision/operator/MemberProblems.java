@@ -5,7 +5,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
-import io.quorate.common.Harm;
+import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Hint;
 import io.quorate.common.LegacyText;
 import io.quorate.common.Operation;
@@ -37,7 +37,7 @@ final class MemberProblems {
             MemberProblems::replayIsDelayed,
             MemberProblems::cannotBeChosen,
             MemberProblems::lastFailure,
-            MemberProblems::whatItSaysItself,
+            MemberProblems::reportedProblems,
             MemberProblems::notes);
 
     private MemberProblems() {}
@@ -47,7 +47,7 @@ final class MemberProblems {
     }
 
     private static Stream<Finding> of(ClusterView view, Member member) {
-        if (member.isMaintenanceAsked()) {
+        if (member.isMaintenanceRequested()) {
             // Report no other problems, because the operator controls the server during maintenance.
             return Stream.of(maintenance(view, member));
         }
@@ -90,7 +90,7 @@ final class MemberProblems {
     private static Stream<Finding> otherSystem(ClusterView view, Member member, NodeStatus status) {
         Optional<Long> cluster = view.state().systemIdentifier();
         Optional<Long> own = status.systemIdentifier();
-        if (own.filter(view.state().formerSystems()::contains).isPresent()) {
+        if (own.filter(view.state().previousSystemIdentifiers()::contains).isPresent()) {
             return when(true, member, ProblemCode.DATA_REPLACED, "the data directory is obsolete, because the cluster's data was replaced by an upgrade or restore");
         }
         return when(
@@ -103,7 +103,7 @@ final class MemberProblems {
     private static Stream<Finding> guardIsDown(ClusterView view, Member member, NodeStatus status) {
         boolean isHolder = view.holder().filter(member.id()::equals).isPresent();
         return when(
-                isHolder && !status.guardAlive() && !view.state().pause().holdsDecisions(),
+                isHolder && !status.guardAlive() && !view.state().pause().blocksLeaseChanges(),
                 member,
                 ProblemCode.GUARD_DOWN,
                 "the node holds the lease, but its guard is not running");
@@ -131,12 +131,12 @@ final class MemberProblems {
                             node,
                             ProblemCode.NOT_STREAMING,
                             LegacyText.NOT_STREAMING + cause.get().text())
-                    .withHint(Remedies.ofStandby(node, status.state(), cause.get()));
+                    .withHint(Remedies.forStandby(node, status.state(), cause.get()));
         }
-        return Finding.of(node, ProblemCode.NOT_STREAMING, doing(status)).withHint(remedyWhile(status));
+        return Finding.of(node, ProblemCode.NOT_STREAMING, describeState(status)).withHint(remedyForState(status));
     }
 
-    private static String doing(NodeStatus status) {
+    private static String describeState(NodeStatus status) {
         return "does not stream: it is " + Wording.word(status.state()).replace('_', ' ')
                 + status.operation()
                         .map(Operation::text)
@@ -147,7 +147,7 @@ final class MemberProblems {
     /**
      * Returns the hint for a standby that is not streaming although neither its agent nor PostgreSQL reports a failure.
      */
-    private static Hint remedyWhile(NodeStatus status) {
+    private static Hint remedyForState(NodeStatus status) {
         return switch (status.state()) {
             case CLONING, REWINDING -> Hint.of("wait: the standby is rejoining the cluster");
             case STARTING, CATCHING_UP, FENCED, STREAMING ->
@@ -196,26 +196,26 @@ final class MemberProblems {
         return member.isData() && !view.holder().equals(Optional.of(member.id()));
     }
 
-    private static Stream<Finding> whatItSaysItself(ClusterView view, Member member, NodeStatus status) {
+    private static Stream<Finding> reportedProblems(ClusterView view, Member member, NodeStatus status) {
         return status.remarks().problems().stream()
                 .filter(problem -> !isPossibleSuccessor(view, member)
                         || !status.notElectable().equals(Optional.of(problem)))
                 .map(problem -> Finding.of(member.id(), problem))
-                .map(finding -> finding.withHarm(
-                        status.role() == NodeRole.PRIMARY && finding.harm() == Harm.WRITES_WAIT
-                                ? Harm.WRITES_WAIT
-                                : Harm.NODE));
+                .map(finding -> finding.withSeverity(
+                        status.role() == NodeRole.PRIMARY && finding.severity() == ProblemSeverity.WRITES_WAIT
+                                ? ProblemSeverity.WRITES_WAIT
+                                : ProblemSeverity.NODE));
     }
 
     /** Reports the node's last failure, unless another problem already gives it as the cause. */
     private static Stream<Finding> lastFailure(ClusterView view, Member member, NodeStatus status) {
         boolean isHolder = view.holder().filter(member.id()::equals).isPresent();
-        boolean isTold = view.primary().isEmpty()
+        boolean isAlreadyReported = view.primary().isEmpty()
                 ? isHolder
                 : status.state() != NodeState.STREAMING
                         && doesNotStream(view, member, status).findAny().isPresent();
         return status.remarks().cause().stream()
-                .filter(why -> !isTold)
+                .filter(why -> !isAlreadyReported)
                 .map(why -> status.state() == NodeState.STREAMING && why.code() == ProblemCode.CLONE_FAILED
                         ? Finding.of(member.id(), why)
                         : Finding.of(member.id(), why).withHint(Remedies.of(member.id(), why.text())));
@@ -232,10 +232,10 @@ final class MemberProblems {
         return status.remarks().notes().stream()
                 .map(note -> Finding.of(member.id(), note)
                         .withHint(Hint.NONE)
-                        .withHarm(mayMatter && !note.code().isAlwaysNote() ? Harm.NODE : Harm.NOTE));
+                        .withSeverity(mayMatter && !note.code().isAlwaysNote() ? ProblemSeverity.NODE : ProblemSeverity.NOTE));
     }
 
-    private static Stream<Finding> when(boolean isSo, Member member, ProblemCode code, String what) {
-        return isSo ? Stream.of(Finding.of(member.id(), code, what)) : Stream.empty();
+    private static Stream<Finding> when(boolean isTrue, Member member, ProblemCode code, String what) {
+        return isTrue ? Stream.of(Finding.of(member.id(), code, what)) : Stream.empty();
     }
 }

@@ -23,7 +23,7 @@ public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional
                                     && removal.view.isReachable(removal.node),
                             removal.node + " is still reachable: only a node that has lost its data needs to be replaced; to replace it anyway, stop its agent first")))
             .then(Condition.single("the remaining members that are reachable form a majority", MemberRemoval::majority))
-            .then(Condition.judgedBy(
+            .then(Condition.checkedBy(
                     "the Raft log", "the removed member does not hold the lease, and no election needs its promise"));
 
     static final List<Conditions<?>> CONDITIONS = List.of(MEMBER);
@@ -38,12 +38,12 @@ public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional
      * ones by themselves.
      */
     private Optional<String> majority() {
-        Set<NodeId> staying = new TreeSet<>(view.state().members().keySet());
-        staying.remove(node);
-        Set<NodeId> silent = new TreeSet<>(staying);
-        silent.removeIf(other -> other.equals(self) || view.isReachable(other));
+        Set<NodeId> remaining = new TreeSet<>(view.state().members().keySet());
+        remaining.remove(node);
+        Set<NodeId> unreachable = new TreeSet<>(remaining);
+        unreachable.removeIf(other -> other.equals(self) || view.isReachable(other));
         return when(
-                2 * (staying.size() - silent.size()) <= staying.size(),
-                "there would be no majority without " + node + ": of the remaining members " + staying + ", these are unreachable: " + silent);
+                2 * (remaining.size() - unreachable.size()) <= remaining.size(),
+                "there would be no majority without " + node + ": of the remaining members " + remaining + ", these are unreachable: " + unreachable);
     }
 }

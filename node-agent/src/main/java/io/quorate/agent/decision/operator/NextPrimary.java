@@ -27,7 +27,7 @@ import java.util.Set;
  *
  * @param reasons at least one message
  */
-public record NextPrimary(boolean isIt, List<String> reasons) {
+public record NextPrimary(boolean wouldBeElected, List<String> reasons) {
     public NextPrimary {
         reasons = List.copyOf(reasons);
     }
@@ -35,55 +35,55 @@ public record NextPrimary(boolean isIt, List<String> reasons) {
     public static NextPrimary of(ClusterView view, NodeId node) {
         Member member = Objects.requireNonNull(view.state().members().get(node), "the node is not a cluster member");
         if (view.primary().filter(node::equals).isPresent()) {
-            return no(List.of(node + " is the current primary"));
+            return notElected(List.of(node + " is the current primary"));
         }
         if (view.holder().filter(node::equals).isPresent()) {
-            return no(List.of(node + " currently holds the lease"));
+            return notElected(List.of(node + " currently holds the lease"));
         }
         if (view.state().release().isPresent()) {
-            return no(List.of(view.state().release().get().words() + "; the lease is not granted to any other node"));
+            return notElected(List.of(view.state().release().get().describe() + "; the lease is not granted to any other node"));
         }
         Set<String> obstacles = new LinkedHashSet<>();
-        if (view.state().pause().holdsDecisions()) {
+        if (view.state().pause().blocksLeaseChanges()) {
             obstacles.add("the cluster is paused or resuming: the lease is not granted until it is running again");
         }
         if (!member.isData()) {
-            obstacles.add(Eligibility.witness(node).sentence());
+            obstacles.add(Eligibility.witness(node).message());
         }
         if (view.state().systemIdentifier().isEmpty()) {
-            return obstacles.isEmpty() ? first(view, node) : no(obstacles);
+            return obstacles.isEmpty() ? first(view, node) : notElected(obstacles);
         }
-        return judge(view, member, obstacles);
+        return evaluate(view, member, obstacles);
     }
 
-    private static NextPrimary judge(ClusterView view, Member member, Set<String> obstacles) {
+    private static NextPrimary evaluate(ClusterView view, Member member, Set<String> obstacles) {
         NodeId node = member.id();
         Candidacy candidacy = Candidacy.of(view);
         Choice choice = candidacy.choice();
         Optional<Promise> chosen = choice.chosen();
-        boolean isIt = chosen.filter(best -> best.node().equals(node)).isPresent();
-        if (isIt && obstacles.isEmpty()) {
+        boolean wouldBeElected = chosen.filter(best -> best.node().equals(node)).isPresent();
+        if (wouldBeElected && obstacles.isEmpty()) {
             return new NextPrimary(true, List.of(node + " would be elected" + why(view, candidacy, member)));
         }
-        if (candidacy.named().isPresent() || !candidacy.candidates().isEmpty()) {
-            choice.obstacle().map(Obstacle::sentence).ifPresent(obstacles::add);
+        if (candidacy.manualFailover().isPresent() || !candidacy.candidates().isEmpty()) {
+            choice.obstacle().map(Obstacle::message).ifPresent(obstacles::add);
         }
-        chosen.flatMap(best -> candidacy.named()).map(Wording::pending).ifPresent(obstacles::add);
+        chosen.flatMap(best -> candidacy.manualFailover()).map(Wording::pending).ifPresent(obstacles::add);
         List<Obstacle> own = candidacy.obstacles().getOrDefault(node, List.of());
-        own.forEach(obstacle -> obstacles.add(obstacle.sentence()));
+        own.forEach(obstacle -> obstacles.add(obstacle.message()));
         view.fresh(node)
                 .filter(status -> !own.isEmpty())
                 .flatMap(status -> status.remarks().cause())
                 .map(Remark::text)
                 .ifPresent(
                         why -> obstacles.add(why + "; " + Remedies.of(node, why).text()));
-        return no(
+        return notElected(
                 obstacles.isEmpty()
                         ? List.of(new Preference(view, candidacy).of(chosen.orElseThrow(), member))
                         : obstacles);
     }
 
-    private static NextPrimary no(Iterable<String> reasons) {
+    private static NextPrimary notElected(Iterable<String> reasons) {
         List<String> all = new ArrayList<>();
         reasons.forEach(all::add);
         return new NextPrimary(false, all);
@@ -91,23 +91,23 @@ public record NextPrimary(boolean isIt, List<String> reasons) {
 
     /** Explains the choice of the first primary, for a cluster that has never had one. */
     private static NextPrimary first(ClusterView view, NodeId node) {
-        Optional<ClusterAction> action = FirstPrimary.choose(Candidacy.vacancy(view));
+        Optional<ClusterAction> action = FirstPrimary.choose(Candidacy.withoutLease(view));
         if (action.isPresent()
                 && action.get() instanceof ClusterAction.Propose proposal
                 && proposal.command() instanceof GrantLease grant) {
-            boolean isIt = grant.holder().equals(node);
+            boolean wouldBeElected = grant.holder().equals(node);
             return new NextPrimary(
-                    isIt,
-                    List.of(grant.holder() + " would be " + (isIt ? "elected: " : "preferred: ") + grant.reason()));
+                    wouldBeElected,
+                    List.of(grant.holder() + " would be " + (wouldBeElected ? "elected: " : "preferred: ") + grant.reason()));
         }
-        return no(List.of(
+        return notElected(List.of(
                 action.isPresent() && action.get() instanceof ClusterAction.Wait wait
                         ? wait.reason()
                         : "no data node can be the first primary"));
     }
 
     private static String why(ClusterView view, Candidacy candidacy, Member member) {
-        if (candidacy.named().isPresent()) {
+        if (candidacy.manualFailover().isPresent()) {
             return ": an operator requested a failover to it";
         }
         if (view.state().lease().isEmpty()) {

@@ -24,16 +24,16 @@ public enum OperatorRule {
             "requires a primary that has every write, and that all agents support the operation");
 
     private static final Conditions<Object> STATE = Conditions.of(
-            Condition.judgedBy("the Raft log", "the cluster is not already in the requested state, and no switchover is pending"));
+            Condition.checkedBy("the Raft log", "the cluster is not already in the requested state, and no switchover is pending"));
 
     private final String id;
     private final String subject;
-    private final String need;
+    private final String requirement;
 
-    OperatorRule(String id, String subject, String need) {
+    OperatorRule(String id, String subject, String requirement) {
         this.id = id;
         this.subject = subject;
-        this.need = need;
+        this.requirement = requirement;
     }
 
     /** Returns the rule's ID as listed in rules.md. */
@@ -47,7 +47,7 @@ public enum OperatorRule {
     }
 
     public String sentence() {
-        return subject + " " + need;
+        return subject + " " + requirement;
     }
 
     /** Returns the descriptions of the rule's conditions, in evaluation order. */
@@ -60,7 +60,7 @@ public enum OperatorRule {
             case MEMBERS -> MemberRemoval.CONDITIONS;
             case SETTINGS -> SettingsChange.CONDITIONS;
             case PAUSE -> List.of(STATE);
-            case RELEASE -> ReleasePreflight.CONDITIONS;
+            case RELEASE -> DetachPreflight.CONDITIONS;
             case UPGRADE -> UpgradePreflight.CONDITIONS;
         };
         return parts.stream().flatMap(part -> part.sentences().stream()).toList();

@@ -13,7 +13,7 @@ record Preference(ClusterView view, Candidacy candidacy) {
     String of(Promise best, Member member) {
         Promise own = candidacy.promise(member.id()).orElseThrow();
         if (candidacy.candidates().indexOf(own) < candidacy.candidates().indexOf(best)) {
-            return candidacy.lossOf(own).map(Obstacle::sentence).orElseThrow();
+            return candidacy.dataLossObstacle(own).map(Obstacle::message).orElseThrow();
         }
         NodeId chosen = best.node();
         if (candidacy.isLastResort(member.id()) && !candidacy.isLastResort(chosen)) {

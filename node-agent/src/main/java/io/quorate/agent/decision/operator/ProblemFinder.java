@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 public final class ProblemFinder {
     private ProblemFinder() {}
 
-    public static List<Finding> find(ClusterView view, AnswerSource vantage) {
-        return Stream.concat(ClusterProblems.find(view, vantage), MemberProblems.find(view))
-                .sorted(Comparator.comparing(Finding::harm))
+    public static List<Finding> find(ClusterView view, AnswerSource source) {
+        return Stream.concat(ClusterProblems.find(view, source), MemberProblems.find(view))
+                .sorted(Comparator.comparing(Finding::severity))
                 .toList();
     }
 }

@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /** Implements rule O04, which checks whether a node may replace its data with a new clone of the primary. */
 public final class ReinitPreflight {
-    private static final Conditions<Server> DATA = Server.CONDITIONS
+    private static final Conditions<TargetServer> DATA = TargetServer.CONDITIONS
             .then(
                     Condition.single(
                             "the node is not the primary",
@@ -26,7 +26,7 @@ public final class ReinitPreflight {
                                     || server.view().state().established().isEmpty(),
                             "no primary is known to have every write, so the data of " + server.node() + " may still be needed")));
 
-    private static final Conditions<Server> COPIES = Conditions.<Server>of(Condition.single(
+    private static final Conditions<TargetServer> COPIES = Conditions.<TargetServer>of(Condition.single(
                     "with `strict` durability, enough other standbys remain to acknowledge writes (override: `--last-copy`)",
                     ReinitPreflight::writes))
             .then(Condition.single(
@@ -46,12 +46,12 @@ public final class ReinitPreflight {
      * @return the reasons for rejecting the request, as messages for the operator
      */
     public static List<String> check(ClusterView view, NodeId node, boolean mayBeLastCopy) {
-        Server server = new Server(view, node);
+        TargetServer server = new TargetServer(view, node);
         List<String> refusals = DATA.refusals(server);
         return refusals.isEmpty() && !mayBeLastCopy ? COPIES.refusals(server) : refusals;
     }
 
-    private static Optional<String> writes(Server server) {
+    private static Optional<String> writes(TargetServer server) {
         boolean isStrict = server.view().state().settings().durability() == Durability.STRICT;
         int needed = server.view().state().settings().acknowledgements();
         return when(
@@ -59,10 +59,10 @@ public final class ReinitPreflight {
                 "writes would block until " + server.node() + " is rebuilt (durability strict): use --last-copy to proceed anyway");
     }
 
-    private static List<NodeId> others(Server server) {
+    private static List<NodeId> others(TargetServer server) {
         ClusterView view = server.view();
-        return view.dataMembersBut(view.primary()).stream()
-                .filter(Member::isWaitedFor)
+        return view.dataMembersExcept(view.primary()).stream()
+                .filter(Member::canBeSynchronous)
                 .map(Member::id)
                 .filter(other -> !other.equals(server.node()) && keepsItsData(view, other))
                 .toList();

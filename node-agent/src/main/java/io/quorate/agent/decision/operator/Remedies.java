@@ -15,18 +15,18 @@ public final class Remedies {
     /**
      * A hint and the failure messages to which it applies.
      *
-     * @param signs lower-case substrings; the hint applies if the message contains any of them
+     * @param keywords lower-case substrings; the hint applies if the message contains any of them
      */
-    private record Remedy(List<String> signs, Hint hint) {
-        Remedy(List<String> signs, String text, String... commands) {
-            this(signs, Hint.of(text, commands));
+    private record Remedy(List<String> keywords, Hint hint) {
+        Remedy(List<String> keywords, String text, String... commands) {
+            this(keywords, Hint.of(text, commands));
         }
     }
 
-    private static final String AGAIN = "; its agent tries again by itself";
+    private static final String RETRY_NOTE = "; its agent tries again by itself";
 
     private static final List<Remedy> KNOWN = List.of(
-            new Remedy(List.of(LegacyText.NO_SPACE_LEFT, "disk quota exceeded"), "make room on that disk" + AGAIN),
+            new Remedy(List.of(LegacyText.NO_SPACE_LEFT, "disk quota exceeded"), "make room on that disk" + RETRY_NOTE),
             new Remedy(
                     List.of(
                             "configuration parameter",
@@ -35,33 +35,33 @@ public final class Remedies {
                             "syntax error in file",
                             "valid range for parameter",
                             "insufficient parameter settings"),
-                    "correct it in the file that is named, or with 'clusterctl settings'" + AGAIN,
+                    "correct it in the file that is named, or with 'clusterctl settings'" + RETRY_NOTE,
                     "clusterctl settings"),
             new Remedy(
                     List.of("could not access file", "could not load library"),
-                    "install on this node what is missing, or take it out of the settings" + AGAIN),
+                    "install on this node what is missing, or take it out of the settings" + RETRY_NOTE),
             new Remedy(
                     List.of("permission denied for", "must be superuser", "password authentication"),
-                    "give that role its right, or its password, back on the primary" + AGAIN),
-            new Remedy(List.of("permission denied"), "give it back to the user that PostgreSQL runs as" + AGAIN),
+                    "give that role its right, or its password, back on the primary" + RETRY_NOTE),
+            new Remedy(List.of("permission denied"), "give it back to the user that PostgreSQL runs as" + RETRY_NOTE),
             new Remedy(
                     List.of("address already in use", "could not create any tcp/ip sockets"),
-                    "end whatever else listens there" + AGAIN),
+                    "end whatever else listens there" + RETRY_NOTE),
             new Remedy(
                     List.of(LegacyText.WAL_REMOVED),
                     "the WAL that it lacks is gone: if it stays so, 'clusterctl reinit NODE' clones it anew",
                     "clusterctl reinit NODE"),
             new Remedy(
                     List.of("too many clients", "connection slots", "max_wal_senders", "all replication slots"),
-                    "end what uses them up on the primary, or raise that setting" + AGAIN),
+                    "end what uses them up on the primary, or raise that setting" + RETRY_NOTE),
             new Remedy(
                     List.of("could not connect to the primary", "timeout expired", "connection refused"),
-                    "look at the way from here to the primary, and at the log of the primary's PostgreSQL" + AGAIN));
+                    "look at the way from here to the primary, and at the log of the primary's PostgreSQL" + RETRY_NOTE));
 
     private Remedies() {}
 
     /** Returns the advice for a standby that does not stream. After a failed rewind the agent retries or clones without the operator. */
-    static Hint ofStandby(NodeId node, NodeState state, Remark cause) {
+    static Hint forStandby(NodeId node, NodeState state, Remark cause) {
         if (cause.code() != ProblemCode.REWIND_FAILED) {
             return of(node, cause.text());
         }
@@ -77,9 +77,9 @@ public final class Remedies {
     }
 
     private static Optional<Hint> known(NodeId node, String cause) {
-        String small = cause.toLowerCase(Locale.ROOT);
+        String lowerCase = cause.toLowerCase(Locale.ROOT);
         return KNOWN.stream()
-                .filter(remedy -> remedy.signs().stream().anyMatch(small::contains))
+                .filter(remedy -> remedy.keywords().stream().anyMatch(lowerCase::contains))
                 .map(remedy -> remedy.hint().forNode(node.name()))
                 .findFirst();
     }

@@ -15,9 +15,9 @@ import java.util.Optional;
  * its own clients.
  */
 public final class RestartPreflight {
-    private static final Conditions<Server> IN_PLACE = Server.CONDITIONS;
+    private static final Conditions<TargetServer> IN_PLACE = TargetServer.CONDITIONS;
 
-    private static final Conditions<Server> STANDBY = IN_PLACE.then(Condition.single(
+    private static final Conditions<TargetServer> STANDBY = IN_PLACE.then(Condition.single(
                     "the node is not the primary (unless `--in-place` is given)",
                     server -> when(
                             server.isHolder(),
@@ -28,8 +28,8 @@ public final class RestartPreflight {
                             server.view().primary().isEmpty(),
                             "the cluster has no primary, and the election of a new one may need " + server.node())));
 
-    private static final Conditions<Server> WRITES = Conditions.of(Condition.single(
-            "commits can proceed without this standby (unless `--let-writes-wait` is given)", RestartPreflight::writes));
+    private static final Conditions<TargetServer> WRITES = Conditions.of(Condition.single(
+            "commits can proceed without this standby (unless `--let-writes-wait` is given)", RestartPreflight::blockedWritesRefusal));
 
     static final List<Conditions<?>> CONDITIONS = List.of(STANDBY, WRITES);
 
@@ -42,7 +42,7 @@ public final class RestartPreflight {
      * @param mayWritesWait whether a standby may be restarted although commits need its acknowledgement
      */
     public static List<String> check(ClusterView view, NodeId node, boolean isInPlace, boolean mayWritesWait) {
-        Server server = new Server(view, node);
+        TargetServer server = new TargetServer(view, node);
         if (isInPlace && server.isHolder()) {
             return IN_PLACE.refusals(server);
         }
@@ -51,7 +51,7 @@ public final class RestartPreflight {
     }
 
     /** Returns a refusal if the other recorded synchronous standbys are not enough to acknowledge the next commit. */
-    private static Optional<String> writes(Server server) {
+    private static Optional<String> blockedWritesRefusal(TargetServer server) {
         ClusterView view = server.view();
         NodeId node = server.node();
         if (view.state().settings().durability() == Durability.ASYNC) {

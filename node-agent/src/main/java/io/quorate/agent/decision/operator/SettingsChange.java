@@ -6,15 +6,15 @@ import java.util.List;
 /**
  * Implements rule O06, which checks whether a change of the cluster-wide parameters may proceed to validation.
  *
- * @param after the settings version on which the change is based
+ * @param baseVersion the settings version on which the change is based
  */
-public record SettingsChange(ClusterView view, long after) {
+public record SettingsChange(ClusterView view, long baseVersion) {
     private static final Conditions<SettingsChange> VERSION = Conditions.<SettingsChange>of(Condition.single(
                     "the settings have not changed since they were read",
                     change -> ClusterConditions.when(
-                            change.after != change.version(),
-                            "the settings were changed concurrently: the current version is " + change.version() + ", but this change is based on version " + change.after)))
-            .then(Condition.judgedBy("each node", "its PostgreSQL server accepts the parameters, and none of them is managed by Quorate"));
+                            change.baseVersion != change.version(),
+                            "the settings were changed concurrently: the current version is " + change.version() + ", but this change is based on version " + change.baseVersion)))
+            .then(Condition.checkedBy("each node", "its PostgreSQL server accepts the parameters, and none of them is managed by Quorate"));
 
     static final List<Conditions<?>> CONDITIONS = List.of(VERSION);
 

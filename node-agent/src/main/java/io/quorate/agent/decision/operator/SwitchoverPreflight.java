@@ -26,7 +26,7 @@ public final class SwitchoverPreflight {
                     target -> ClusterConditions.when(
                             target.view().primary().equals(Optional.of(target.node())),
                             target.node() + " is already the primary")))
-            .then(Target.IS_NOT_LEAVING)
+            .then(Target.NO_MAINTENANCE_REQUESTED)
             .then(new Condition<>(
                     "the target is eligible: it runs PostgreSQL with this cluster's data, responds, has a priority above 0, replays WAL without a delay, and its agent reports no obstacle",
                     target -> target.obstacles(obstacle -> true)))
@@ -47,7 +47,7 @@ public final class SwitchoverPreflight {
         if (!refusals.isEmpty()) {
             return new Preflight.Refused(refusals);
         }
-        return target.isPresent() ? named(Target.of(view, target.get())) : best(view);
+        return target.isPresent() ? checkTarget(Target.of(view, target.get())) : chooseBestTarget(view);
     }
 
     private static Optional<String> primary(ClusterView view) {
@@ -58,13 +58,13 @@ public final class SwitchoverPreflight {
                         .orElse("there is no primary to switch over from: use failover instead"));
     }
 
-    private static Preflight named(Target target) {
+    private static Preflight checkTarget(Target target) {
         List<String> refusals = TARGET.refusals(target);
         return refusals.isEmpty() ? ready(target) : new Preflight.Refused(refusals);
     }
 
-    private static Preflight best(ClusterView view) {
-        List<Target> standbys = view.dataMembersBut(view.primary()).stream()
+    private static Preflight chooseBestTarget(ClusterView view) {
+        List<Target> standbys = view.dataMembersExcept(view.primary()).stream()
                 .map(member -> new Target(view, member))
                 .toList();
         return standbys.stream()
@@ -83,7 +83,7 @@ public final class SwitchoverPreflight {
         return Comparator.comparing(
                 Target::member,
                 Comparator.comparing(Member::priority, Comparator.reverseOrder())
-                        .thenComparing(member -> view.lagOf(member.id()).orElse(LossLimit.NOT_KNOWN))
+                        .thenComparing(member -> view.lagOf(member.id()).orElse(LossLimit.UNKNOWN_BYTES))
                         .thenComparing(Member::id));
     }
 
@@ -114,7 +114,7 @@ public final class SwitchoverPreflight {
 
     private static Optional<String> lag(Target target) {
         long allowed = target.view().state().settings().maxLagOnFailoverBytes();
-        long lag = target.view().lagOf(target.node()).orElse(LossLimit.NOT_KNOWN);
+        long lag = target.view().lagOf(target.node()).orElse(LossLimit.UNKNOWN_BYTES);
         return fresh(target)
                 .filter(status -> lag > allowed)
                 .map(status -> LossLimit.lagging(target.node(), lag, allowed));

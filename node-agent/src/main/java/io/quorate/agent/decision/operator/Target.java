@@ -11,11 +11,11 @@ import java.util.function.Predicate;
 
 /** The member that an operator has chosen as the next primary. */
 record Target(ClusterView view, Member member) {
-    static final Condition<Target> IS_NOT_LEAVING = Condition.single(
+    static final Condition<Target> NO_MAINTENANCE_REQUESTED = Condition.single(
             "maintenance has not been requested for the target",
             target -> ClusterConditions.when(
-                    target.member.isMaintenanceAsked(),
-                    Eligibility.maintenance(target.node()).sentence()));
+                    target.member.isMaintenanceRequested(),
+                    Eligibility.maintenance(target.node()).message()));
 
     static Target of(ClusterView view, NodeId node) {
         return new Target(view, Objects.requireNonNull(view.state().members().get(node), "the target must be a cluster member"));
@@ -32,7 +32,7 @@ record Target(ClusterView view, Member member) {
     List<String> obstacles(Predicate<Obstacle> counts) {
         return Eligibility.obstacles(view, member).stream()
                 .filter(counts)
-                .map(Obstacle::sentence)
+                .map(Obstacle::message)
                 .toList();
     }
 }

@@ -23,7 +23,7 @@ public final class UpgradePreflight {
                                     || view.state().established().isEmpty(),
                             "the cluster has no primary that is known to have all acknowledged writes")));
 
-    private static final Conditions<Server> NODE = Conditions.of(Condition.single(
+    private static final Conditions<TargetServer> NODE = Conditions.of(Condition.single(
             "the node is the primary, unless the request is only a check",
             server -> when(
                     !server.isHolder(),
@@ -34,8 +34,8 @@ public final class UpgradePreflight {
     private UpgradePreflight() {}
 
     /** Returns the reasons that prevent the upgrade, each as a sentence for the operator. */
-    public static List<String> check(ClusterView view, NodeId node, boolean isTrial) {
+    public static List<String> check(ClusterView view, NodeId node, boolean isDryRun) {
         List<String> refusals = CLUSTER.refusals(view);
-        return refusals.isEmpty() && !isTrial ? NODE.refusals(new Server(view, node)) : refusals;
+        return refusals.isEmpty() && !isDryRun ? NODE.refusals(new TargetServer(view, node)) : refusals;
     }
 }

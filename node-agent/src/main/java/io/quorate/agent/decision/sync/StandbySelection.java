@@ -20,19 +20,19 @@ public final class StandbySelection {
      * How long a synchronous standby may be disconnected. A WAL receiver reconnects within a second, and all commits
      * block while a required standby is absent.
      */
-    public static final Duration LONGEST_ABSENCE = Duration.ofSeconds(2);
+    public static final Duration MAX_DISCONNECTED_TIME = Duration.ofSeconds(2);
 
     /**
      * How long the flush position of a synchronous standby may stall. This exceeds the slowest disk flush that is worth
      * waiting for.
      */
-    public static final Duration LONGEST_STALL = Duration.ofSeconds(5);
+    public static final Duration MAX_STALL_TIME = Duration.ofSeconds(5);
 
     /**
      * Replaces both limits while the primary itself causes the delay: its WAL senders wait for CPU time, and new
      * connections are slow. Removing the standby would only leave the commits without a second copy.
      */
-    public static final Duration LONGEST_WAIT_FOR_SLOW_PRIMARY = Duration.ofMinutes(1);
+    public static final Duration MAX_WAIT_FOR_SLOW_PRIMARY = Duration.ofMinutes(1);
 
     /**
      * How long a standby must stay caught up before it is added, so that a flapping standby does not change the set
@@ -43,13 +43,13 @@ public final class StandbySelection {
     /**
      * How long a newly promoted or restarted primary waits for the expected standbys before it continues without them.
      */
-    public static final Duration LONGEST_GATHERING = Duration.ofSeconds(2);
+    public static final Duration MAX_STARTUP_WAIT = Duration.ofSeconds(2);
 
     /**
      * The maximum lag of a standby that counts as caught up: one WAL segment. A commit waits only briefly for such a
      * standby.
      */
-    public static final long CLOSE_BYTES = 16L << 20;
+    public static final long CAUGHT_UP_LAG_BYTES = 16L << 20;
 
     private StandbySelection() {}
 
@@ -58,10 +58,10 @@ public final class StandbySelection {
      * disconnects or stalls, and another standby is added after its probation period. Standbys on which no election
      * could rely are used only if there are too few others, because any copy is better than none.
      */
-    public static Map<NodeId, Incarnation> standing(Collection<SeenStandby> seen, int acknowledgements) {
-        Predicate<SeenStandby> counts = standby -> standby.isCounted() ? holdsOn(standby) : isReady(standby);
-        Map<NodeId, Incarnation> able = select(seen, counts.and(SeenStandby::couldPromise));
-        return able.size() >= acknowledgements ? able : select(seen, counts);
+    public static Map<NodeId, Incarnation> selectForEstablishedEpoch(Collection<ObservedStandby> standbys, int acknowledgements) {
+        Predicate<ObservedStandby> counts = standby -> standby.isSynchronous() ? staysSynchronous(standby) : isReady(standby);
+        Map<NodeId, Incarnation> electable = select(standbys, counts.and(ObservedStandby::couldPromise));
+        return electable.size() >= acknowledgements ? electable : select(standbys, counts);
     }
 
     /**
@@ -73,55 +73,55 @@ public final class StandbySelection {
      * @return empty if nothing is decided yet and the server stays blocked; an empty map to continue without standbys,
      *     if the durability setting allows that
      */
-    public static Optional<Map<NodeId, Incarnation>> gathering(
-            Collection<SeenStandby> seen, Set<NodeId> expected, int acknowledgements, Duration waited) {
-        Map<NodeId, Incarnation> confirmed = select(seen, StandbySelection::isConfirming);
+    public static Optional<Map<NodeId, Incarnation>> selectAtStartup(
+            Collection<ObservedStandby> standbys, Set<NodeId> expected, int acknowledgements, Duration waited) {
+        Map<NodeId, Incarnation> confirmed = select(standbys, StandbySelection::isConfirming);
         if (confirmed.size() >= acknowledgements) {
             return Optional.of(confirmed);
         }
-        boolean waitsForMore = !confirmed.keySet().containsAll(staying(seen, expected));
-        if (waitsForMore && waited.compareTo(LONGEST_GATHERING) < 0) {
+        boolean waitsForMore = !confirmed.keySet().containsAll(staying(standbys, expected));
+        if (waitsForMore && waited.compareTo(MAX_STARTUP_WAIT) < 0) {
             return Optional.empty();
         }
         if (!confirmed.isEmpty()) {
             return Optional.of(confirmed);
         }
-        return Optional.of(select(seen, standby -> isPresent(standby) && isPositive(standby.caughtUpFor())));
+        return Optional.of(select(standbys, standby -> isPresent(standby) && isPositive(standby.caughtUpFor())));
     }
 
-    private static Set<NodeId> staying(Collection<SeenStandby> seen, Set<NodeId> expected) {
+    private static Set<NodeId> staying(Collection<ObservedStandby> standbys, Set<NodeId> expected) {
         Set<NodeId> staying = new TreeSet<>(expected);
-        seen.stream().filter(SeenStandby::mustLeave).map(SeenStandby::node).forEach(staying::remove);
+        standbys.stream().filter(ObservedStandby::mustLeave).map(ObservedStandby::node).forEach(staying::remove);
         return staying;
     }
 
-    private static boolean holdsOn(SeenStandby standby) {
-        Duration absence = standby.waitsForSlowPrimary() ? LONGEST_WAIT_FOR_SLOW_PRIMARY : LONGEST_ABSENCE;
-        Duration stall = standby.waitsForSlowPrimary() ? LONGEST_WAIT_FOR_SLOW_PRIMARY : LONGEST_STALL;
+    private static boolean staysSynchronous(ObservedStandby standby) {
+        Duration absence = standby.waitsForSlowPrimary() ? MAX_WAIT_FOR_SLOW_PRIMARY : MAX_DISCONNECTED_TIME;
+        Duration stall = standby.waitsForSlowPrimary() ? MAX_WAIT_FOR_SLOW_PRIMARY : MAX_STALL_TIME;
         return !standby.mustLeave()
                 && standby.notConnectedFor().compareTo(absence) < 0
                 && standby.notProgressingFor().compareTo(stall) < 0;
     }
 
-    private static boolean isReady(SeenStandby standby) {
+    private static boolean isReady(ObservedStandby standby) {
         return isPresent(standby) && standby.caughtUpFor().compareTo(PROBATION) >= 0;
     }
 
-    private static boolean isConfirming(SeenStandby standby) {
+    private static boolean isConfirming(ObservedStandby standby) {
         return isPresent(standby) && standby.hasConfirmed();
     }
 
-    private static boolean isPresent(SeenStandby standby) {
-        return standby.isConnected() && holdsOn(standby);
+    private static boolean isPresent(ObservedStandby standby) {
+        return standby.isConnected() && staysSynchronous(standby);
     }
 
     private static boolean isPositive(Duration duration) {
         return duration.compareTo(Duration.ZERO) > 0;
     }
 
-    private static Map<NodeId, Incarnation> select(Collection<SeenStandby> seen, Predicate<SeenStandby> counts) {
+    private static Map<NodeId, Incarnation> select(Collection<ObservedStandby> standbys, Predicate<ObservedStandby> counts) {
         Map<NodeId, Incarnation> selected = new TreeMap<>();
-        seen.stream().filter(counts).forEach(standby -> selected.put(standby.node(), standby.incarnation()));
+        standbys.stream().filter(counts).forEach(standby -> selected.put(standby.node(), standby.incarnation()));
         return selected;
     }
 }

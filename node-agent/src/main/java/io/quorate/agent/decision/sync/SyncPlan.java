@@ -54,26 +54,26 @@ public final class SyncPlan {
      * enough members have confirmed the recovered WAL that no election can lose data that clients would see.
      */
     public static boolean mayAdmitClients(SyncView view) {
-        return view.isProven()
+        return view.isVerified()
                 && view.established()
                         .filter(record -> isWithin(view.configured(), record))
-                        .filter(record -> record.isAlone() || view.isConfirmedBy(record.members(), reliedOn(record)))
+                        .filter(record -> record.isAlone() || view.isConfirmedBy(record.members(), requiredCopies(record)))
                         .isPresent();
     }
 
     private static SyncStep establish(SyncView view) {
-        if (view.configured().waitsForNobody()) {
+        if (view.configured().isAsynchronous()) {
             return new SyncStep.Apply(SyncSet.BLOCKED);
         }
-        Target target = Target.of(view, view.wish());
+        Target target = Target.of(view, view.desired());
         if (target.isAlone()) {
             return SyncStep.Establish.ALONE;
         }
         if (target.lacksStandbys()) {
             return KEEP;
         }
-        return inForce(view, target.set())
-                .or(() -> confirmed(view, target))
+        return applyIfNeeded(view, target.set())
+                .or(() -> awaitConfirmationIfNeeded(view, target))
                 .orElseGet(() -> new SyncStep.Establish(target.standbys(), target.acknowledgements()));
     }
 
@@ -83,11 +83,11 @@ public final class SyncPlan {
             // old set would not have acknowledged.
             return new SyncStep.Apply(SyncSet.BLOCKED);
         }
-        Map<NodeId, Incarnation> counting = new TreeMap<>(view.wish());
-        counting.keySet().removeAll(changed(view, record));
-        Target target = Target.of(view, counting);
+        Map<NodeId, Incarnation> synchronous = new TreeMap<>(view.desired());
+        synchronous.keySet().removeAll(withChangedIncarnation(view, record));
+        Target target = Target.of(view, synchronous);
         if (target.isAlone()) {
-            return record.isAlone() ? inForce(view, SyncSet.NOBODY).orElse(KEEP) : SyncStep.Record.ALONE;
+            return record.isAlone() ? applyIfNeeded(view, SyncSet.ASYNCHRONOUS).orElse(KEEP) : SyncStep.Record.ALONE;
         }
         return target.lacksStandbys() ? block(view, record) : reach(view, record, target);
     }
@@ -96,9 +96,9 @@ public final class SyncPlan {
         if (!isWithin(target.set(), record)) {
             return widened(record, target.standbys(), target.acknowledgements());
         }
-        return inForce(view, target.set())
-                .or(() -> confirmed(view, target))
-                .orElseGet(() -> recorded(
+        return applyIfNeeded(view, target.set())
+                .or(() -> awaitConfirmationIfNeeded(view, target))
+                .orElseGet(() -> recordIfChanged(
                         record,
                         target.standbys(),
                         SyncReplication.promisesFor(target.standbys().size(), target.acknowledgements())));
@@ -109,7 +109,7 @@ public final class SyncPlan {
      * and so block until enough of them return. Standbys that must leave the set are removed.
      */
     private static SyncStep block(SyncView view, SyncReplication record) {
-        Set<NodeId> leaving = changed(view, record);
+        Set<NodeId> leaving = withChangedIncarnation(view, record);
         leaving.addAll(view.leaving());
         Map<NodeId, Incarnation> staying = new TreeMap<>(record.members());
         staying.keySet().removeAll(leaving);
@@ -119,21 +119,21 @@ public final class SyncPlan {
         }
         // If q is unchanged, any promises from the remaining members that satisfy the new record also satisfied the old
         // one.
-        return inForce(view, set)
+        return applyIfNeeded(view, set)
                 .orElseGet(() -> record.promises() <= staying.size()
-                        ? recorded(record, staying, record.promises())
-                        : recorded(record, Map.of(), 0));
+                        ? recordIfChanged(record, staying, record.promises())
+                        : recordIfChanged(record, Map.of(), 0));
     }
 
     /**
      * Returns the members whose data directory has a different incarnation than the recorded one. They must be removed
      * before they are added again.
      */
-    private static Set<NodeId> changed(SyncView view, SyncReplication record) {
+    private static Set<NodeId> withChangedIncarnation(SyncView view, SyncReplication record) {
         Set<NodeId> changed = new TreeSet<>();
         record.members().forEach((node, incarnation) -> {
-            Incarnation wished = view.wish().get(node);
-            if (wished != null && !wished.equals(incarnation)) {
+            Incarnation desired = view.desired().get(node);
+            if (desired != null && !desired.equals(incarnation)) {
                 changed.add(node);
             }
         });
@@ -148,34 +148,34 @@ public final class SyncPlan {
         return record.isAlone()
                 || set.equals(SyncSet.BLOCKED)
                 || (record.members().keySet().containsAll(set.standbys())
-                        && set.acknowledgements() >= reliedOn(record));
+                        && set.acknowledgements() >= requiredCopies(record));
     }
 
     /**
      * Returns how many members of V must have each acknowledged write, so that any q members of V include one of them.
      */
-    private static int reliedOn(SyncReplication record) {
+    private static int requiredCopies(SyncReplication record) {
         return record.members().size() - record.promises() + 1;
     }
 
     private static SyncStep widened(SyncReplication record, Map<NodeId, Incarnation> added, int acknowledgements) {
         Map<NodeId, Incarnation> members = new TreeMap<>(added);
         members.putAll(record.members());
-        int fewest = Math.min(acknowledgements, reliedOn(record));
+        int fewest = Math.min(acknowledgements, requiredCopies(record));
         return new SyncStep.Record(members, SyncReplication.promisesFor(members.size(), fewest));
     }
 
-    private static Optional<SyncStep> inForce(SyncView view, SyncSet set) {
-        return view.isInForce(set) ? Optional.empty() : Optional.of(new SyncStep.Apply(set));
+    private static Optional<SyncStep> applyIfNeeded(SyncView view, SyncSet set) {
+        return view.isInEffect(set) ? Optional.empty() : Optional.of(new SyncStep.Apply(set));
     }
 
-    private static Optional<SyncStep> confirmed(SyncView view, Target target) {
+    private static Optional<SyncStep> awaitConfirmationIfNeeded(SyncView view, Target target) {
         return view.isConfirmedBy(target.standbys(), target.acknowledgements())
                 ? Optional.empty()
                 : Optional.of(new SyncStep.AwaitConfirmation());
     }
 
-    private static SyncStep recorded(SyncReplication record, Map<NodeId, Incarnation> members, int promises) {
+    private static SyncStep recordIfChanged(SyncReplication record, Map<NodeId, Incarnation> members, int promises) {
         return record.members().equals(members) && record.promises() == promises
                 ? KEEP
                 : new SyncStep.Record(members, promises);
@@ -183,11 +183,11 @@ public final class SyncPlan {
 
     /** The synchronous set that results from applying the durability settings to the desired standbys. */
     private record Target(Map<NodeId, Incarnation> standbys, int acknowledgements) {
-        static Target of(SyncView view, Map<NodeId, Incarnation> counting) {
+        static Target of(SyncView view, Map<NodeId, Incarnation> synchronous) {
             return switch (view.durability()) {
                 case ASYNC -> new Target(Map.of(), 0);
-                case QUORUM -> new Target(counting, Math.min(view.acknowledgements(), counting.size()));
-                case STRICT -> new Target(counting, view.acknowledgements());
+                case QUORUM -> new Target(synchronous, Math.min(view.acknowledgements(), synchronous.size()));
+                case STRICT -> new Target(synchronous, view.acknowledgements());
             };
         }
 

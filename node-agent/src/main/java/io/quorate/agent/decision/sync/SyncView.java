@@ -22,13 +22,13 @@ import java.util.TreeSet;
  * @param recorded the record of the last established epoch; if it is empty or belongs to an older epoch, the current
  *     epoch is not established
  * @param configured the set that was last written to the PostgreSQL configuration
- * @param isProven whether the configured set, and no other, is verified to be in effect: a new connection shows it,
+ * @param isVerified whether the configured set, and no other, is verified to be in effect: a new connection shows it,
  *     every WAL sender that is or was listed has started since, a checkpoint requested after that has finished, and
  *     every listed standby still has the same data directory incarnation. Writes that a standby acknowledged in another
  *     incarnation may have no copy left, so the set must then be applied again to confirm all older WAL again
  * @param confirmed the standbys, with their data directory incarnations, that have flushed all WAL written before the
  *     configured set took effect, or all recovered WAL if the server was just promoted or restarted
- * @param wish the standbys that should be synchronous now (see {@link StandbySelection}); never includes the holder
+ * @param desired the standbys that should be synchronous now (see {@link StandbySelection}); never includes the holder
  * @param leaving the standbys that must leave the set because they will be cloned or rewound; they are ignored even if
  *     they are desired
  * @param acknowledgements the configured number of acknowledgements, at least 1
@@ -38,19 +38,19 @@ public record SyncView(
         NodeId self,
         Optional<SyncReplication> recorded,
         SyncSet configured,
-        boolean isProven,
+        boolean isVerified,
         Map<NodeId, Incarnation> confirmed,
-        Map<NodeId, Incarnation> wish,
+        Map<NodeId, Incarnation> desired,
         Set<NodeId> leaving,
         Durability durability,
         int acknowledgements) {
     public SyncView {
         confirmed = Collections.unmodifiableMap(new TreeMap<>(confirmed));
         leaving = Collections.unmodifiableSet(new TreeSet<>(leaving));
-        Map<NodeId, Incarnation> staying = new TreeMap<>(wish);
+        Map<NodeId, Incarnation> staying = new TreeMap<>(desired);
         staying.keySet().removeAll(leaving);
-        wish = Collections.unmodifiableMap(staying);
-        if (wish.containsKey(self)) {
+        desired = Collections.unmodifiableMap(staying);
+        if (desired.containsKey(self)) {
             throw new IllegalArgumentException(self + " cannot be its own synchronous standby");
         }
         if (acknowledgements < 1) {
@@ -59,9 +59,9 @@ public record SyncView(
     }
 
     /** Returns a copy of this view in which the configured set is treated as verified to be in effect. */
-    public SyncView asProven() {
+    public SyncView asVerified() {
         return new SyncView(
-                epoch, self, recorded, configured, true, confirmed, wish, leaving, durability, acknowledgements);
+                epoch, self, recorded, configured, true, confirmed, desired, leaving, durability, acknowledgements);
     }
 
     /** Returns the record of the current epoch, or empty if the epoch is not established yet. */
@@ -78,7 +78,7 @@ public record SyncView(
                 >= count;
     }
 
-    boolean isInForce(SyncSet set) {
-        return isProven && configured.equals(set);
+    boolean isInEffect(SyncSet set) {
+        return isVerified && configured.equals(set);
     }
 }

@@ -24,7 +24,7 @@ final class Epochs {
 
     private Epochs() {}
 
-    static void write(ArrayNode epochs, ClusterState state, Arrivals arrivals) {
+    static void write(ArrayNode epochs, ClusterState state, EventTimes eventTimes) {
         ClusterHistory.Builder history = ClusterHistory.newBuilder();
         state.history().forEach(promotion -> Promotions.add(history, ModelCodec.toProto(promotion)));
         EpochBegin.of(history.build(), ModelCodec.toProto(state.settings()).getDurability()).stream()
@@ -32,7 +32,7 @@ final class Epochs {
                 .forEach(begin -> {
                     ObjectNode epoch = epochs.addObject();
                     write(epoch, begin, state);
-                    begun(epoch, new Epoch(begin.promotion().getEpoch()), state.decisions(), arrivals);
+                    addStartTime(epoch, new Epoch(begin.promotion().getEpoch()), state.decisions(), eventTimes);
                 });
     }
 
@@ -42,7 +42,7 @@ final class Epochs {
                 .put("primary", promotion.getHolder())
                 .put("before", begin.before().orElse(null))
                 .put("timeline", Integer.toUnsignedLong(promotion.getTimeline()))
-                .put("reason", Discretion.ofRule(promotion.getReason()))
+                .put("reason", Redactor.redactRuleText(promotion.getReason()))
                 .put("loss", Wording.word(begin.loss()))
                 .put("lost_bytes", promotion.getLostBytes());
         state.replacements().stream()
@@ -54,14 +54,14 @@ final class Epochs {
      * Adds the start time of the epoch. The promotion history has no times, so this uses the new primary's promotion
      * event. An epoch whose first events have been dropped gets no time.
      */
-    private static void begun(ObjectNode epoch, Epoch number, DecisionLog log, Arrivals arrivals) {
+    private static void addStartTime(ObjectNode epoch, Epoch number, DecisionLog log, EventTimes eventTimes) {
         List<LoggedDecision> events = log.latest();
         if (events.isEmpty() || (log.firstNumber() > 1 && events.get(0).epoch().compareTo(number) >= 0)) {
             return;
         }
         for (int i = 0; i < events.size(); i++) {
             if (LegacyText.isPromotedEvent(events.get(i).what(), number.number())) {
-                EventsDocument.time(epoch, events.get(i), arrivals.of(log.firstNumber() + i));
+                EventsDocument.addTimes(epoch, events.get(i), eventTimes.of(log.firstNumber() + i));
                 return;
             }
         }

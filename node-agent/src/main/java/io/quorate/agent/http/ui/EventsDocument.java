@@ -18,9 +18,9 @@ import java.util.regex.Pattern;
 
 /** Builds a page of the events that {@code clusterctl events} and {@code explain} show, newest first. */
 final class EventsDocument {
-    static final int MOST = 40;
+    static final int MAX_EVENTS = 40;
     /** The size limit of a document, because every connected client may have one in transit. */
-    private static final int MOST_CHARACTERS = 24_000;
+    private static final int MAX_CHARACTERS = 24_000;
 
     private static final Map<String, String> RULES = rules();
     /**
@@ -36,17 +36,17 @@ final class EventsDocument {
      *
      * @param before only events with a lower number are included
      */
-    static ObjectNode of(DecisionLog log, Arrivals arrivals, long before) {
+    static ObjectNode of(DecisionLog log, EventTimes eventTimes, long before) {
         ObjectNode json = JsonNodeFactory.instance.objectNode().put("oldest", log.firstNumber());
         ArrayNode events = json.putArray("events");
         int characters = 0;
         long number = Math.min(before - 1, log.count());
-        for (; number >= log.firstNumber() && events.size() < MOST && characters < MOST_CHARACTERS; number--) {
+        for (; number >= log.firstNumber() && events.size() < MAX_EVENTS && characters < MAX_CHARACTERS; number--) {
             LoggedDecision decision = log.latest().get((int) (number - log.firstNumber()));
             characters += decision.length();
             ObjectNode event = events.addObject().put("number", number);
             write(event, decision);
-            time(event, decision, arrivals.of(number));
+            addTimes(event, decision, eventTimes.of(number));
         }
         return json;
     }
@@ -56,10 +56,10 @@ final class EventsDocument {
         boolean isOwnSentence = !rule.isEmpty() || !decision.requestedBy().isEmpty();
         String code = isOwnSentence ? "" : EventCode.idOf(decision.what(), decision.facts());
         String what = isOwnSentence
-                ? Discretion.ofRule(decision.what())
-                : Discretion.ofEvent(EventCode.of(code), decision.what());
+                ? Redactor.redactRuleText(decision.what())
+                : Redactor.ofEvent(EventCode.of(code), decision.what());
         List<String> facts = PLAIN_FACTS.matcher(rule).matches()
-                ? decision.facts().stream().map(Discretion::ofRule).toList()
+                ? decision.facts().stream().map(Redactor::redactRuleText).toList()
                 : List.of();
         event.put("node", decision.node().name())
                 .put("epoch", decision.epoch().number())
@@ -73,8 +73,8 @@ final class EventsDocument {
     }
 
     /** Adds the wall-clock time of the deciding node and, if it is known, the arrival time by this agent's uptime. */
-    static void time(ObjectNode json, LoggedDecision decision, OptionalLong arrival) {
-        json.put("told_at_ms", decision.toldAtMs());
+    static void addTimes(ObjectNode json, LoggedDecision decision, OptionalLong arrival) {
+        json.put("told_at_ms", decision.reportedAtMs());
         arrival.ifPresent(uptime -> json.put("at_uptime_ms", uptime));
     }
 

@@ -23,7 +23,7 @@ final class LastHour {
     private static final long NOT_KNOWN = -1;
 
     /** The recorded series. In each of them, a greater value is worse. */
-    enum Figure {
+    enum Series {
         /** The write availability, as a {@link Phase}. */
         WRITES,
         /** The lag of the standby that is furthest behind. */
@@ -40,51 +40,51 @@ final class LastHour {
         NOT_KNOWN(2),
         NO_WRITES(3);
 
-        private final int harm;
+        private final int severity;
 
-        Phase(int harm) {
-            this.harm = harm;
+        Phase(int severity) {
+            this.severity = severity;
         }
     }
 
-    private final Map<Figure, long[]> figures = new EnumMap<>(Figure.class);
+    private final Map<Series, long[]> valuesBySeries = new EnumMap<>(Series.class);
     private long step;
 
     LastHour() {
-        for (Figure figure : Figure.values()) {
+        for (Series series : Series.values()) {
             long[] values = new long[STEPS];
             Arrays.fill(values, NOT_KNOWN);
-            figures.put(figure, values);
+            valuesBySeries.put(series, values);
         }
     }
 
-    void note(long uptime, Sight sight) {
-        ClusterView view = sight.view();
-        note(uptime, Figure.WRITES, phase(sight).harm);
+    void record(long uptime, PageModel model) {
+        ClusterView view = model.view();
+        record(uptime, Series.WRITES, phase(model).severity);
         view.state()
                 .members()
                 .keySet()
-                .forEach(node -> view.lagOf(node).ifPresent(lag -> note(uptime, Figure.LAG_BYTES, Math.max(0, lag))));
+                .forEach(node -> view.lagOf(node).ifPresent(lag -> record(uptime, Series.LAG_BYTES, Math.max(0, lag))));
         view.holder()
-                .filter(holder -> !view.state().pause().holdsDecisions())
+                .filter(holder -> !view.state().pause().blocksLeaseChanges())
                 .flatMap(view::fresh)
                 .flatMap(NodeStatus::leaseReport)
                 .flatMap(LeaseReport::lastRoundTrip)
-                .ifPresent(trip -> note(uptime, Figure.RENEWAL_MS, trip.toMillis()));
+                .ifPresent(trip -> record(uptime, Series.RENEWAL_MS, trip.toMillis()));
     }
 
-    private static Phase phase(Sight sight) {
-        return switch (Verdict.of(sight, sight.statusWithoutProblems()).writes()) {
-            case YES -> sight.state().pause().holdsDecisions() ? Phase.PAUSED : Phase.WRITES;
+    private static Phase phase(PageModel model) {
+        return switch (Verdict.of(model, model.statusWithoutProblems()).writes()) {
+            case YES -> model.state().pause().blocksLeaseChanges() ? Phase.PAUSED : Phase.WRITES;
             case NOT_KNOWN -> Phase.NOT_KNOWN;
             case NO -> Phase.NO_WRITES;
         };
     }
 
-    synchronized void note(long uptime, Figure figure, long value) {
+    synchronized void record(long uptime, Series series, long value) {
         advance(uptime);
-        long[] values = Objects.requireNonNull(figures.get(figure));
-        values[place(step)] = Math.max(values[place(step)], value);
+        long[] values = Objects.requireNonNull(valuesBySeries.get(series));
+        values[slotOf(step)] = Math.max(values[slotOf(step)], value);
     }
 
     /** Returns each series since the agent's start, newest value last, with -1 for unknown values. */
@@ -92,10 +92,10 @@ final class LastHour {
         advance(uptime);
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         json.put("step_ms", STEP_MS).put("steps", STEPS);
-        figures.forEach((figure, values) -> {
+        valuesBySeries.forEach((figure, values) -> {
             ArrayNode series = json.putArray(Wording.word(figure));
             for (long each = Math.max(0, step - STEPS + 1); each <= step; each++) {
-                series.add(values[place(each)]);
+                series.add(values[slotOf(each)]);
             }
         });
         return json;
@@ -104,14 +104,14 @@ final class LastHour {
     private void advance(long uptime) {
         long now = Math.max(step, uptime / STEP_MS);
         for (long each = Math.max(step, now - STEPS) + 1; each <= now; each++) {
-            for (long[] values : figures.values()) {
-                values[place(each)] = NOT_KNOWN;
+            for (long[] values : valuesBySeries.values()) {
+                values[slotOf(each)] = NOT_KNOWN;
             }
         }
         step = now;
     }
 
-    private static int place(long step) {
+    private static int slotOf(long step) {
         return (int) (step % STEPS);
     }
 }

@@ -25,38 +25,38 @@ import java.util.Optional;
 final class NowDocument {
     private NowDocument() {}
 
-    static ObjectNode of(ApiIdentity identity, Sight sight, Arrivals arrivals) {
-        ClusterState state = sight.state();
+    static ObjectNode of(ApiIdentity identity, PageModel model, EventTimes eventTimes) {
+        ClusterState state = model.state();
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         json.put("cluster", identity.cluster())
                 .put("node", identity.node().name())
                 .put("version", identity.agentVersion())
-                .put("in_touch", sight.isInTouch())
-                .put("paused", state.pause().holdsDecisions())
+                .put("in_touch", model.isConnected())
+                .put("paused", state.pause().blocksLeaseChanges())
                 .put("events", state.decisions().count());
-        sight.source().leader().ifPresent(leader -> json.put("coordinator", leader.name()));
+        model.source().leader().ifPresent(leader -> json.put("coordinator", leader.name()));
         state.switchover().ifPresent(pending -> json.put("under_way", Wording.pending(pending)));
-        ClusterStatus status = sight.statusWithoutProblems();
-        Verdict verdict = Verdict.of(sight, status);
+        ClusterStatus status = model.statusWithoutProblems();
+        Verdict verdict = Verdict.of(model, status);
         json.put("writes", Wording.word(verdict.writes()))
                 .put("headline", verdict.headline())
                 .put("detail", verdict.detail());
         ArrayNode problems = json.putArray("problems");
         // Problems that differ only in their withheld details are listed once.
-        Trouble.all(sight).stream().map(NowDocument::problem).distinct().forEach(problems::add);
+        PageProblem.all(model).stream().map(NowDocument::problem).distinct().forEach(problems::add);
         ArrayNode nodes = json.putArray("nodes");
-        state.members().values().forEach(member -> node(nodes.addObject(), member, sight.view()));
-        state.lease().ifPresent(lease -> lease(json.putObject("lease"), lease, sight.view()));
+        state.members().values().forEach(member -> node(nodes.addObject(), member, model.view()));
+        state.lease().ifPresent(lease -> lease(json.putObject("lease"), lease, model.view()));
         DurabilitySummary durability = DurabilitySummary.of(status);
         json.putObject("commits")
                 .put("tone", Wording.word(durability.level()))
                 .put("words", "Durability is " + durability.mode() + ": " + durability.description() + ".");
         backups(json.putObject("backups"), status);
-        Epochs.write(json.putArray("epochs"), state, arrivals);
+        Epochs.write(json.putArray("epochs"), state, eventTimes);
         return json;
     }
 
-    private static ObjectNode problem(Trouble trouble) {
+    private static ObjectNode problem(PageProblem trouble) {
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         Problem problem = trouble.problem();
         if (!problem.getNode().isEmpty()) {
@@ -81,7 +81,7 @@ final class NowDocument {
         NodeRole role = member.isData() ? status.map(NodeStatus::role).orElse(NodeRole.UNKNOWN) : NodeRole.WITNESS;
         json.put("name", member.id().name())
                 .put("role", Wording.word(role))
-                .put("state", status.map(said -> Wording.word(said.state())).orElse("unreachable"));
+                .put("state", status.map(reported -> Wording.word(reported.state())).orElse("unreachable"));
         if (member.isData()) {
             json.put("priority", member.priority());
         }
@@ -91,11 +91,11 @@ final class NowDocument {
         view.lagOf(member.id()).ifPresent(lag -> json.put("lag_bytes", lag));
         status.flatMap(NodeStatus::timeline).ifPresent(timeline -> json.put("timeline", timeline.number()));
         status.flatMap(NodeStatus::operation)
-                .ifPresent(operation -> json.put("operation", Discretion.ofOperation(operation)));
+                .ifPresent(operation -> json.put("operation", Redactor.ofOperation(operation)));
         if (view.state().isInMaintenance(member.id())) {
             json.put("operation", "in maintenance");
         }
-        status.map(NodeStatus::remarks).filter(Remarks::restartWaits).ifPresent(remarks -> {
+        status.map(NodeStatus::remarks).filter(Remarks::isRestartPending).ifPresent(remarks -> {
             ArrayNode settings = json.putArray("restart_for");
             remarks.problems().stream()
                     .filter(problem -> problem.code() == ProblemCode.RESTART_PENDING)
@@ -106,13 +106,13 @@ final class NowDocument {
 
     private static void backups(ObjectNode json, ClusterStatus status) {
         Optional<BackupState> backups = BackupState.of(status);
-        json.put("wanted", backups.filter(BackupState::areWanted).isPresent());
+        json.put("wanted", backups.filter(BackupState::areEnabled).isPresent());
         backups.flatMap(BackupState::backupAge).ifPresent(age -> json.put("backup_age_ms", age));
-        backups.flatMap(BackupState::proofAge).ifPresent(age -> json.put("proof_age_ms", age));
+        backups.flatMap(BackupState::verificationAge).ifPresent(age -> json.put("proof_age_ms", age));
         backups.flatMap(BackupState::dumpAge).ifPresent(age -> json.put("dump_age_ms", age));
         BackupState.archiveLag(status).ifPresent(lag -> json.put("archive_lag_bytes", lag));
         ArrayNode work = json.putArray("work");
-        BackupState.runningJobs(status, Discretion::ofRule).forEach(work::add);
+        BackupState.runningJobs(status, Redactor::redactRuleText).forEach(work::add);
         ArrayNode alarms = json.putArray("alarms");
         backups.ifPresent(state -> state.alarms().forEach(alarms::add));
     }

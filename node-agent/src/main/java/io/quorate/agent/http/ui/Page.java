@@ -24,20 +24,20 @@ import java.util.regex.Pattern;
  * recently rendered document is shared by all clients, so ten open pages cost little more than one.
  */
 public final class Page implements Site, AutoCloseable {
-    static final int FOUND = 200;
+    static final int OK = 200;
 
     private static final int MALFORMED = 400;
     private static final int BUSY = 503;
     /** How long a rendered document is reused. This is less than the polling interval of a page. */
     private static final long SHARED_MS = 900;
 
-    private static final int MOST_WAITING = 16;
+    private static final int MAX_QUEUED = 16;
     private static final Duration IDLE = Duration.ofMinutes(1);
     private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}");
 
     private final ApiIdentity identity;
     private final LongSupplier uptime;
-    private final Chronicle chronicle;
+    private final PageSampler sampler;
     /** A random ID of this agent run, from which a browser detects that the uptime has restarted. */
     private final String run = Long.toHexString(ThreadLocalRandom.current().nextLong());
 
@@ -46,65 +46,65 @@ public final class Page implements Site, AutoCloseable {
             1,
             IDLE.toSeconds(),
             TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(MOST_WAITING),
+            new ArrayBlockingQueue<>(MAX_QUEUED),
             DaemonThreads.named("page"));
     private final Map<String, Shared> shared = new HashMap<>();
 
-    private Page(ApiIdentity identity, Supplier<Sight> sights, LongSupplier nanoTime) {
+    private Page(ApiIdentity identity, Supplier<PageModel> models, LongSupplier nanoTime) {
         long start = nanoTime.getAsLong();
         this.identity = identity;
         this.uptime = () -> TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - start);
-        this.chronicle = new Chronicle(sights, uptime);
+        this.sampler = new PageSampler(models, uptime);
     }
 
     /**
      * Creates the page and starts sampling the history of the last hour.
      *
-     * @param sights supplies the node's current view from memory, on any thread
+     * @param models supplies the node's current view from memory, on any thread
      * @param nanoTime a monotonic clock such as {@code System::nanoTime}
      */
-    public static Page start(ApiIdentity identity, Supplier<Sight> sights, LongSupplier nanoTime) {
-        Page page = new Page(identity, sights, nanoTime);
-        page.chronicle.start();
+    public static Page start(ApiIdentity identity, Supplier<PageModel> models, LongSupplier nanoTime) {
+        Page page = new Page(identity, models, nanoTime);
+        page.sampler.start();
         return page;
     }
 
     @Override
-    public Optional<CompletableFuture<Sheet>> at(String path, Map<String, List<String>> parameters) {
+    public Optional<CompletableFuture<Response>> render(String path, Map<String, List<String>> parameters) {
         try {
             return switch (path) {
-                case PATH -> Optional.of(share(path, Long.MAX_VALUE, PageFile::sheet));
-                case PATH + "/" -> now(new Sheet(302, Map.of("location", ".." + PATH), ""));
+                case PATH -> Optional.of(share(path, Long.MAX_VALUE, PageFile::response));
+                case PATH + "/" -> immediate(new Response(302, Map.of("location", ".." + PATH), ""));
                 case PATH + "/now.json" ->
-                    Optional.of(share(path, SHARED_MS, this::present).thenApply(this::stamped));
+                    Optional.of(share(path, SHARED_MS, this::currentState).thenApply(this::stamped));
                 case PATH + "/hour.json" ->
-                    Optional.of(share(path, SHARED_MS, () -> json(chronicle.hour.document(uptime.getAsLong()))));
+                    Optional.of(share(path, SHARED_MS, () -> json(sampler.hour.document(uptime.getAsLong()))));
                 case PATH + "/events.json" -> events(parameters.getOrDefault("before", List.of()));
                 default -> Optional.empty();
             };
-        } catch (RejectedExecutionException crowded) {
-            return now(sentence(BUSY, "too many concurrent requests: try again"));
+        } catch (RejectedExecutionException overloaded) {
+            return immediate(plainText(BUSY, "too many concurrent requests: try again"));
         }
     }
 
-    private Sheet present() {
-        Sight sight = chronicle.look();
+    private Response currentState() {
+        PageModel model = sampler.sample();
         long seen = uptime.getAsLong();
-        return json(NowDocument.of(identity, sight, chronicle.arrivals)
+        return json(NowDocument.of(identity, model, sampler.eventTimes)
                 .put("run", run)
                 .put("uptime_ms", seen));
     }
 
     /** Adds the current uptime as a header, from which a browser computes the age of a shared document. */
-    private Sheet stamped(Sheet sheet) {
-        Map<String, String> headers = new HashMap<>(sheet.headers());
+    private Response stamped(Response response) {
+        Map<String, String> headers = new HashMap<>(response.headers());
         headers.put("quorate-uptime-ms", Long.toString(uptime.getAsLong()));
-        return new Sheet(sheet.code(), headers, sheet.text());
+        return new Response(response.code(), headers, response.text());
     }
 
-    private Optional<CompletableFuture<Sheet>> events(List<String> before) {
+    private Optional<CompletableFuture<Response>> events(List<String> before) {
         if (before.size() > 1 || !before.stream().allMatch(NUMBER.asMatchPredicate())) {
-            return now(sentence(
+            return immediate(plainText(
                     MALFORMED,
                     "invalid value '" + String.join("', '", before) + "' for parameter before: expected an event number"));
         }
@@ -112,45 +112,45 @@ public final class Page implements Site, AutoCloseable {
             return Optional.of(share(PATH + "/events.json", SHARED_MS, () -> eventsBefore(Long.MAX_VALUE)));
         }
         // These responses are not shared, so they must leave queue capacity for the requests that every page makes.
-        if (thread.getQueue().size() >= MOST_WAITING / 2) {
+        if (thread.getQueue().size() >= MAX_QUEUED / 2) {
             throw new RejectedExecutionException("too many concurrent requests for events");
         }
         long number = Long.parseLong(before.get(0));
         return Optional.of(CompletableFuture.supplyAsync(() -> eventsBefore(number), thread));
     }
 
-    private Sheet eventsBefore(long number) {
-        return json(EventsDocument.of(chronicle.look().state().decisions(), chronicle.arrivals, number));
+    private Response eventsBefore(long number) {
+        return json(EventsDocument.of(sampler.sample().state().decisions(), sampler.eventTimes, number));
     }
 
-    private synchronized CompletableFuture<Sheet> share(String path, long millis, Supplier<Sheet> writer) {
+    private synchronized CompletableFuture<Response> share(String path, long millis, Supplier<Response> writer) {
         long now = uptime.getAsLong();
         Shared last = shared.get(path);
-        if (last == null || (last.sheet().isDone() && now - last.since() >= millis)) {
+        if (last == null || (last.response().isDone() && now - last.since() >= millis)) {
             last = new Shared(now, CompletableFuture.supplyAsync(writer, thread));
             shared.put(path, last);
         }
-        return last.sheet();
+        return last.response();
     }
 
-    private static Optional<CompletableFuture<Sheet>> now(Sheet sheet) {
-        return Optional.of(CompletableFuture.completedFuture(sheet));
+    private static Optional<CompletableFuture<Response>> immediate(Response response) {
+        return Optional.of(CompletableFuture.completedFuture(response));
     }
 
-    private static Sheet json(ObjectNode document) {
-        return new Sheet(FOUND, Map.of("content-type", "application/json"), document.toString());
+    private static Response json(ObjectNode document) {
+        return new Response(OK, Map.of("content-type", "application/json"), document.toString());
     }
 
-    private static Sheet sentence(int code, String text) {
-        return new Sheet(code, Map.of("content-type", "text/plain; charset=utf-8"), text + "\n");
+    private static Response plainText(int code, String text) {
+        return new Response(code, Map.of("content-type", "text/plain; charset=utf-8"), text + "\n");
     }
 
     /** Stops the page's threads without waiting for them. This method is idempotent. */
     @Override
     public void close() {
-        chronicle.close();
+        sampler.close();
         thread.shutdownNow();
     }
 
-    private record Shared(long since, CompletableFuture<Sheet> sheet) {}
+    private record Shared(long since, CompletableFuture<Response> response) {}
 }

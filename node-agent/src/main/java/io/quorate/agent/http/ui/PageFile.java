@@ -22,7 +22,7 @@ final class PageFile {
 
     private PageFile() {}
 
-    static Site.Sheet sheet() {
+    static Site.Response response() {
         String style = read("page.css");
         String script = SCRIPTS.stream().map(PageFile::read).collect(Collectors.joining("\n", "'use strict';\n", ""));
         String policy = "default-src 'none'; style-src " + hash(style) + "; script-src " + hash(script)
@@ -31,8 +31,8 @@ final class PageFile {
         String text = read("page.html")
                 .replace("<style></style>", "<style>" + style + "</style>")
                 .replace("<script></script>", "<script>" + script + "</script>");
-        return new Site.Sheet(
-                Page.FOUND,
+        return new Site.Response(
+                Page.OK,
                 Map.of(
                         "content-type", "text/html; charset=utf-8",
                         "content-security-policy", policy,

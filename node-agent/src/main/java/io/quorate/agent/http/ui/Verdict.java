@@ -11,30 +11,30 @@ import io.quorate.proto.v1.ClusterStatus;
  * {@code clusterctl}.
  */
 record Verdict(Writes writes, String headline, String detail) {
-    static Verdict of(Sight sight, ClusterStatus status) {
-        if (!sight.state().isFounded()) {
+    static Verdict of(PageModel model, ClusterStatus status) {
+        if (!model.state().isBootstrapped()) {
             return new Verdict(
-                    Writes.NOT_KNOWN, "No cluster yet", sight.self() + " has not joined a bootstrapped cluster yet.");
+                    Writes.NOT_KNOWN, "No cluster yet", model.self() + " has not joined a bootstrapped cluster yet.");
         }
-        if (!sight.hearsMajority()) {
-            return withoutMajority(sight);
+        if (!model.reachesMajority()) {
+            return withoutMajority(model);
         }
-        WriteAvailability availability = sight.isInTouch()
+        WriteAvailability availability = model.isConnected()
                 ? WriteAvailability.withoutDetails(status)
                 : WriteAvailability.unknown(
-                        sight.self() + " is waiting for the election of a coordinator, which usually takes seconds");
+                        model.self() + " is waiting for the election of a coordinator, which usually takes seconds");
         return new Verdict(availability.writes(), availability.headline(), availability.reason());
     }
 
     /** Describes both possibilities, because a node cannot distinguish failed nodes from a network partition. */
-    private static Verdict withoutMajority(Sight sight) {
-        String ifDown = sight.state().pause().holdsDecisions()
+    private static Verdict withoutMajority(PageModel model) {
+        String ifDown = model.state().pause().blocksLeaseChanges()
                 ? "the primary accepts writes only because the cluster is paused"
                 : "writes are unavailable";
         return new Verdict(
                 Writes.NOT_KNOWN,
                 "Cannot reach a majority",
-                sight.self() + " cannot reach " + Wording.list(sight.unheard()) + ". If they are down, " + ifDown
+                model.self() + " cannot reach " + Wording.list(model.unreachable()) + ". If they are down, " + ifDown
                         + ". If the network is partitioned, they may have a primary: check their status pages.");
     }
 }

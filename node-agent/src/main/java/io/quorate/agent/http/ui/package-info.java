@@ -3,7 +3,7 @@
  * only lays it out.
  *
  * <p>Nobody logs in there. So it knows nothing that acts, and what a node says in free words goes through
- * {@link io.quorate.agent.http.ui.Discretion}. Start reading at {@link io.quorate.agent.http.ui.Page}.
+ * {@link io.quorate.agent.http.ui.Redactor}. Start reading at {@link io.quorate.agent.http.ui.Page}.
  */
 @NullMarked
 package io.quorate.agent.http.ui;

@@ -1,6 +1,6 @@
 package io.quorate.agent.loop.eager;
 
-import io.quorate.agent.postgres.DoubtSteps;
+import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.Upstream;
 import java.time.Duration;
 import java.util.Optional;
@@ -14,20 +14,20 @@ import java.util.concurrent.ExecutorService;
  */
 final class PrimaryProbe implements AutoCloseable {
     /** The timeout of a probe, and also the interval between probes. */
-    private static final Duration LIMIT = Duration.ofMillis(250);
+    private static final Duration TIMEOUT = Duration.ofMillis(250);
 
     /** The number of consecutive probes that must fail. A single failure may be a lost packet. */
     private static final int UNANSWERED = 2;
 
-    private final Optional<DoubtSteps> steps;
+    private final Optional<SuspicionSteps> steps;
     private final ExecutorService thread;
     private final Executor loop;
 
-    private boolean isAsking;
-    private OptionalLong askedAt = OptionalLong.empty();
+    private boolean isProbing;
+    private OptionalLong probedAt = OptionalLong.empty();
     private int unanswered;
 
-    PrimaryProbe(Optional<DoubtSteps> steps, ExecutorService thread, Executor loop) {
+    PrimaryProbe(Optional<SuspicionSteps> steps, ExecutorService thread, Executor loop) {
         this.steps = steps;
         this.thread = thread;
         this.loop = loop;
@@ -35,13 +35,13 @@ final class PrimaryProbe implements AutoCloseable {
 
     /** Starts another probe if one is due, and returns true if the most recent probes received no response. */
     boolean isSilent(Upstream primary, long now) {
-        boolean isDue = askedAt.isEmpty() || now - askedAt.getAsLong() >= LIMIT.toNanos();
-        if (isDue && !isAsking && steps.isPresent()) {
-            isAsking = true;
-            askedAt = OptionalLong.of(now);
+        boolean isDue = probedAt.isEmpty() || now - probedAt.getAsLong() >= TIMEOUT.toNanos();
+        if (isDue && !isProbing && steps.isPresent()) {
+            isProbing = true;
+            probedAt = OptionalLong.of(now);
             thread.execute(() -> {
-                boolean isAnswered = steps.get().answers(primary, LIMIT);
-                loop.execute(() -> ended(isAnswered));
+                boolean isAnswered = steps.get().isResponding(primary, TIMEOUT);
+                loop.execute(() -> onProbeFinished(isAnswered));
             });
         }
         return unanswered >= UNANSWERED;
@@ -50,14 +50,14 @@ final class PrimaryProbe implements AutoCloseable {
     /**
      * Resets the probe state because the primary has sent a heartbeat. The result of a probe in progress is ignored.
      */
-    void forget() {
-        askedAt = OptionalLong.empty();
+    void reset() {
+        probedAt = OptionalLong.empty();
         unanswered = 0;
     }
 
-    private void ended(boolean isAnswered) {
-        isAsking = false;
-        unanswered = isAnswered || askedAt.isEmpty() ? 0 : unanswered + 1;
+    private void onProbeFinished(boolean isAnswered) {
+        isProbing = false;
+        unanswered = isAnswered || probedAt.isEmpty() ? 0 : unanswered + 1;
     }
 
     @Override

@@ -1,5 +1,5 @@
 /**
- * Whom to believe that the primary is gone. {@link io.quorate.agent.loop.eager.DoubtWatch} listens in every turn of the loop, and tells the rule books
+ * Whom to believe that the primary is gone. {@link io.quorate.agent.loop.eager.SuspicionMonitor} listens in every turn of the loop, and tells the rule books
  * what it hears. All times of eager failover are here, and none of them has a part in its safety: a doubt may begin at any moment.
  */
 @NullMarked

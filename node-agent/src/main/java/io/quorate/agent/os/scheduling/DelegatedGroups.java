@@ -25,7 +25,7 @@ final class DelegatedGroups {
      * The maximum number of passes. Processes that fork while they are being moved leave children behind, which the
      * next pass finds.
      */
-    private static final int MOST_PASSES = 10;
+    private static final int MAX_PASSES = 10;
 
     /** The agent's group has four times the default weight. The kernel offers only the files of the controllers that it has. */
     private static final Map<String, String> AGENT_SETTINGS = Map.of(
@@ -70,7 +70,7 @@ final class DelegatedGroups {
         Path agent = Files.createDirectories(base.resolve(AGENT));
         Files.createDirectories(serverGroup());
         // The unified hierarchy enables controllers only in a group that has no processes of its own.
-        for (int pass = 0; pass < MOST_PASSES && !processesOf(base).isEmpty(); pass++) {
+        for (int pass = 0; pass < MAX_PASSES && !processesOf(base).isEmpty(); pass++) {
             for (long pid : processesOf(base)) {
                 move(pid, isServerProcess.test(pid) ? serverGroup() : agent);
             }

@@ -19,7 +19,7 @@ final class PriorityCommands {
     private static final String AGENT_PRIORITY = "1";
     private static final String LOWEST_NICE = "19";
     private static final Duration LIMIT = Duration.ofMinutes(1);
-    private static final int MOST_PASSES = 5;
+    private static final int MAX_PASSES = 5;
 
     private PriorityCommands() {}
 
@@ -67,7 +67,7 @@ final class PriorityCommands {
             if (SchedulingClass.areOwnThreadsRealTime()) {
                 return;
             }
-        } while (++passes < MOST_PASSES);
+        } while (++passes < MAX_PASSES);
         throw new IOException("chrt " + last.summary());
     }
 

@@ -25,7 +25,7 @@ final class ArchiveCommand {
      * The exit code of pgBackRest's ArchiveDuplicateError: the repository has a segment with the same name and
      * different content.
      */
-    private static final int PGBACKREST_HAS_ANOTHER = 45;
+    private static final int PGBACKREST_DUPLICATE_ERROR = 45;
 
     private static final Pattern PUSH = Pattern.compile("\\barchive-push\\s+(%p|\"%p\"|'%p')");
 
@@ -53,7 +53,7 @@ final class ArchiveCommand {
                 .filter(copy -> copy.pattern().equals(COMPARING_COPY) || endsUpAt(command, copy.group(1)))
                 .map(copy -> copy.group(1))
                 .filter(path -> path.contains("%f") && !path.contains("%p"))
-                .map(path -> of(path, "", name))
+                .map(path -> expand(path, "", name))
                 .findFirst();
     }
 
@@ -80,11 +80,11 @@ final class ArchiveCommand {
      */
     static Optional<String> fetch(String command, String name, String target) {
         Matcher push = PUSH.matcher(command);
-        if (!tellsWhatItHas(command) || !push.find()) {
+        if (!reportsDuplicates(command) || !push.find()) {
             return Optional.empty();
         }
-        return Optional.of(of(command.substring(0, push.start()), "", name) + "--no-archive-async archive-get " + name
-                + " " + target + of(command.substring(push.end()), "", name));
+        return Optional.of(expand(command.substring(0, push.start()), "", name) + "--no-archive-async archive-get " + name
+                + " " + target + expand(command.substring(push.end()), "", name));
     }
 
     /**
@@ -92,15 +92,15 @@ final class ArchiveCommand {
      * identical file again, and has a dedicated exit code for a different file with the same name. Nothing is known
      * about other commands.
      */
-    static boolean tellsWhatItHas(String command) {
+    static boolean reportsDuplicates(String command) {
         return PGBACKREST.matcher(QUOTED.matcher(command).replaceAll("")).matches();
     }
 
-    static boolean saysThatItHas(String command, int exitCode) {
-        return tellsWhatItHas(command) && exitCode == PGBACKREST_HAS_ANOTHER;
+    static boolean isDuplicateError(String command, int exitCode) {
+        return reportsDuplicates(command) && exitCode == PGBACKREST_DUPLICATE_ERROR;
     }
 
-    static String of(String command, String path, String name) {
+    static String expand(String command, String path, String name) {
         Map<String, String> values = Map.of("p", path, "f", name, "%", "%");
         return PLACEHOLDER
                 .matcher(command)

@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.archive;
 
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -18,7 +18,7 @@ import java.util.Optional;
  * the primary's mark, and continues from it when it is promoted.
  */
 final class ArchiveMark {
-    private final ServerContext on;
+    private final ServerContext context;
     private final Path file;
 
     /** Holds the result of {@link FinalArchiveMark}, which another thread writes. */
@@ -29,9 +29,9 @@ final class ArchiveMark {
 
     private volatile Optional<WalPosition> known = Optional.empty();
 
-    ArchiveMark(ServerContext on) {
-        this.on = on;
-        this.file = on.files().archiveMark();
+    ArchiveMark(ServerContext context) {
+        this.context = context;
+        this.file = context.files().archiveMark();
         this.finalFile = file.resolveSibling("archive_final.txt");
         this.systemFile = file.resolveSibling("archive_system.txt");
     }
@@ -55,16 +55,16 @@ final class ArchiveMark {
         if (read().equals(Optional.of(to))) {
             return;
         }
-        on.writer().writeForThisRun(file, text(to));
+        context.writer().writeForThisRun(file, text(to));
         Optional<String> system = system();
         if (system.isPresent()) {
-            boolean unused = on.writer().writeChanged(systemFile, system.get());
+            boolean unused = context.writer().writeChanged(systemFile, system.get());
         }
         known = Optional.of(to);
     }
 
     void recordFinal(WalPosition position) throws IOException {
-        on.writer().writeForThisRun(finalFile, text(position));
+        context.writer().writeForThisRun(finalFile, text(position));
     }
 
     private boolean isOfAnotherSystem() throws IOException {
@@ -75,7 +75,7 @@ final class ArchiveMark {
     }
 
     private Optional<String> system() {
-        return DataDirectoryLook.systemIdentifier(on.files()).map(system -> Long.toUnsignedString(system) + "\n");
+        return DataDirectoryProbe.systemIdentifier(context.files()).map(system -> Long.toUnsignedString(system) + "\n");
     }
 
     private static String text(WalPosition position) {
@@ -84,9 +84,9 @@ final class ArchiveMark {
 
     private static Optional<WalPosition> parse(Path file) throws IOException {
         return StateFile.ignoreIfDamaged(file, StandardCharsets.ISO_8859_1, text -> {
-            String[] words = text.strip().split(" ", -1);
-            return words.length == 2
-                    ? Optional.of(new WalPosition(new Timeline(Long.parseLong(words[0])), Lsn.parse(words[1])))
+            String[] fields = text.strip().split(" ", -1);
+            return fields.length == 2
+                    ? Optional.of(new WalPosition(new Timeline(Long.parseLong(fields[0])), Lsn.parse(fields[1])))
                     : Optional.empty();
         });
     }

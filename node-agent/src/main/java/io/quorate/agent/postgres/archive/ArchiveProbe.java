@@ -30,7 +30,7 @@ final class ArchiveProbe {
         UNKNOWN
     }
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final String command;
 
     /**
@@ -38,8 +38,8 @@ final class ArchiveProbe {
      *
      * @param command the archive_command, or empty if an archive library is in use
      */
-    ArchiveProbe(ServerContext on, String command) {
-        this.on = on;
+    ArchiveProbe(ServerContext context, String command) {
+        this.context = context;
         this.command = command;
     }
 
@@ -69,7 +69,7 @@ final class ArchiveProbe {
                     + "test \"$size\" -eq " + segmentBytes + " || gzip -t <\"$theirs\" || exit " + DIFFERENT);
             return result(run, ABSENT);
         }
-        Path copy = on.files().state().resolve("archive_probe");
+        Path copy = context.files().state().resolve("archive_probe");
         Optional<String> fetch = ArchiveCommand.fetch(command, name, quoted(copy));
         if (fetch.isEmpty()) {
             return Result.UNKNOWN;
@@ -93,7 +93,7 @@ final class ArchiveProbe {
 
     private ProgramRun run(String script) throws IOException, InterruptedException {
         try {
-            return on.programs().archive(script, Deadline.in(LIMIT));
+            return context.programs().archive(script, Deadline.in(LIMIT));
         } catch (OperationFailed e) {
             throw new IOException(e.getMessage(), e);
         }

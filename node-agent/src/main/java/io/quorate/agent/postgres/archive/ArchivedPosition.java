@@ -10,7 +10,7 @@ public final class ArchivedPosition {
     private ArchivedPosition() {}
 
     /** Returns the position before which {@code archive_command} has accepted all WAL; empty if that is not known. */
-    public static Optional<WalPosition> read(ServerContext on) throws IOException {
-        return new ArchiveMark(on).read();
+    public static Optional<WalPosition> read(ServerContext context) throws IOException {
+        return new ArchiveMark(context).read();
     }
 }

@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.archive;
 import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.io.UncheckedIOException;
@@ -29,15 +29,15 @@ public final class Archiver {
 
     private static final int FIRST_WOKEN_BY_RELOAD = 14;
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    public Archiver(ServerContext on) {
-        this.on = on;
+    public Archiver(ServerContext context) {
+        this.context = context;
     }
 
     /** Returns the archiver process, or empty if none is running. */
     public Optional<ProcessHandle> process() {
-        return on.processes().all().stream()
+        return context.processes().all().stream()
                 .flatMap(pid -> ProcessHandle.of(pid).stream())
                 .filter(Archiver::hasTitle)
                 // A child that the archiver has just forked briefly has the same title.
@@ -55,7 +55,7 @@ public final class Archiver {
 
     /** Makes the archiver check for files now. An archiver that is not running checks when it starts. */
     void wake(ServerSession session) throws SQLException, InterruptedException {
-        if (DataDirectoryLook.majorVersion(on.files().data()).orElse(FIRST_WOKEN_BY_RELOAD) >= FIRST_WOKEN_BY_RELOAD) {
+        if (DataDirectoryProbe.majorVersion(context.files().data()).orElse(FIRST_WOKEN_BY_RELOAD) >= FIRST_WOKEN_BY_RELOAD) {
             session.execute("SELECT pg_reload_conf()");
             return;
         }
@@ -65,7 +65,7 @@ public final class Archiver {
             // The files are already queued. Failing and starting over would queue files again that the archiver has
             // archived in the meantime.
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .addKeyValue("reason", e.getMessage())
                     .log("could not wake the PostgreSQL archiver; it checks for files by itself within a minute");
         }
@@ -78,7 +78,7 @@ public final class Archiver {
             return;
         }
         String pid = Long.toString(archiver.get().pid());
-        ProgramRun run = on.programs().signal("USR1", pid);
+        ProgramRun run = context.programs().signal("USR1", pid);
         if (!run.isSuccess() && archiver.get().isAlive()) {
             throw new OperationFailed("kill -USR1 " + pid + " " + run.summary());
         }

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.archive;
 
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.WalPosition;
@@ -25,33 +25,33 @@ public final class FinalArchiveMark {
     private FinalArchiveMark() {}
 
     /** Records the final archive mark if the server last ran as a primary. A failure only leaves the mark unchanged. */
-    public static void record(ServerContext on) {
+    public static void record(ServerContext context) {
         try {
-            ArchiveMark mark = new ArchiveMark(on);
+            ArchiveMark mark = new ArchiveMark(context);
             Optional<WalPosition> last = mark.read();
-            if (last.isEmpty() || !isWriterOf(on, last.get())) {
+            if (last.isEmpty() || !isWriterOf(context, last.get())) {
                 return;
             }
-            WalSegments wal = new WalSegments(on.files().wal());
+            WalSegments wal = new WalSegments(context.files().wal());
             Optional<String> any = wal.names().stream().max(String::compareTo);
-            long segmentBytes = any.isEmpty() ? 0 : Files.size(on.files().wal().resolve(any.get()));
+            long segmentBytes = any.isEmpty() ? 0 : Files.size(context.files().wal().resolve(any.get()));
             if (Long.bitCount(segmentBytes) == 1) {
                 mark.recordFinal(wal.firstUnarchivedFrom(last.get(), segmentBytes));
             }
         } catch (IOException | IllegalArgumentException e) {
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .addKeyValue("reason", e.toString())
                     .log("could not record the last archived WAL segment: the next primary may archive it again");
         }
     }
 
-    private static boolean isWriterOf(ServerContext on, WalPosition position) throws IOException {
-        return !on.rejoin().isUnderWay()
-                && Files.notExists(on.files().data().resolve("backup_label"))
-                && Files.exists(on.files().control())
-                && DataDirectoryLook.lastRanAsPrimary(
-                        Files.readAllBytes(on.files().control()))
-                && on.history().newest().map(TimelineHistory::timeline).equals(Optional.of(position.timeline()));
+    private static boolean isWriterOf(ServerContext context, WalPosition position) throws IOException {
+        return !context.rejoin().isUnderWay()
+                && Files.notExists(context.files().data().resolve("backup_label"))
+                && Files.exists(context.files().control())
+                && DataDirectoryProbe.lastRanAsPrimary(
+                        Files.readAllBytes(context.files().control()))
+                && context.history().newest().map(TimelineHistory::timeline).equals(Optional.of(position.timeline()));
     }
 }

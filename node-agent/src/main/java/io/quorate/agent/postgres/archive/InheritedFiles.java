@@ -39,7 +39,7 @@ final class InheritedFiles {
     private static final Duration COMMAND_LIMIT = Duration.ofMinutes(1);
     private static final Duration RETRY = Duration.ofSeconds(5);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final WalSegments wal;
     private final TimelineHistory own;
     private final long segmentBytes;
@@ -57,16 +57,16 @@ final class InheritedFiles {
 
     private long handledFailures = -1;
 
-    InheritedFiles(ServerContext on, TimelineHistory own, long segmentBytes) {
-        this.on = on;
-        this.wal = new WalSegments(on.files().wal());
+    InheritedFiles(ServerContext context, TimelineHistory own, long segmentBytes) {
+        this.context = context;
+        this.wal = new WalSegments(context.files().wal());
         this.own = own;
         this.segmentBytes = segmentBytes;
     }
 
     /** Clears the reported problems when this node is no longer the primary of that timeline. */
     void close() {
-        on.problems().report(TOPIC, List.of());
+        context.problems().report(TOPIC, List.of());
     }
 
     /** Returns the unarchived files of earlier timelines, whether this agent or PostgreSQL has marked them. */
@@ -86,7 +86,7 @@ final class InheritedFiles {
      */
     List<String> poll(ServerSession session, boolean mayOffer) throws IOException, SQLException, InterruptedException {
         ArchiverState archiver = ArchiverState.of(session);
-        ArchiveProbe probe = new ArchiveProbe(on, archiver.command());
+        ArchiveProbe probe = new ArchiveProbe(context, archiver.command());
         Optional<String> failing = archiver.failing().filter(wal::isReady);
         boolean mustWake = false;
         if (failing.isPresent() && archiver.failed() != handledFailures) {
@@ -98,12 +98,12 @@ final class InheritedFiles {
             mustWake |= offer(archiver, probe);
         }
         if (mustWake) {
-            new Archiver(on).wake(session);
+            new Archiver(context).wake(session);
         }
-        Set<String> left = new HashSet<>(pending());
+        Set<String> remaining = new HashSet<>(pending());
         List.of(refusedAt.keySet(), refusedAgain, retries.keySet(), problems.keySet())
-                .forEach(names -> names.retainAll(left));
-        on.problems()
+                .forEach(names -> names.retainAll(remaining));
+        context.problems()
                 .report(
                         TOPIC,
                         ProblemCode.INHERITED_WAL_NOT_ARCHIVED,
@@ -122,13 +122,13 @@ final class InheritedFiles {
             return false;
         }
         if (result == Result.PRESENT || !isNeededForRecovery(name)) {
-            wal.archived(on.writer(), name);
+            wal.setArchived(context.writer(), name);
         } else if (result == Result.UNKNOWN) {
             noteRefusal(session, name, archiver.archived());
         }
         if (result != Result.UNKNOWN || withheldAt.isPresent()) {
             for (String other : pending()) {
-                wal.withhold(on.writer(), other);
+                wal.withhold(context.writer(), other);
             }
         }
         return true;
@@ -154,7 +154,7 @@ final class InheritedFiles {
      */
     private boolean isNeededForRecovery(String name) {
         return name.endsWith(TimelineHistory.SUFFIX)
-                || (name.matches(WalSegments.NAME) && FormerWal.isWholeIn(own, name, segmentBytes));
+                || (name.matches(WalSegments.NAME) && InheritedWal.isEntirelyInHistory(own, name, segmentBytes));
     }
 
     /**
@@ -174,7 +174,7 @@ final class InheritedFiles {
             if (refusedAgain.remove(name)) {
                 resolve(name, archiver.command());
             } else if (!(hasUntried && refusedAt.containsKey(name)) && mayBeMissing(name, probe)) {
-                wal.await(on.writer(), name);
+                wal.enqueue(context.writer(), name);
                 hasOffered = true;
             }
         }
@@ -189,7 +189,7 @@ final class InheritedFiles {
         // For an earlier timeline's history file, only the name matters. The archive may have the real file where this
         // node has a placeholder.
         if (result == Result.PRESENT || name.endsWith(TimelineHistory.SUFFIX) || !isNeededForRecovery(name)) {
-            wal.archived(on.writer(), name);
+            wal.setArchived(context.writer(), name);
         } else if (retries.containsKey(name)) {
             report(
                     name,
@@ -203,13 +203,13 @@ final class InheritedFiles {
 
     /** Handles a file that has failed twice, although the archive accepted another segment after each failure. */
     private void resolve(String name, String command) throws IOException, InterruptedException {
-        if (ArchiveCommand.tellsWhatItHas(command)) {
+        if (ArchiveCommand.reportsDuplicates(command)) {
             ProgramRun run = run(command, name);
             if (run.isSuccess()) {
-                wal.archived(on.writer(), name);
+                wal.setArchived(context.writer(), name);
                 return;
             }
-            if (run.isTimedOut() || !ArchiveCommand.saysThatItHas(command, run.exitCode())) {
+            if (run.isTimedOut() || !ArchiveCommand.isDuplicateError(command, run.exitCode())) {
                 report(
                         name,
                         "could not archive " + name + " of a previous primary, although the archive accepts other"
@@ -217,14 +217,14 @@ final class InheritedFiles {
                 return;
             }
         }
-        UnconfirmedWal copies = new UnconfirmedWal(on);
+        UnconfirmedWal copies = new UnconfirmedWal(context);
         String refusal = "archive_command refuses " + name + " but accepts other files, probably because the"
                 + " archive has a file of that name. ";
         if (name.endsWith(TimelineHistory.SUFFIX)) {
-            wal.archived(on.writer(), name);
+            wal.setArchived(context.writer(), name);
             events.add(refusal + "Check that the archive has this file");
         } else if (copies.keep(path(name))) {
-            wal.archived(on.writer(), name);
+            wal.setArchived(context.writer(), name);
             events.add(refusal + "Check that the archive has this file; a copy is kept in " + copies.directory());
         } else {
             report(
@@ -236,8 +236,8 @@ final class InheritedFiles {
     /** Runs archive_command directly, because the archiver does not expose the command's exit code. */
     private ProgramRun run(String command, String name) throws IOException, InterruptedException {
         try {
-            return on.programs()
-                    .archive(ArchiveCommand.of(command, path(name).toString(), name), Deadline.in(COMMAND_LIMIT));
+            return context.programs()
+                    .archive(ArchiveCommand.expand(command, path(name).toString(), name), Deadline.in(COMMAND_LIMIT));
         } catch (OperationFailed e) {
             throw new IOException(e.getMessage(), e);
         }
@@ -251,6 +251,6 @@ final class InheritedFiles {
     }
 
     private Path path(String name) {
-        return on.files().wal().resolve(name);
+        return context.files().wal().resolve(name);
     }
 }

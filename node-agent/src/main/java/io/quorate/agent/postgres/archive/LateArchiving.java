@@ -47,11 +47,11 @@ public final class LateArchiving {
      * Queries the archiving parameters. With archive_mode "always" the archiver does this work, and with "off" it is
      * not needed. archive_library exists since PostgreSQL 15.
      */
-    private static final String QUESTION =
+    private static final String ARCHIVING_QUERY =
             "SELECT current_setting('archive_mode') = 'on' AND pg_is_in_recovery(), current_setting('archive_command'),"
                     + " COALESCE(current_setting('archive_library', true), ''), current_setting('archive_mode') <> 'off'";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final RescuedWal rescued;
     private Optional<Deadline> pause = Optional.empty();
 
@@ -61,9 +61,9 @@ public final class LateArchiving {
      */
     private Optional<Timeline> pausedAt = Optional.empty();
 
-    public LateArchiving(ServerContext on) {
-        this.on = on;
-        this.rescued = new RescuedWal(on);
+    public LateArchiving(ServerContext context) {
+        this.context = context;
+        this.rescued = new RescuedWal(context);
     }
 
     /** A file that is waiting to be archived. */
@@ -75,53 +75,53 @@ public final class LateArchiving {
      *
      * @return messages that describe what was archived
      */
-    public List<String> look(ServerSession session)
+    public List<String> poll(ServerSession session)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        new UnconfirmedWal(on).report();
+        new UnconfirmedWal(context).report();
         List<Waiting> waiting = waiting(session);
         if (waiting.isEmpty()) {
-            on.problems().report(TOPIC, List.of());
+            context.problems().report(TOPIC, List.of());
             return List.of();
         }
-        Optional<Timeline> marked = new ArchiveMark(on).read().map(WalPosition::timeline);
+        Optional<Timeline> marked = new ArchiveMark(context).read().map(WalPosition::timeline);
         if (pause.filter(each -> !each.hasPassed()).isPresent() && marked.equals(pausedAt)) {
             return List.of();
         }
         Deadline deadline = Deadline.in(LIMIT);
         int done = 0;
-        Map<Waiting, String> obstacles = new LinkedHashMap<>();
+        Map<Waiting, String> failures = new LinkedHashMap<>();
         for (Waiting file : waiting) {
             // The node may have become the primary in the meantime, in which case its archiver is active again.
-            if (deadline.hasPassed() || obstacles.size() >= MAX_FAILURES || !isWanted(session, file.isRescued())) {
+            if (deadline.hasPassed() || failures.size() >= MAX_FAILURES || !isWanted(session, file.isRescued())) {
                 break;
             }
-            Optional<String> obstacle = archive(session, file, deadline);
-            obstacle.ifPresent(reason -> obstacles.put(file, reason));
-            done += obstacle.isEmpty() ? 1 : 0;
+            Optional<String> failure = archive(session, file, deadline);
+            failure.ifPresent(reason -> failures.put(file, reason));
+            done += failure.isEmpty() ? 1 : 0;
         }
         int left = waiting.size() - done;
-        pause = obstacles.isEmpty() ? Optional.empty() : Optional.of(Deadline.in(PAUSE));
+        pause = failures.isEmpty() ? Optional.empty() : Optional.of(Deadline.in(PAUSE));
         pausedAt = marked;
-        on.problems()
+        context.problems()
                 .report(
                         TOPIC,
                         ProblemCode.OWN_WAL_NOT_ARCHIVED,
-                        obstacles.entrySet().stream()
+                        failures.entrySet().stream()
                                 .limit(1)
                                 .map(first -> problem(left, first.getKey(), first.getValue()))
                                 .toList());
-        return told(done);
+        return eventsFor(done);
     }
 
     /** Returns the files to archive. Rescued files come first, because they are older. */
     private List<Waiting> waiting(ServerSession session) throws IOException, SQLException {
-        rescued.release();
+        rescued.deleteHeld();
         List<Waiting> waiting = new ArrayList<>();
-        Optional<Path> place = rescued.place();
-        if (place.isPresent()) {
-            waiting.addAll(waitingIn(place.get(), true, session));
+        Optional<Path> directory = rescued.directory();
+        if (directory.isPresent()) {
+            waiting.addAll(waitingIn(directory.get(), true, session));
         }
-        waiting.addAll(waitingIn(on.files().wal(), false, session));
+        waiting.addAll(waitingIn(context.files().wal(), false, session));
         return waiting;
     }
 
@@ -136,7 +136,7 @@ public final class LateArchiving {
     }
 
     private static boolean isWanted(ServerSession session, boolean isRescued) throws SQLException {
-        return session.row(QUESTION).get(isRescued ? 3 : 0).filter("t"::equals).isPresent();
+        return session.row(ARCHIVING_QUERY).get(isRescued ? 3 : 0).filter("t"::equals).isPresent();
     }
 
     /**
@@ -145,72 +145,72 @@ public final class LateArchiving {
      */
     private Optional<String> archive(ServerSession session, Waiting file, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        List<Optional<String>> settings = session.row(QUESTION);
+        List<Optional<String>> settings = session.row(ARCHIVING_QUERY);
         String command = settings.get(1).orElse("");
         if (!settings.get(2).orElse("").isEmpty() || command.isEmpty()) {
             return Optional.of("archiving these files on a standby requires an archive_command, but none is in use");
         }
         String name = file.name();
         Path path = file.directory().resolve(name);
-        ProgramRun run = on.programs().archive(ArchiveCommand.of(command, path.toString(), name), deadline);
-        if (!run.isSuccess() && (run.isTimedOut() || !isNeedless(session, path, command, run.exitCode()))) {
+        ProgramRun run = context.programs().archive(ArchiveCommand.expand(command, path.toString(), name), deadline);
+        if (!run.isSuccess() && (run.isTimedOut() || !isUnnecessary(session, path, command, run.exitCode()))) {
             return Optional.of("archive_command " + (run.isTimedOut() ? "timed out for " : "exited with code " + run.exitCode() + " for ") + name);
         }
         WalSegments segments = new WalSegments(file.directory());
         if (file.isRescued()) {
             Files.delete(path);
-            segments.forget(name);
+            segments.dequeue(name);
         } else {
-            segments.archived(on.writer(), name);
+            segments.setArchived(context.writer(), name);
         }
         return Optional.empty();
     }
 
     /** Returns true if a file for which archive_command has failed does not need to be archived. */
-    private boolean isNeedless(ServerSession session, Path file, String command, int exitCode)
+    private boolean isUnnecessary(ServerSession session, Path file, String command, int exitCode)
             throws IOException, SQLException, InterruptedException {
         String name = String.valueOf(file.getFileName());
         boolean isSegment = name.matches(WalSegments.NAME);
-        Result result = new ArchiveProbe(on, command).compare(file);
+        Result result = new ArchiveProbe(context, command).compare(file);
         // Recovery reads neither partial segments nor backup history files.
         if (!isSegment && !name.endsWith(TimelineHistory.SUFFIX)) {
             return result != Result.ABSENT;
         }
-        if (ArchiveCommand.tellsWhatItHas(command)) {
-            return ArchiveCommand.saysThatItHas(command, exitCode);
+        if (ArchiveCommand.reportsDuplicates(command)) {
+            return ArchiveCommand.isDuplicateError(command, exitCode);
         }
         if (result != Result.UNKNOWN) {
             return result == Result.PRESENT || (result == Result.DIFFERENT && !isSegment);
         }
         // The mark also advances past a gap, which this segment might close, so a copy is kept.
-        return hasBeenSeenTo(session, name) && (!isSegment || new UnconfirmedWal(on).keep(file));
+        return isCoveredByMark(session, name) && (!isSegment || new UnconfirmedWal(context).keep(file));
     }
 
     /**
      * Returns true if the archive mark shows that the next primary has already archived the file. Many archives refuse
      * a file that they already have.
      */
-    private boolean hasBeenSeenTo(ServerSession session, String name) throws IOException, SQLException {
-        Optional<WalPosition> mark = new ArchiveMark(on).read();
-        Optional<TimelineHistory> own = on.history().newest();
+    private boolean isCoveredByMark(ServerSession session, String name) throws IOException, SQLException {
+        Optional<WalPosition> mark = new ArchiveMark(context).read();
+        Optional<TimelineHistory> own = context.history().newest();
         if (mark.isEmpty() || own.isEmpty()) {
             return false;
         }
         if (name.endsWith(TimelineHistory.SUFFIX)) {
             return !TimelineHistory.timeline(name).isAfter(mark.get().timeline());
         }
-        long bytes = WalSegments.bytes(session);
+        long bytes = WalSegments.segmentSize(session);
         boolean isOfMarkedTimeline =
                 WalSegments.timeline(name).equals(mark.get().timeline());
-        return (isOfMarkedTimeline || FormerWal.isWholeIn(own.get(), name, bytes))
+        return (isOfMarkedTimeline || InheritedWal.isEntirelyInHistory(own.get(), name, bytes))
                 && mark.get().lsn().isAfter(WalSegments.start(name, bytes));
     }
 
-    private static String problem(int count, Waiting first, String obstacle) {
-        return "could not archive the WAL left over from when this node was primary (files: " + count + ", the first is " + first.name() + "), so recovery from an earlier base backup may end there: " + obstacle + "; archiving is retried every minute, and " + (first.isRescued() ? "the files are kept in " + first.directory() : "wal_keep_size determines how long the files are kept");
+    private static String problem(int count, Waiting first, String failure) {
+        return "could not archive the WAL left over from when this node was primary (files: " + count + ", the first is " + first.name() + "), so recovery from an earlier base backup may end there: " + failure + "; archiving is retried every minute, and " + (first.isRescued() ? "the files are kept in " + first.directory() : "wal_keep_size determines how long the files are kept");
     }
 
-    private static List<String> told(int done) {
+    private static List<String> eventsFor(int done) {
         return done == 0
                 ? List.of()
                 : List.of("archived the WAL left over from when this node was primary (files: " + done + ")");

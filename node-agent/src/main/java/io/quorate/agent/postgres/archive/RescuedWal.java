@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.archive;
 
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
@@ -28,37 +28,37 @@ public final class RescuedWal {
     private static final Logger LOG = LoggerFactory.getLogger(RescuedWal.class);
 
     /** The time limit for copying segments. The node is unavailable to the cluster during that time. */
-    private static final Duration COPYING = Duration.ofMinutes(1);
+    private static final Duration COPY_TIMEOUT = Duration.ofMinutes(1);
 
     /** The offset of the segment size in the header of a segment's first page. */
     private static final int SIZE_IN_HEADER = 32;
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final WalSegments wal;
-    private final Path all;
+    private final Path root;
 
     /** The directory with hard links to files that PostgreSQL would reuse. Nothing is archived from this directory. */
     private final Path held;
 
-    public RescuedWal(ServerContext on) {
-        this.on = on;
-        this.wal = new WalSegments(on.files().wal());
-        this.all = on.files().state().resolve("unarchived");
-        this.held = all.resolve("held");
+    public RescuedWal(ServerContext context) {
+        this.context = context;
+        this.wal = new WalSegments(context.files().wal());
+        this.root = context.files().state().resolve("unarchived");
+        this.held = root.resolve("held");
     }
 
     /**
      * Links or copies the unarchived segments. Called before pg_rewind, while the server is stopped.
      *
-     * @param theirs the timeline history of the rewind source
+     * @param sourceHistory the timeline history of the rewind source
      */
-    public void hold(TimelineHistory theirs, long segmentBytes, Deadline deadline) {
+    public void hold(TimelineHistory sourceHistory, long segmentBytes, Deadline deadline) {
         try {
-            release();
+            deleteHeld();
             List<String> names = wal.unarchived().stream()
-                    .filter(name -> name.matches(WalSegments.NAME) && FormerWal.isWholeIn(theirs, name, segmentBytes))
+                    .filter(name -> name.matches(WalSegments.NAME) && InheritedWal.isEntirelyInHistory(sourceHistory, name, segmentBytes))
                     .toList();
-            Deadline copying = deadline.atMost(COPYING);
+            Deadline copying = deadline.atMost(COPY_TIMEOUT);
             for (String name : names) {
                 hold(name, copying);
             }
@@ -68,19 +68,19 @@ public final class RescuedWal {
     }
 
     private void hold(String name, Deadline copying) throws IOException {
-        on.writer().makeDirectory(held);
-        Path file = on.files().wal().resolve(name);
+        context.writer().makeDirectory(held);
+        Path file = context.files().wal().resolve(name);
         try {
             Files.createLink(held.resolve(name), file);
         } catch (FileSystemException otherVolume) {
-            long room =
-                    held.toFile().getUsableSpace() - on.settings().reserved().bytes();
-            if (copying.hasPassed() || room < 2 * Files.size(file)) {
-                throw new IOException("not enough disk space or time to copy " + name + " to " + all, otherVolume);
+            long freeBytes =
+                    held.toFile().getUsableSpace() - context.settings().reserved().bytes();
+            if (copying.hasPassed() || freeBytes < 2 * Files.size(file)) {
+                throw new IOException("not enough disk space or time to copy " + name + " to " + root, otherVolume);
             }
             Path part = held.resolve("part");
-            on.writer().copy(file, part);
-            on.writer().rename(part, held.resolve(name));
+            context.writer().copy(file, part);
+            context.writer().rename(part, held.resolve(name));
         }
     }
 
@@ -90,19 +90,19 @@ public final class RescuedWal {
      */
     public void keepRemoved() {
         try {
-            Optional<Path> place = place();
-            if (Files.exists(held) && place.isPresent()) {
+            Optional<Path> directory = directory();
+            if (Files.exists(held) && directory.isPresent()) {
                 for (String name : new WalSegments(held).names()) {
-                    if (!wal.isThere(name) && isWhole(held.resolve(name))) {
-                        new WalSegments(place.get()).await(on.writer(), name);
-                        on.writer().rename(held.resolve(name), place.get().resolve(name));
-                    } else if (wal.isThere(name) && isWhole(on.files().wal().resolve(name))) {
+                    if (!wal.exists(name) && isComplete(held.resolve(name))) {
+                        new WalSegments(directory.get()).enqueue(context.writer(), name);
+                        context.writer().rename(held.resolve(name), directory.get().resolve(name));
+                    } else if (wal.exists(name) && isComplete(context.files().wal().resolve(name))) {
                         // pg_rewind keeps the segments since the last common checkpoint, but not their status files.
-                        wal.await(on.writer(), name);
+                        wal.enqueue(context.writer(), name);
                     }
                 }
             }
-            release();
+            deleteHeld();
         } catch (IOException e) {
             warn(e);
         }
@@ -112,7 +112,7 @@ public final class RescuedWal {
      * Returns true if the segment file has its full size. pg_rewind truncates a file in place before fetching it again,
      * which also truncates the hard link.
      */
-    static boolean isWhole(Path segment) throws IOException {
+    static boolean isComplete(Path segment) throws IOException {
         try (InputStream content = Files.newInputStream(segment)) {
             ByteBuffer header = ByteBuffer.wrap(content.readNBytes(SIZE_IN_HEADER + Integer.BYTES))
                     .order(ByteOrder.nativeOrder());
@@ -125,7 +125,7 @@ public final class RescuedWal {
      * Deletes the held links. This includes links left by a rewind whose agent was killed, because their content may
      * have been overwritten since.
      */
-    void release() throws IOException {
+    void deleteHeld() throws IOException {
         if (Files.exists(held)) {
             for (String name : new WalSegments(held).names()) {
                 Files.delete(held.resolve(name));
@@ -140,13 +140,13 @@ public final class RescuedWal {
      * {@code pg_wal}, because some archive commands look there for the next files. Each database system has its own
      * directory, so that WAL of the previous system is not archived after a restore.
      */
-    Optional<Path> place() {
-        return DataDirectoryLook.systemIdentifier(on.files()).map(system -> all.resolve(Long.toUnsignedString(system)));
+    Optional<Path> directory() {
+        return DataDirectoryProbe.systemIdentifier(context.files()).map(system -> root.resolve(Long.toUnsignedString(system)));
     }
 
     private void warn(IOException failure) {
         LOG.atWarn()
-                .addKeyValue("node", on.settings().node())
+                .addKeyValue("node", context.settings().node())
                 .addKeyValue("reason", failure.toString())
                 .log("could not preserve unarchived WAL, which the rewind may remove; take a new base backup");
     }

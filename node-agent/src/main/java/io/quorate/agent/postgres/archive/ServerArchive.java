@@ -20,12 +20,12 @@ import org.slf4j.LoggerFactory;
 public final class ServerArchive {
     private static final Logger LOG = LoggerFactory.getLogger(ServerArchive.class);
 
-    private final ServerContext on;
-    private final ArchiveSuccession succession;
+    private final ServerContext context;
+    private final ArchiveTakeover takeover;
 
-    public ServerArchive(ServerContext on) {
-        this.on = on;
-        this.succession = new ArchiveSuccession(on);
+    public ServerArchive(ServerContext context) {
+        this.context = context;
+        this.takeover = new ArchiveTakeover(context);
     }
 
     /**
@@ -33,32 +33,32 @@ public final class ServerArchive {
      * history files of all timelines up to this one. May be called from any thread.
      */
     public Optional<WalPosition> mark() {
-        return succession.mark();
+        return takeover.mark();
     }
 
     /** Reads the mark again, because a stop of the server may have advanced it. */
     public void refreshMark() throws IOException {
-        succession.refreshMark();
+        takeover.refreshMark();
     }
 
     /** Stops the primary's archiving work when another node has been promoted. */
     public void standBy() {
-        succession.disinherit();
+        takeover.endTakeover();
     }
 
     /** Stores the archive mark that the primary has reported. */
-    public void heard(WalPosition whole) throws IOException {
-        succession.heard(whole);
+    public void recordPrimaryMark(WalPosition archivedUpTo) throws IOException {
+        takeover.recordPrimaryMark(archivedUpTo);
     }
 
     /** Returns true if the next poll should run without waiting for its interval. Does not query the server. */
-    public boolean isLookDue() throws IOException {
-        return succession.isLookDue();
+    public boolean isPollDue() throws IOException {
+        return takeover.isPollDue();
     }
 
-    /** Does the same as {@link #look(List, ArchiveReports, Duration)} when no other node reports. */
-    public List<String> look(List<Promotion> promotions, Duration limit) throws IOException {
-        return look(promotions, ArchiveReports.NONE, limit);
+    /** Does the same as {@link #poll(List, ArchiveReports, Duration)} when no other node reports. */
+    public List<String> poll(List<Promotion> promotions, Duration limit) throws IOException {
+        return poll(promotions, ArchiveReports.NONE, limit);
     }
 
     /**
@@ -68,8 +68,8 @@ public final class ServerArchive {
      * @return messages that describe what was done
      * @throws IOException if that is not possible now; the caller should retry
      */
-    public List<String> look(List<Promotion> promotions, ArchiveReports reports, Duration limit) throws IOException {
-        try (ServerSession session = on.sessions().open(Deadline.in(limit))) {
+    public List<String> poll(List<Promotion> promotions, ArchiveReports reports, Duration limit) throws IOException {
+        try (ServerSession session = context.sessions().open(Deadline.in(limit))) {
             return look(session, promotions, reports);
         } catch (SQLException refused) {
             // The server observer reports the connection failure.
@@ -80,9 +80,9 @@ public final class ServerArchive {
     private List<String> look(ServerSession session, List<Promotion> promotions, ArchiveReports reports)
             throws IOException {
         try {
-            List<String> done = succession.look(session, promotions, reports);
+            List<String> done = takeover.poll(session, promotions, reports);
             done.forEach(what ->
-                    LOG.atInfo().addKeyValue("node", on.settings().node()).log(what));
+                    LOG.atInfo().addKeyValue("node", context.settings().node()).log(what));
             return done;
         } catch (SQLException e) {
             throw new IOException("could not reconcile the WAL archive: " + e.getMessage(), e);

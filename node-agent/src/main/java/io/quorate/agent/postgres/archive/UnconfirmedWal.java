@@ -21,12 +21,12 @@ final class UnconfirmedWal {
      */
     private static final int MAX_SEGMENTS = 16;
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Path directory;
 
-    UnconfirmedWal(ServerContext on) {
-        this.on = on;
-        this.directory = on.files().state().resolve("unconfirmed");
+    UnconfirmedWal(ServerContext context) {
+        this.context = context;
+        this.directory = context.files().state().resolve("unconfirmed");
     }
 
     Path directory() {
@@ -35,16 +35,16 @@ final class UnconfirmedWal {
 
     /** Keeps a copy of the segment. Returns false if the limit is reached or disk space is low. */
     boolean keep(Path segment) throws IOException {
-        on.writer().makeDirectory(directory);
+        context.writer().makeDirectory(directory);
         long free =
-                directory.toFile().getUsableSpace() - on.settings().reserved().bytes();
+                directory.toFile().getUsableSpace() - context.settings().reserved().bytes();
         if (count() >= MAX_SEGMENTS || free < 2 * Files.size(segment)) {
             return false;
         }
         Path part = directory.resolve("part");
         Files.deleteIfExists(part);
-        on.writer().copy(segment, part);
-        on.writer().rename(part, directory.resolve(String.valueOf(segment.getFileName())));
+        context.writer().copy(segment, part);
+        context.writer().rename(part, directory.resolve(String.valueOf(segment.getFileName())));
         report();
         return true;
     }
@@ -54,7 +54,7 @@ final class UnconfirmedWal {
         int count = count();
         String note = directory + " holds copies of WAL segments that archive_command refused (segments: " + count
                 + "). Check that the archive has them, then remove the directory";
-        on.problems().note(TOPIC, ProblemCode.UNCONFIRMED_WAL_RETAINED, count == 0 ? List.of() : List.of(note));
+        context.problems().note(TOPIC, ProblemCode.UNCONFIRMED_WAL_RETAINED, count == 0 ? List.of() : List.of(note));
     }
 
     private int count() throws IOException {

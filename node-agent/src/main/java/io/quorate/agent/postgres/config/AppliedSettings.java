@@ -23,7 +23,7 @@ public final class AppliedSettings {
      * Returns the reason why the server still uses older settings than the cluster has recorded, or empty if it does
      * not.
      */
-    public static Optional<String> refusal(ServerContext on) throws IOException {
-        return on.shared().refusal(SettingsText.of(on.shared().recorded()));
+    public static Optional<String> refusal(ServerContext context) throws IOException {
+        return context.shared().refusal(SettingsText.of(context.shared().recorded()));
     }
 }

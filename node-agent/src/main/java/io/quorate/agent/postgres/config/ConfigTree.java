@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /** Reads a user's configuration file and all files that it includes, in the order in which PostgreSQL reads them. */
 public final class ConfigTree {
     /** The maximum include depth, which is PostgreSQL's own limit. */
-    private static final int DEEPEST = 10;
+    private static final int MAX_INCLUDE_DEPTH = 10;
 
     private static final ConfigLine NOTHING = new ConfigLine("", "", 0, 0);
 
@@ -66,7 +66,7 @@ public final class ConfigTree {
     }
 
     /** Returns the raw text of a file, with each include directive replaced by the included content. */
-    static String whole(Path file) throws IOException {
+    static String flatten(Path file) throws IOException {
         StringBuilder text = new StringBuilder();
         append(file, 0, text);
         return text.toString();
@@ -76,7 +76,7 @@ public final class ConfigTree {
         for (String line : ConfigText.lines(RawText.read(file))) {
             Line read = new Line(file, 0, ConfigLine.parse(line).orElse(NOTHING));
             Optional<Path> named = read.included();
-            if (named.isEmpty() || read.missing().isPresent() || depth == DEEPEST) {
+            if (named.isEmpty() || read.missing().isPresent() || depth == MAX_INCLUDE_DEPTH) {
                 // Keep the line. If it is an invalid include, PostgreSQL reports the error.
                 text.append(ConfigText.movedFrom(RawText.of(String.valueOf(file.getParent())), line));
                 continue;
@@ -90,7 +90,7 @@ public final class ConfigTree {
     }
 
     private void add(Path file, int depth) throws IOException {
-        if (depth > DEEPEST || !Files.isRegularFile(file) || !Files.isReadable(file)) {
+        if (depth > MAX_INCLUDE_DEPTH || !Files.isRegularFile(file) || !Files.isReadable(file)) {
             return;
         }
         int number = 0;
@@ -115,10 +115,10 @@ public final class ConfigTree {
     /**
      * Returns the files that an include directive refers to.
      *
-     * @param how the directive; {@code include_dir} selects the {@code .conf} files in the directory
+     * @param directive the directive; {@code include_dir} selects the {@code .conf} files in the directory
      */
-    static List<Path> filesOf(Path included, String how) throws IOException {
-        if (!how.equals("include_dir")) {
+    static List<Path> filesOf(Path included, String directive) throws IOException {
+        if (!directive.equals("include_dir")) {
             return List.of(included);
         }
         if (!Files.isDirectory(included) || !Files.isReadable(included)) {

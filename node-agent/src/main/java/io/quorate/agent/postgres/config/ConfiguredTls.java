@@ -28,10 +28,10 @@ record ConfiguredTls(Map<String, String> values) {
     private static final Set<String> ON = Set.of("on", "true", "tru", "tr", "t", "yes", "ye", "y", "1");
 
     /** The default name of the certificate file in PostgreSQL. */
-    private static final String USUAL_CERTIFICATE = "server.crt";
+    private static final String DEFAULT_CERTIFICATE = "server.crt";
 
     /** The parameters that name a file or a directory. */
-    private static final List<String> PLACES =
+    private static final List<String> PATH_PARAMETERS =
             List.of(CERTIFICATE, KEY, "ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file");
 
     ConfiguredTls {
@@ -77,7 +77,7 @@ record ConfiguredTls(Map<String, String> values) {
 
     private boolean hasCertificate(Path data) {
         boolean isSet = values.containsKey(CERTIFICATE) || values.containsKey(KEY);
-        return isSet || (isSwitchedOn() && Files.exists(data.resolve(USUAL_CERTIFICATE)));
+        return isSet || (isSwitchedOn() && Files.exists(data.resolve(DEFAULT_CERTIFICATE)));
     }
 
     /**
@@ -96,23 +96,23 @@ record ConfiguredTls(Map<String, String> values) {
     /** Returns the user's certificate, or empty if there is none or the user has disabled TLS. */
     Optional<Path> certificate(Path data) {
         return !isOff(true) && hasCertificate(data)
-                ? place(values.getOrDefault(CERTIFICATE, USUAL_CERTIFICATE), data)
+                ? resolve(values.getOrDefault(CERTIFICATE, DEFAULT_CERTIFICATE), data)
                 : Optional.empty();
     }
 
     /** Returns the files and directories that the server reads for TLS. */
-    List<Path> places(Path data) {
-        List<Path> places = new ArrayList<>();
-        certificate(data).ifPresent(places::add);
-        PLACES.stream()
+    List<Path> paths(Path data) {
+        List<Path> paths = new ArrayList<>();
+        certificate(data).ifPresent(paths::add);
+        PATH_PARAMETERS.stream()
                 .filter(values::containsKey)
                 .map(values::get)
                 .filter(name -> !name.isEmpty())
-                .forEach(name -> place(name, data).ifPresent(places::add));
-        return places;
+                .forEach(name -> resolve(name, data).ifPresent(paths::add));
+        return paths;
     }
 
-    private static Optional<Path> place(String name, Path data) {
+    private static Optional<Path> resolve(String name, Path data) {
         try {
             return Optional.of(data.resolve(name));
         } catch (InvalidPathException inThisLocale) {

@@ -44,7 +44,7 @@ public final class EpochSetting {
         try {
             long number = shown.map(Long::parseLong).orElse(0L);
             return number < 0 ? Epoch.NONE : new Epoch(number);
-        } catch (NumberFormatException set) {
+        } catch (NumberFormatException notANumber) {
             return Epoch.NONE;
         }
     }

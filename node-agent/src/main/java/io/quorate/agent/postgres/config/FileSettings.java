@@ -15,7 +15,7 @@ import java.util.TreeMap;
  * @param byUser the settings from the user's own file and its includes, in reading order
  */
 record FileSettings(List<ForeignSetting> bySystem, List<ForeignSetting> byUser) {
-    private static final String LIST = "synchronous_standby_names";
+    private static final String STANDBY_NAMES = "synchronous_standby_names";
 
     FileSettings {
         bySystem = List.copyOf(bySystem);
@@ -28,10 +28,10 @@ record FileSettings(List<ForeignSetting> bySystem, List<ForeignSetting> byUser) 
      * @param isPrimary if true, synchronous_standby_names is left out: the code that confirms that commits wait for
      *     standbys sees the wrong list in effect and repairs it
      */
-    List<ForeignSetting> toTakeBack(boolean isPrimary) {
+    List<ForeignSetting> toReset(boolean isPrimary) {
         return bySystem.stream()
                 .filter(setting -> setting.refusal().isPresent())
-                .filter(setting -> !isPrimary || !setting.name().equalsIgnoreCase(LIST))
+                .filter(setting -> !isPrimary || !setting.name().equalsIgnoreCase(STANDBY_NAMES))
                 .toList();
     }
 
@@ -39,12 +39,12 @@ record FileSettings(List<ForeignSetting> bySystem, List<ForeignSetting> byUser) 
      * Returns true if the setting is synchronous_standby_names, which changes or disables the standbys that commits
      * wait for.
      */
-    static boolean isList(ForeignSetting setting) {
-        return setting.name().equalsIgnoreCase(LIST);
+    static boolean isStandbyNames(ForeignSetting setting) {
+        return setting.name().equalsIgnoreCase(STANDBY_NAMES);
     }
 
     /** Returns the names of the parameters that have a required minimum value. */
-    static Iterable<String> lowest() {
+    static Iterable<String> parametersWithMinimum() {
         return SettingsRules.FLOORS.keySet();
     }
 

@@ -34,17 +34,17 @@ public final class ForeignSettings {
      * Queries the settings in all files. Values and paths are fetched as bytes, because they may be in any encoding and
      * an invalid one would fail the whole query.
      */
-    private static final String LINES = "SELECT name, encode(textsend(setting), 'hex'),"
+    private static final String FILE_SETTINGS_QUERY = "SELECT name, encode(textsend(setting), 'hex'),"
             + " encode(textsend(sourcefile), 'hex') FROM pg_file_settings"
             + " WHERE name IS NOT NULL AND setting IS NOT NULL AND sourcefile IS NOT NULL ORDER BY seqno";
 
-    private static final String BY_COMMAND =
+    private static final String COMMAND_LINE_QUERY =
             "SELECT name, setting FROM pg_settings WHERE source = 'command line'" + " AND name <> 'config_file'";
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    public ForeignSettings(ServerContext on) {
-        this.on = on;
+    public ForeignSettings(ServerContext context) {
+        this.context = context;
     }
 
     /**
@@ -52,26 +52,26 @@ public final class ForeignSettings {
      *
      * @return a message for each setting that was reset
      */
-    public List<String> takeBack(ServerSession session, boolean isInRecovery) throws IOException, SQLException {
+    public List<String> reset(ServerSession session, boolean isInRecovery) throws IOException, SQLException {
         FileSettings found = read(session);
         List<String> done = new ArrayList<>();
-        for (ForeignSetting setting : found.toTakeBack(!isInRecovery)) {
+        for (ForeignSetting setting : found.toReset(!isInRecovery)) {
             takeBack(session, setting);
-            done.add(tellTakenBack(setting));
+            done.add(reportReset(setting));
         }
-        boolean hasChanged = new ManagedFiles(on).restoreConfig(setting -> done.add(tellTakenBack(setting)));
+        boolean hasChanged = new ManagedFiles(context).restoreConfig(setting -> done.add(reportReset(setting)));
         if (writeFloors(found) || hasChanged || !done.isEmpty()) {
             session.execute("SELECT pg_reload_conf()");
         }
         List<String> problems = new ArrayList<>(found.withoutEffect());
-        problems.addAll(byCommand(session));
-        on.problems().report(TOPIC, ProblemCode.SETTING_IGNORED, problems);
+        problems.addAll(commandLineProblems(session));
+        context.problems().report(TOPIC, ProblemCode.SETTING_IGNORED, problems);
         return done;
     }
 
     /** Returns a problem for each disallowed command-line setting of a server that the agent did not start. */
-    private List<String> byCommand(ServerSession session) throws SQLException {
-        return session.rows(BY_COMMAND).stream()
+    private List<String> commandLineProblems(ServerSession session) throws SQLException {
+        return session.rows(COMMAND_LINE_QUERY).stream()
                 .map(row -> new ForeignSetting(
                         row.get(0).orElse(""), row.get(1).orElse(""), "the running server's command line"))
                 .filter(setting -> setting.refusal().isPresent())
@@ -83,7 +83,7 @@ public final class ForeignSettings {
      * Overrides values in the user's file that are below their required minimum. Returns true if the overrides changed,
      * so that the server must reload.
      */
-    public boolean raise(ServerSession session) throws IOException, SQLException {
+    public boolean enforceMinimums(ServerSession session) throws IOException, SQLException {
         return writeFloors(read(session));
     }
 
@@ -91,31 +91,31 @@ public final class ForeignSettings {
      * Overrides values below their required minimum after a failed server start. Returns true if another start attempt
      * is worthwhile.
      */
-    public boolean raiseForStart(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+    public boolean enforceMinimumsForStart(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         List<ForeignSetting> configured = new ArrayList<>();
-        for (String name : FileSettings.lowest()) {
-            configured.add(new ForeignSetting(name, on.programs().configured(name, deadline), "configuration"));
+        for (String name : FileSettings.parametersWithMinimum()) {
+            configured.add(new ForeignSetting(name, context.programs().configured(name, deadline), "configuration"));
         }
         String missing = new FileSettings(List.of(), configured).floors();
-        return !missing.isEmpty() && on.live().writeFloors(on.live().floors() + missing);
+        return !missing.isEmpty() && context.live().writeFloors(context.live().floors() + missing);
     }
 
     private boolean writeFloors(FileSettings found) throws IOException {
-        return on.live().writeFloors(found.floors());
+        return context.live().writeFloors(found.floors());
     }
 
     private FileSettings read(ServerSession session) throws SQLException {
         List<ForeignSetting> bySystem = new ArrayList<>();
         List<ForeignSetting> byUser = new ArrayList<>();
         Map<String, String> own = new HashMap<>();
-        for (List<Optional<String>> row : session.rows(LINES)) {
+        for (List<Optional<String>> row : session.rows(FILE_SETTINGS_QUERY)) {
             String name = row.get(0).orElse("");
             String value = readable(row.get(1));
             Path file = Path.of(readable(row.get(2)));
             if (file.endsWith(ServerFiles.AUTO_CONFIG)) {
                 bySystem.add(new ForeignSetting(name, value, AutoConfig.AUTHOR));
-            } else if (file.equals(on.settings().userConfig())
-                    || !on.files().state().equals(file.getParent())) {
+            } else if (file.equals(context.settings().userConfig())
+                    || !context.files().state().equals(file.getParent())) {
                 byUser.add(new ForeignSetting(name.toLowerCase(Locale.ROOT), value, file.toString()));
             } else {
                 own.put(name, value);
@@ -136,21 +136,21 @@ public final class ForeignSettings {
      * refuses ALTER SYSTEM, the file is edited directly, because no other session can write it either.
      */
     private void takeBack(ServerSession session, ForeignSetting setting) throws IOException {
-        if (FileSettings.isList(setting)) {
-            on.live().doubtWaiting();
+        if (FileSettings.isStandbyNames(setting)) {
+            context.live().clearWaitingMarker();
         }
         try {
             session.execute("ALTER SYSTEM RESET \"" + setting.name().replace(".", "\".\"") + "\"");
         } catch (SQLException refused) {
-            new ManagedFiles(on).removeFromAutoConfig(setting.name());
+            new ManagedFiles(context).removeFromAutoConfig(setting.name());
         }
     }
 
     /** Reports a reset setting in the agent log and, for a limited time, in the cluster status. */
-    String tellTakenBack(ForeignSetting setting) {
+    String reportReset(ForeignSetting setting) {
         String what = "reset " + setting + ": " + setting.refusal().orElse("the parameter is managed by Quorate");
-        LOG.atWarn().addKeyValue("node", on.settings().node()).log(what);
-        on.problems().tellForAWhile(ProblemCode.SETTING_REVERTED.remark(what));
+        LOG.atWarn().addKeyValue("node", context.settings().node()).log(what);
+        context.problems().reportTemporarily(ProblemCode.SETTING_REVERTED.remark(what));
         return what;
     }
 }

@@ -10,15 +10,15 @@ import java.util.regex.Pattern;
  * PostgreSQL reads them (src/backend/libpq/hba.c, next_token).
  */
 final class HbaIncludes {
-    static final Set<String> INCLUDING = Set.of("include", "include_dir", "include_if_exists");
+    static final Set<String> INCLUDE_DIRECTIVES = Set.of("include", "include_dir", "include_if_exists");
     private static final Pattern CONTINUATION = Pattern.compile("\\\\\\r*\\n");
     private static final String BLANKS = " \t\r,";
 
     private final String directory;
     private final String text;
     private final StringBuilder moved = new StringBuilder();
-    private String firstWord = "";
-    private int words;
+    private String firstToken = "";
+    private int tokenCount;
 
     private HbaIncludes(String directory, String text) {
         this.directory = directory;
@@ -37,17 +37,17 @@ final class HbaIncludes {
 
     private int next(int start) {
         char first = text.charAt(start);
-        int end = behindContinuation(start);
+        int end = skipContinuation(start);
         if (first == '#') {
             end = endOf(start, false);
         } else if (first == '\n') {
             end = start + 1;
-            words = 0;
+            tokenCount = 0;
         } else if (BLANKS.indexOf(first) >= 0) {
             end = start + 1;
         } else if (end == start) {
             end = endOf(start, true);
-            moved.append(word(text.substring(start, end)));
+            moved.append(rewriteToken(text.substring(start, end)));
             return end;
         }
         moved.append(text, start, end);
@@ -58,19 +58,19 @@ final class HbaIncludes {
      * Returns the position after a line continuation at the given position, or the same position if there is none. A
      * backslash can continue a line anywhere.
      */
-    private int behindContinuation(int at) {
+    private int skipContinuation(int at) {
         Matcher continuation = CONTINUATION.matcher(text).region(at, text.length());
         return continuation.lookingAt() ? continuation.end() : at;
     }
 
     /** Returns the end of the token or comment that begins at the given position. */
-    private int endOf(int start, boolean isWord) {
+    private int endOf(int start, boolean isToken) {
         boolean isQuoted = false;
         int at = start;
         while (at < text.length() && text.charAt(at) != '\n') {
-            int next = behindContinuation(at);
+            int next = skipContinuation(at);
             char here = text.charAt(at);
-            if (next == at && isWord && !isQuoted && (here == '#' || BLANKS.indexOf(here) >= 0)) {
+            if (next == at && isToken && !isQuoted && (here == '#' || BLANKS.indexOf(here) >= 0)) {
                 return at;
             }
             isQuoted ^= here == '"';
@@ -79,18 +79,18 @@ final class HbaIncludes {
         return at;
     }
 
-    private String word(String written) {
-        String meant = unquoted(written);
-        words++;
-        firstWord = words == 1 ? meant : firstWord;
+    private String rewriteToken(String written) {
+        String value = unquoted(written);
+        tokenCount++;
+        firstToken = tokenCount == 1 ? value : firstToken;
         // A token that is split by a line continuation is left unchanged, because rewriting it would change the numbers
         // of the following lines.
         if (!CONTINUATION.matcher(written).find()) {
-            if (written.startsWith("@") && meant.length() > 1 && meant.charAt(1) != '/') {
-                return "@" + absolute(meant.substring(1));
+            if (written.startsWith("@") && value.length() > 1 && value.charAt(1) != '/') {
+                return "@" + absolute(value.substring(1));
             }
-            if (words == 2 && INCLUDING.contains(firstWord) && !meant.isBlank() && !meant.startsWith("/")) {
-                return absolute(meant);
+            if (tokenCount == 2 && INCLUDE_DIRECTIVES.contains(firstToken) && !value.isBlank() && !value.startsWith("/")) {
+                return absolute(value);
             }
         }
         return written;
@@ -102,17 +102,17 @@ final class HbaIncludes {
 
     /** Removes the quotes from a token. Inside quotes, two double quotes stand for one. */
     static String unquoted(String written) {
-        StringBuilder meant = new StringBuilder();
+        StringBuilder value = new StringBuilder();
         boolean isQuoted = false;
         boolean wasQuote = false;
         for (int i = 0; i < written.length(); i++) {
             char each = written.charAt(i);
             if (each != '"' || wasQuote) {
-                meant.append(each);
+                value.append(each);
             }
             wasQuote = isQuoted && each == '"' && !wasQuote;
             isQuoted ^= each == '"';
         }
-        return meant.toString();
+        return value.toString();
     }
 }

@@ -18,7 +18,7 @@ public final class HbaLines {
     private static final String BLANKS = " \t\r";
 
     /** The maximum include depth, which is PostgreSQL's own limit. */
-    private static final int DEEPEST = 10;
+    private static final int MAX_INCLUDE_DEPTH = 10;
 
     private final List<Line> lines = new ArrayList<>();
 
@@ -31,12 +31,12 @@ public final class HbaLines {
      *     matches nothing
      */
     public record Line(Path file, int number, String text) {
-        public String place() {
+        public String location() {
             return file + ":" + number;
         }
 
         /** Returns true for a rule for Unix-domain sockets, which only clients on the server's own machine can use. */
-        public boolean isOfSocket() {
+        public boolean isLocalRule() {
             return text.startsWith("local ");
         }
     }
@@ -61,9 +61,9 @@ public final class HbaLines {
         for (String piece : ConfigText.lines(RawText.read(file))) {
             number++;
             String part = piece.replaceAll("[\\r\\n]+$", "");
-            boolean goesOn = part.endsWith("\\");
-            line.append(part, 0, part.length() - (goesOn ? 1 : 0));
-            if (!goesOn) {
+            boolean isContinued = part.endsWith("\\");
+            line.append(part, 0, part.length() - (isContinued ? 1 : 0));
+            if (!isContinued) {
                 add(new Line(file, first, line.toString()), depth);
                 line.setLength(0);
                 first = number + 1;
@@ -74,8 +74,8 @@ public final class HbaLines {
 
     private void add(Line written, int depth) throws IOException {
         List<String> fields = fields(written, depth);
-        if (fields.size() == 2 && HbaIncludes.INCLUDING.contains(fields.get(0))) {
-            Path included = beside(written, fields.get(1));
+        if (fields.size() == 2 && HbaIncludes.INCLUDE_DIRECTIVES.contains(fields.get(0))) {
+            Path included = resolveRelative(written, fields.get(1));
             if (Files.exists(included) || !fields.get(0).equals("include_if_exists")) {
                 for (Path each : ConfigTree.filesOf(included, fields.get(0))) {
                     add(readable(written, each, depth), depth + 1);
@@ -97,12 +97,12 @@ public final class HbaLines {
                 at++;
                 continue;
             }
-            int end = endOfWord(text, at);
-            String word = named(line, text.substring(at, end), depth);
+            int end = endOfToken(text, at);
+            String token = expandFileReference(line, text.substring(at, end), depth);
             if (isListed) {
-                fields.set(fields.size() - 1, listed(fields.get(fields.size() - 1), word));
+                fields.set(fields.size() - 1, joinList(fields.get(fields.size() - 1), token));
             } else {
-                fields.add(word);
+                fields.add(token);
             }
             isListed = end < text.length() && text.charAt(end) == ',';
             at = end;
@@ -111,11 +111,11 @@ public final class HbaLines {
     }
 
     /** Joins two parts of a list with a comma. Either part may be empty. */
-    private static String listed(String before, String word) {
-        return before + (before.isEmpty() || word.isEmpty() ? "" : ",") + word;
+    private static String joinList(String before, String token) {
+        return before + (before.isEmpty() || token.isEmpty() ? "" : ",") + token;
     }
 
-    private static int endOfWord(String text, int start) {
+    private static int endOfToken(String text, int start) {
         boolean isQuoted = false;
         int at = start;
         while (at < text.length() && (isQuoted || (BLANKS + ",#").indexOf(text.charAt(at)) < 0)) {
@@ -129,11 +129,11 @@ public final class HbaLines {
      * Expands a token that starts with an at sign to the names in the file that it refers to. Any other token is
      * returned unchanged.
      */
-    private static String named(Line line, String word, int depth) throws IOException {
-        if (!word.startsWith("@") || word.length() == 1) {
-            return word;
+    private static String expandFileReference(Line line, String token, int depth) throws IOException {
+        if (!token.startsWith("@") || token.length() == 1) {
+            return token;
         }
-        Path file = readable(line, beside(line, word.substring(1)), depth);
+        Path file = readable(line, resolveRelative(line, token.substring(1)), depth);
         List<String> names = new ArrayList<>();
         for (String each : ConfigText.lines(RawText.read(file))) {
             names.addAll(fields(new Line(file, line.number(), each.replaceAll("[\\r\\n]+$", "")), depth + 1));
@@ -142,17 +142,17 @@ public final class HbaLines {
         return String.join(",", names);
     }
 
-    private static Path beside(Line line, String word) throws IOException {
+    private static Path resolveRelative(Line line, String token) throws IOException {
         try {
-            return line.file().resolveSibling(RawText.readable(HbaIncludes.unquoted(word)));
+            return line.file().resolveSibling(RawText.readable(HbaIncludes.unquoted(token)));
         } catch (InvalidPathException inThisLocale) {
-            throw new IOException(line.place() + " refers to a file whose name is not valid in this locale", inThisLocale);
+            throw new IOException(line.location() + " refers to a file whose name is not valid in this locale", inThisLocale);
         }
     }
 
     private static Path readable(Line line, Path file, int depth) throws IOException {
-        if (depth > DEEPEST || !Files.isRegularFile(file) || !Files.isReadable(file)) {
-            throw new IOException(line.place() + " refers to " + file + ", which could not be read");
+        if (depth > MAX_INCLUDE_DEPTH || !Files.isRegularFile(file) || !Files.isReadable(file)) {
+            throw new IOException(line.location() + " refers to " + file + ", which could not be read");
         }
         return file;
     }

@@ -30,18 +30,18 @@ public final class HbaText {
      * The rules that reject all remaining connections, so that later rules have no effect. They terminate the rules of
      * an adopted server, which accepted no other clients.
      */
-    public static final List<String> CLOSING = List.of("host all all all reject", "host replication all all reject");
+    public static final List<String> REJECT_ALL_RULES = List.of("host all all all reject", "host replication all all reject");
 
     /**
      * A marker among the cluster-wide rules. It means that each node has additional rules of its own, which cannot be
      * the same on all nodes. No client has this address.
      */
-    public static final String EACH_ITS_OWN = "host all all 255.255.255.255/32 reject";
+    public static final String PER_NODE_RULES_MARKER = "host all all 255.255.255.255/32 reject";
 
     private static final String NO_USER_LINES_YET =
             "# The other nodes have lines of their own here. Nobody gets in until this node has them, too.\n";
 
-    /** The text used instead of {@link #DEFAULT_USER_LINES} when the cluster-wide rules contain {@link #CLOSING}. */
+    /** The text used instead of {@link #DEFAULT_USER_LINES} when the cluster-wide rules contain {@link #REJECT_ALL_RULES}. */
     private static final String CLOSED_USER_LINES =
             "# The lines of all nodes say who may connect, and refuse everybody else: see 'clusterctl settings show'.\n";
 
@@ -52,7 +52,7 @@ public final class HbaText {
     public static final String DEFAULT_LINES = "local all all peer\n" + DEFAULT_USER_LINES;
 
     private static final List<String> CLOSED =
-            CLOSING.stream().map(line -> line + "\n").toList();
+            REJECT_ALL_RULES.stream().map(line -> line + "\n").toList();
 
     private static final String MAP = IdentLine.OWN_MAP;
 
@@ -62,7 +62,7 @@ public final class HbaText {
      * The rules that reject every connection not matched earlier, whatever follows them. The blank line ends a
      * preceding line continuation.
      */
-    private static final String DEAD_END = """
+    private static final String REJECT_ALL_TEXT = """
 
             local all all reject
             local replication all reject
@@ -78,10 +78,10 @@ public final class HbaText {
      * @param sharedLines the cluster-wide rules
      */
     static String newUserLines(List<String> sharedLines) {
-        if (sharedLines.containsAll(CLOSING)) {
+        if (sharedLines.containsAll(REJECT_ALL_RULES)) {
             return CLOSED_USER_LINES;
         }
-        return sharedLines.contains(EACH_ITS_OWN) ? NO_USER_LINES_YET : DEFAULT_USER_LINES;
+        return sharedLines.contains(PER_NODE_RULES_MARKER) ? NO_USER_LINES_YET : DEFAULT_USER_LINES;
     }
 
     /**
@@ -106,13 +106,13 @@ public final class HbaText {
      */
     static String open(String sharedLines, String userLines) {
         List<String> shared = ConfigText.lines(sharedLines);
-        boolean isNobodys = shared.contains(EACH_ITS_OWN + "\n") && userLines.equals(DEFAULT_USER_LINES);
-        String counting = shared.containsAll(CLOSED) || isNobodys ? "" : userLines;
+        boolean isUneditedDefault = shared.contains(PER_NODE_RULES_MARKER + "\n") && userLines.equals(DEFAULT_USER_LINES);
+        String effectiveUserLines = shared.containsAll(CLOSED) || isUneditedDefault ? "" : userLines;
         return closed()
                 + (sharedLines.isEmpty() ? "" : "# The same on all nodes.\n" + sharedLines)
                 + BEFORE_USER_LINES
-                + counting
-                + (counting.isEmpty() || counting.endsWith("\n") ? "" : "\n");
+                + effectiveUserLines
+                + (effectiveUserLines.isEmpty() || effectiveUserLines.endsWith("\n") ? "" : "\n");
     }
 
     /**
@@ -128,8 +128,8 @@ public final class HbaText {
     /**
      * Appends rules that PostgreSQL parses but that can never match, because they follow rules that reject everything.
      */
-    public static String withDead(String text, List<String> lines) {
-        return text + DEAD_END + RawText.of(String.join("\n", lines)) + "\n";
+    public static String withUnreachableRules(String text, List<String> lines) {
+        return text + REJECT_ALL_TEXT + RawText.of(String.join("\n", lines)) + "\n";
     }
 
     /**

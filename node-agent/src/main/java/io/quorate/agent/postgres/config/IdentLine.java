@@ -23,12 +23,12 @@ public record IdentLine(String map, String systemUser, String databaseUser) {
      * Matches one token. A token that contains a comma, a space or a number sign must be quoted. A leading at sign
      * would refer to a file.
      */
-    private static final String WORD = "(\"[^\"@][^\"]*\"|[^\\s\",#@][^\\s\",#]*)";
+    private static final String TOKEN = "(\"[^\"@][^\"]*\"|[^\\s\",#@][^\\s\",#]*)";
 
-    private static final Pattern FORM = Pattern.compile(WORD + "\\s+" + WORD + "\\s+" + WORD);
-    private static final Set<String> INCLUDING = Set.of("include", "include_dir", "include_if_exists");
+    private static final Pattern FORM = Pattern.compile(TOKEN + "\\s+" + TOKEN + "\\s+" + TOKEN);
+    private static final Set<String> INCLUDE_DIRECTIVES = Set.of("include", "include_dir", "include_if_exists");
     /** The maximum token length. PostgreSQL 15 and earlier ignore longer tokens. */
-    private static final int LONGEST_WORD = 255;
+    private static final int MAX_TOKEN_LENGTH = 255;
 
     /** Parses a line. Returns empty if it is not a valid mapping. */
     public static Optional<IdentLine> parse(String line) {
@@ -36,23 +36,23 @@ public record IdentLine(String map, String systemUser, String databaseUser) {
         if (!matcher.matches() || line.strip().endsWith("\\")) {
             return Optional.empty();
         }
-        IdentLine parsed = new IdentLine(word(matcher, 1), word(matcher, 2), word(matcher, 3));
-        boolean isTooLong = parsed.words().anyMatch(word -> word.length() > LONGEST_WORD);
-        return isTooLong || INCLUDING.contains(parsed.map) ? Optional.empty() : Optional.of(parsed);
+        IdentLine parsed = new IdentLine(token(matcher, 1), token(matcher, 2), token(matcher, 3));
+        boolean isTooLong = parsed.tokens().anyMatch(token -> token.length() > MAX_TOKEN_LENGTH);
+        return isTooLong || INCLUDE_DIRECTIVES.contains(parsed.map) ? Optional.empty() : Optional.of(parsed);
     }
 
-    private static String word(Matcher matcher, int group) {
+    private static String token(Matcher matcher, int group) {
         return matcher.group(group).replace("\"", "");
     }
 
-    private Stream<String> words() {
+    private Stream<String> tokens() {
         return Stream.of(map, systemUser, databaseUser);
     }
 
     /** Returns the regular expressions in this mapping. One for the database user is supported since PostgreSQL 16. */
     public List<String> expressions() {
         return Stream.of(systemUser, databaseUser)
-                .filter(word -> word.startsWith("/"))
+                .filter(token -> token.startsWith("/"))
                 .map(word -> word.substring(1))
                 .toList();
     }

@@ -35,10 +35,10 @@ import java.util.stream.Collectors;
  */
 public final class LiveSettings {
     private static final String RELOAD_SETTING = "quorate.reload";
-    private static final Duration RELOAD = Duration.ofSeconds(5);
-    private static final Duration RELOAD_UNDER_LOAD = Duration.ofMinutes(1);
+    private static final Duration RELOAD_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration RELOAD_TIMEOUT_UNDER_LOAD = Duration.ofMinutes(1);
     private static final Duration POLL = Duration.ofMillis(2);
-    private static final int MOST_MISTAKES = 3;
+    private static final int MAX_REPORTED_ERRORS = 3;
 
     /**
      * A marker line in the synchronous_standby_names file. It means that commits really wait for the listed standbys,
@@ -65,7 +65,7 @@ public final class LiveSettings {
      * Resets the files before a start: no upstream, no commits acknowledged, and clients rejected. The epoch is kept.
      */
     void reset() throws IOException, OperationFailed {
-        cutUpstream();
+        clearUpstream();
         writeStandbys(SyncList.blocked(), true);
         writeEpoch(EpochSetting.lastIn(files.epoch()));
         writeAdmission(false);
@@ -80,7 +80,7 @@ public final class LiveSettings {
      * Removes the upstream, and returns true if a reload is needed. The change is durable, because the absence of an
      * upstream is a promise on which an election may depend.
      */
-    public boolean cutUpstream() throws IOException {
+    public boolean clearUpstream() throws IOException {
         return writer.writeChanged(files.upstream(), UpstreamConfig.none());
     }
 
@@ -90,8 +90,8 @@ public final class LiveSettings {
     }
 
     /** Configures the server to stream under a name that commits never wait for. Returns true if a reload is needed. */
-    public boolean writeCopying(Upstream upstream) throws IOException, OperationFailed {
-        return writeUpstream(upstream, StandbyName.ofCopy(settings.node()));
+    public boolean writeCloneUpstream(Upstream upstream) throws IOException, OperationFailed {
+        return writeUpstream(upstream, StandbyName.forClone(settings.node()));
     }
 
     private boolean writeUpstream(Upstream upstream, String name) throws IOException, OperationFailed {
@@ -131,7 +131,7 @@ public final class LiveSettings {
      * Removes the marker that commits wait, because another list has overridden this file. A promotion must then
      * confirm again that commits wait.
      */
-    synchronized void doubtWaiting() throws IOException {
+    synchronized void clearWaitingMarker() throws IOException {
         if (isWaitingOn()) {
             String text = Files.readString(files.standbys());
             writer.writeForThisRun(files.standbys(), text.substring(0, text.length() - WAITING_IS_ON.length()));
@@ -215,7 +215,7 @@ public final class LiveSettings {
     }
 
     private String sharedLines() throws IOException {
-        return Files.exists(files.clients()) ? RawText.read(files.clients()) : "";
+        return Files.exists(files.clusterHbaRules()) ? RawText.read(files.clusterHbaRules()) : "";
     }
 
     /**
@@ -246,14 +246,14 @@ public final class LiveSettings {
             writer.writeForThisRun(files.reload(), ConfigText.setting(RELOAD_SETTING, token));
         }
         session.execute("SELECT pg_reload_conf()");
-        Deadline longest = deadline.atMost(RELOAD_UNDER_LOAD);
-        Deadline limit = longest.atMost(RELOAD);
+        Deadline longest = deadline.atMost(RELOAD_TIMEOUT_UNDER_LOAD);
+        Deadline limit = longest.atMost(RELOAD_TIMEOUT);
         while (!token.equals(session.text("SELECT current_setting('" + RELOAD_SETTING + "')"))) {
             if (isPostmasterBusy()) {
-                limit = longest.atMost(RELOAD);
+                limit = longest.atMost(RELOAD_TIMEOUT);
             }
             if (limit.hasPassed()) {
-                throw new OperationFailed("PostgreSQL did not apply the changed configuration: " + SettingMistakes.of(session).stream().limit(MOST_MISTAKES).collect(Collectors.joining("; ")));
+                throw new OperationFailed("PostgreSQL did not apply the changed configuration: " + ConfigFileErrors.of(session).stream().limit(MAX_REPORTED_ERRORS).collect(Collectors.joining("; ")));
             }
             Thread.sleep(POLL.toMillis());
         }
@@ -275,10 +275,10 @@ public final class LiveSettings {
      * Fails if PostgreSQL cannot parse the user's pg_hba.conf rules. PostgreSQL keeps using the old rules in that case.
      */
     public void requireReadableHba(ServerSession session) throws IOException, SQLException, OperationFailed {
-        List<HbaMistake> mistakes = HbaMistake.all(session);
-        if (!mistakes.isEmpty()) {
+        List<HbaError> errors = HbaError.all(session);
+        if (!errors.isEmpty()) {
             int before = HbaText.linesBeforeUsers(RawText.read(files.hba()));
-            throw new OperationFailed("cannot accept client connections because of invalid pg_hba.conf rules: " + mistakes.stream().limit(MOST_MISTAKES).map(mistake -> place(mistake, before) + ": " + mistake.error()).collect(Collectors.joining("; ")));
+            throw new OperationFailed("cannot accept client connections because of invalid pg_hba.conf rules: " + errors.stream().limit(MAX_REPORTED_ERRORS).map(error -> location(error, before) + ": " + error.error()).collect(Collectors.joining("; ")));
         }
     }
 
@@ -287,12 +287,12 @@ public final class LiveSettings {
      *
      * @param before the number of lines in the generated file before the user's first rule
      */
-    private String place(HbaMistake mistake, int before) {
-        if (mistake.file().isPresent()) {
-            return mistake.file().get() + ":" + mistake.line();
+    private String location(HbaError error, int before) {
+        if (error.file().isPresent()) {
+            return error.file().get() + ":" + error.line();
         }
-        return mistake.line() > before
-                ? settings.userHba() + ":" + (mistake.line() - before)
-                : files.hba() + ":" + mistake.line();
+        return error.line() > before
+                ? settings.userHba() + ":" + (error.line() - before)
+                : files.hba() + ":" + error.line();
     }
 }

@@ -18,7 +18,7 @@ final class ManagedConfig {
     private static final int FIRST_WITH_SLOT_SYNCHRONISATION = 17;
     static final String DEFAULT_SLOTS = "10";
     static final String DEFAULT_SENDERS = "10";
-    static final String FIRST_WORDS = LegacyText.MANAGED_CONFIG_HEADER;
+    static final String HEADER_PREFIX = LegacyText.MANAGED_CONFIG_HEADER;
 
     private final ServerConfig settings;
     private final ServerFiles files;
@@ -40,11 +40,11 @@ final class ManagedConfig {
     /**
      * Returns the configuration text with some includes taken from another directory, for validation.
      *
-     * @param tried the location of the files with the cluster-wide parameters and the TLS parameters
+     * @param candidate the location of the files with the cluster-wide parameters and the TLS parameters
      */
-    String text(int majorVersion, ServerFiles tried) {
+    String text(int majorVersion, ServerFiles candidate) {
         StringBuilder text = new StringBuilder(1024);
-        text.append(FIRST_WORDS)
+        text.append(HEADER_PREFIX)
                 .append(", and not kept: your own settings belong into\n# ")
                 .append(settings.userConfig())
                 .append("\n\n# Defaults: the user's file may change these.\n");
@@ -54,22 +54,22 @@ final class ManagedConfig {
                 .append(setting("wal_keep_size", "512MB"))
                 .append(setting("max_slot_wal_keep_size", "10GB"))
                 .append(setting("password_encryption", "scram-sha-256"))
-                .append(include("include_if_exists", tried.tls()));
+                .append(include("include_if_exists", candidate.tls()));
         text.append('\n')
                 .append(include("include_if_exists", settings.userConfig()))
                 .append(include("include_if_exists", files.floors()))
                 .append("\n# The same on all nodes: 'clusterctl settings' changes these.\n")
-                .append(include("include_if_exists", tried.settings()))
+                .append(include("include_if_exists", candidate.settings()))
                 .append("\n# In the place of settings for TLS with which the server does not start.\n")
-                .append(include("include_if_exists", tried.tlsPassedOver()))
+                .append(include("include_if_exists", candidate.tlsOverrides()))
                 .append("\n# Quorate's: changed here, and only here.\n");
-        appendPlaces(text);
+        appendPathsAndAddresses(text);
         appendRecovery(text, majorVersion);
         appendIncludes(text);
         return text.toString();
     }
 
-    private void appendPlaces(StringBuilder text) {
+    private void appendPathsAndAddresses(StringBuilder text) {
         text.append(setting("data_directory", files.data().toString()))
                 .append(setting("hba_file", files.hba().toString()))
                 .append(setting("ident_file", files.ident().toString()))
@@ -130,7 +130,7 @@ final class ManagedConfig {
         }
     }
 
-    private static String include(String how, Path file) {
-        return how + " = " + ConfigText.quoted(file.toString()) + "\n";
+    private static String include(String directive, Path file) {
+        return directive + " = " + ConfigText.quoted(file.toString()) + "\n";
     }
 }

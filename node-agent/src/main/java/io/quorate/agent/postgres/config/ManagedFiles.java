@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.datadir.ConfigText;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
@@ -34,45 +34,45 @@ public final class ManagedFiles {
 
     private static final Logger LOG = LoggerFactory.getLogger(ManagedFiles.class);
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    public ManagedFiles(ServerContext on) {
-        this.on = on;
+    public ManagedFiles(ServerContext context) {
+        this.context = context;
     }
 
     public void writeForStart() throws IOException, OperationFailed {
-        on.writer().makeDirectory(on.files().state());
-        on.writer().makeDirectory(on.files().socketDirectory());
-        on.writer().makeDirectory(on.files().logDirectory());
-        on.userFiles().makeMissing();
-        on.userFiles().requireReadable();
-        if (Files.notExists(on.files().config())) {
-            beginWithSettings();
+        context.writer().makeDirectory(context.files().state());
+        context.writer().makeDirectory(context.files().socketDirectory());
+        context.writer().makeDirectory(context.files().logDirectory());
+        context.userFiles().createIfMissing();
+        context.userFiles().requireReadable();
+        if (Files.notExists(context.files().config())) {
+            prepareFirstStart();
         }
-        int version = DataDirectoryLook.majorVersion(on.files().data())
+        int version = DataDirectoryProbe.majorVersion(context.files().data())
                 .orElseThrow(() -> new OperationFailed(
-                        "could not read PG_VERSION in " + on.files().data()));
-        synchronized (on.live()) {
+                        "could not read PG_VERSION in " + context.files().data()));
+        synchronized (context.live()) {
             // Create the optional files, because PostgreSQL logs a missing file at every reload.
-            on.live().writeFloors(on.live().floors());
-            on.shared().makeMissing();
-            new ServedTls(on).prepareStart();
-            on.writer().write(on.files().config(), new ManagedConfig(on.settings(), on.files()).text(version));
+            context.live().writeFloors(context.live().floors());
+            context.shared().createIfMissing();
+            new ServedTls(context).prepareStart();
+            context.writer().write(context.files().config(), new ManagedConfig(context.settings(), context.files()).text(version));
         }
         boolean unused = writeIdent();
-        on.live().reset();
+        context.live().reset();
         writePassFile();
-        cleanAutoConfig(on.files().data());
-        on.problems()
+        cleanAutoConfig(context.files().data());
+        context.problems()
                 .report(
                         "user configuration",
                         ProblemCode.CONFIGURATION_SUSPECT,
-                        on.userFiles().prepareConfig());
-        on.problems()
+                        context.userFiles().prepareConfig());
+        context.problems()
                 .report(
                         ForeignSettings.TOPIC,
                         ProblemCode.SETTING_IGNORED,
-                        on.userFiles().overridden());
+                        context.userFiles().overridden());
     }
 
     /**
@@ -81,16 +81,16 @@ public final class ManagedFiles {
      * source. Also removes ALTER SYSTEM values that came from another server and would override cluster-wide
      * parameters.
      */
-    private void beginWithSettings() throws IOException {
-        SettingsVersion recorded = on.shared().recorded();
+    private void prepareFirstStart() throws IOException {
+        SettingsVersion recorded = context.shared().recorded();
         if (recorded.number() > 0) {
-            PostgresSettings ofAll = recorded.settings();
-            boolean unused = on.writer().writeChanged(on.files().settingsCopy(), SettingsCopy.text(ofAll));
-            for (ForeignSetting gone :
-                    removeFromAutoConfig(setting -> ofAll.parameters().containsKey(setting.name()))) {
+            PostgresSettings clusterWide = recorded.settings();
+            boolean unused = context.writer().writeChanged(context.files().settingsCopy(), SettingsCopy.text(clusterWide));
+            for (ForeignSetting removed :
+                    removeFromAutoConfig(setting -> clusterWide.parameters().containsKey(setting.name()))) {
                 LOG.atInfo()
-                        .addKeyValue("node", on.settings().node())
-                        .addKeyValue("parameter", gone.name())
+                        .addKeyValue("node", context.settings().node())
+                        .addKeyValue("parameter", removed.name())
                         .log("removed an ALTER SYSTEM setting that would override a cluster-wide parameter");
             }
         }
@@ -103,20 +103,20 @@ public final class ManagedFiles {
      * @param changed receives each setting that was written to the file outside Quorate
      */
     boolean restoreConfig(Consumer<ForeignSetting> changed) throws IOException {
-        Optional<Integer> version = DataDirectoryLook.majorVersion(on.files().data());
-        Path file = on.files().config();
+        Optional<Integer> version = DataDirectoryProbe.majorVersion(context.files().data());
+        Path file = context.files().config();
         if (version.isEmpty()) {
             return false;
         }
-        synchronized (on.live()) {
-            String wanted = new ManagedConfig(on.settings(), on.files()).text(version.get());
+        synchronized (context.live()) {
+            String wanted = new ManagedConfig(context.settings(), context.files()).text(version.get());
             String found = Files.exists(file) ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8) : "";
             if (found.equals(wanted)) {
                 return false;
             }
-            on.live().writeFloors(on.live().floors());
-            boolean unused = new ServedTls(on).prepare();
-            on.writer().write(file, wanted);
+            context.live().writeFloors(context.live().floors());
+            boolean unused = new ServedTls(context).prepare();
+            context.writer().write(file, wanted);
             Set<String> lines = wanted.lines().collect(Collectors.toSet());
             found.lines()
                     .filter(line -> !lines.contains(line) && !EARLIER_LINES.contains(line))
@@ -129,20 +129,20 @@ public final class ManagedFiles {
 
     /** Writes pg_ident.conf. Returns true if a reload is needed. */
     public boolean writeIdent() throws IOException {
-        Path shared = on.files().clientMaps();
+        Path shared = context.files().clusterIdentMappings();
         String lines = Files.exists(shared) ? Files.readString(shared) : "";
-        return on.writer()
+        return context.writer()
                 .writeChanged(
-                        on.files().ident(),
-                        HbaText.ident(on.account().osUsers(), on.settings().superuser(), lines));
+                        context.files().ident(),
+                        HbaText.ident(context.account().osUsers(), context.settings().superuser(), lines));
     }
 
     /** Writes the password file that the server and PostgreSQL's programs use to connect to other nodes. */
     public void writePassFile() throws IOException, OperationFailed {
         // An operation and a periodic check may run concurrently.
-        synchronized (on.live()) {
-            on.writer().makeDirectory(on.files().state());
-            on.writer().writeChanged(on.files().passwords(), on.secrets().passFile());
+        synchronized (context.live()) {
+            context.writer().makeDirectory(context.files().state());
+            context.writer().writeChanged(context.files().passwords(), context.secrets().passFile());
         }
     }
 
@@ -151,8 +151,8 @@ public final class ManagedFiles {
      * node that the directory was copied from.
      */
     public void cleanAutoConfig(Path data) throws IOException {
-        ForeignSettings foreign = new ForeignSettings(on);
-        rewriteAutoConfig(data, AutoConfig::clean).forEach(foreign::tellTakenBack);
+        ForeignSettings foreign = new ForeignSettings(context);
+        rewriteAutoConfig(data, AutoConfig::clean).forEach(foreign::reportReset);
     }
 
     void removeFromAutoConfig(String name) throws IOException {
@@ -161,20 +161,20 @@ public final class ManagedFiles {
 
     /** Removes the matching settings from postgresql.auto.conf, and returns them. */
     List<ForeignSetting> removeFromAutoConfig(Predicate<ForeignSetting> isUnwanted) throws IOException {
-        return rewriteAutoConfig(on.files().data(), text -> AutoConfig.without(text, isUnwanted));
+        return rewriteAutoConfig(context.files().data(), text -> AutoConfig.without(text, isUnwanted));
     }
 
     /** Rewrites postgresql.auto.conf in the given data directory, and returns the removed settings. */
     private List<ForeignSetting> rewriteAutoConfig(Path data, Function<String, AutoConfig> change) throws IOException {
         // An operation and a periodic check may run concurrently.
-        synchronized (on.live()) {
+        synchronized (context.live()) {
             Path file = data.resolve(ServerFiles.AUTO_CONFIG);
             if (Files.notExists(file)) {
                 return List.of();
             }
             AutoConfig changed = change.apply(RawText.read(file));
             if (!changed.removed().isEmpty()) {
-                on.writer().write(file, RawText.bytes(changed.kept()));
+                context.writer().write(file, RawText.bytes(changed.kept()));
             }
             return changed.removed();
         }

@@ -36,49 +36,49 @@ public final class PromiseFile {
      * promise replaces it.
      */
     public void raise(Epoch epoch) throws IOException {
-        raise(ReceiverPromise.forGood(epoch));
+        raise(ReceiverPromise.permanent(epoch));
     }
 
     /** Raises the promise, which may be a conditional one made on a suspicion. A corrupt file is replaced. */
     public void raise(ReceiverPromise promise) throws IOException {
-        Found found = read();
-        if (found.isGarbled() || promise.isBeyond(found.promise())) {
+        StoredPromise stored = read();
+        if (stored.isCorrupt() || promise.isStrongerThan(stored.promise())) {
             writer.write(file, "nothing before epoch " + promise + ".\n");
         }
     }
 
     /** Replaces the file only if it is corrupt. The caller must know that no later epoch was promised. */
-    public void replaceGarbled(Epoch epoch) throws IOException {
-        if (read().isGarbled()) {
+    public void replaceIfCorrupt(Epoch epoch) throws IOException {
+        if (read().isCorrupt()) {
             raise(epoch);
         }
     }
 
     /** Fails the operation if streaming from the given upstream would break the promise. */
     public void requireAllowed(Upstream upstream) throws IOException, OperationFailed {
-        Found found = read();
-        if (found.isGarbled()) {
+        StoredPromise stored = read();
+        if (stored.isCorrupt()) {
             throw new OperationFailed(
                     "cannot stream from node " + upstream.node() + ": this node's promise file " + file + " is corrupt, and blocks every epoch until the agent next stops the WAL receiver");
         }
-        if (!found.promise().allows(upstream)) {
-            throw new OperationFailed("cannot stream from node " + upstream.node() + " as primary of epoch " + upstream.epoch() + ": this node has promised not to accept WAL from a primary before epoch " + found.promise());
+        if (!stored.promise().allows(upstream)) {
+            throw new OperationFailed("cannot stream from node " + upstream.node() + " as primary of epoch " + upstream.epoch() + ": this node has promised not to accept WAL from a primary before epoch " + stored.promise());
         }
     }
 
-    private Found read() throws IOException {
+    private StoredPromise read() throws IOException {
         byte[] bytes;
         try {
             bytes = Files.readAllBytes(file);
-        } catch (NoSuchFileException never) {
-            return new Found(Optional.of(ReceiverPromise.forGood(Epoch.NONE)));
+        } catch (NoSuchFileException noPromiseYet) {
+            return new StoredPromise(Optional.of(ReceiverPromise.permanent(Epoch.NONE)));
         }
         Matcher matcher = FORM.matcher(new String(bytes, StandardCharsets.ISO_8859_1));
         if (!matcher.matches()) {
-            return new Found(Optional.empty());
+            return new StoredPromise(Optional.empty());
         }
         Optional<Long> renewals = Optional.ofNullable(matcher.group(2)).map(Long::valueOf);
-        return new Found(epoch(matcher.group(1)).map(epoch -> new ReceiverPromise(epoch, renewals)));
+        return new StoredPromise(epoch(matcher.group(1)).map(epoch -> new ReceiverPromise(epoch, renewals)));
     }
 
     private static Optional<Epoch> epoch(String digits) {
@@ -94,8 +94,8 @@ public final class PromiseFile {
      *
      * @param known the promise, or empty if the file is corrupt
      */
-    private record Found(Optional<ReceiverPromise> known) {
-        boolean isGarbled() {
+    private record StoredPromise(Optional<ReceiverPromise> known) {
+        boolean isCorrupt() {
             return known.isEmpty();
         }
 

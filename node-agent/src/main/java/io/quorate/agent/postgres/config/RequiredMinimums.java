@@ -28,20 +28,20 @@ public final class RequiredMinimums {
             "max_locks_per_transaction", "max_locks_per_xact setting");
 
     /** An SQL condition that selects the rows of pg_file_settings or pg_settings that come from this class's file. */
-    public static final String FROM_HERE = "sourcefile LIKE '%/minimums.conf'";
+    public static final String SOURCE_FILE_CONDITION = "sourcefile LIKE '%/minimums.conf'";
 
     private static final String WAIVED = ConfigText.setting("hot_standby", "off");
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    public RequiredMinimums(ServerContext on) {
-        this.on = on;
+    public RequiredMinimums(ServerContext context) {
+        this.context = context;
     }
 
     /** Removes all overrides, so that the configured values apply. This is the normal case. */
     public void reset() throws IOException {
-        on.writer().write(on.files().minimums(), "# Nothing has to be raised.\n");
-        on.problems().report("minimums", List.of());
+        context.writer().write(context.files().minimums(), "# Nothing has to be raised.\n");
+        context.problems().report("minimums", List.of());
     }
 
     /**
@@ -49,18 +49,18 @@ public final class RequiredMinimums {
      * any configured values.
      */
     public void waive() throws IOException {
-        on.writer().write(on.files().minimums(), WAIVED);
-        on.problems().report("minimums", List.of());
+        context.writer().write(context.files().minimums(), WAIVED);
+        context.problems().report("minimums", List.of());
     }
 
     /** Returns true if the server was started with higher values than those configured. */
     public boolean areRaised() throws IOException {
-        String text = Files.readString(on.files().minimums());
+        String text = Files.readString(context.files().minimums());
         return LABELS.keySet().stream().anyMatch(text::contains);
     }
 
     public boolean areWaived() throws IOException {
-        return Files.readString(on.files().minimums()).equals(WAIVED);
+        return Files.readString(context.files().minimums()).equals(WAIVED);
     }
 
     /**
@@ -70,16 +70,16 @@ public final class RequiredMinimums {
     public boolean raise(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         Map<String, String> configured = new TreeMap<>();
         for (String name : LABELS.keySet()) {
-            configured.put(name, on.programs().configured(name, deadline));
+            configured.put(name, context.programs().configured(name, deadline));
         }
-        Map<String, String> raised = above(configured, deadline);
+        Map<String, String> raised = higherOnPrimary(configured, deadline);
         if (raised.isEmpty()) {
             return false;
         }
         StringBuilder text = new StringBuilder();
         raised.forEach((name, value) -> text.append(ConfigText.setting(name, value)));
-        on.writer().write(on.files().minimums(), text.toString());
-        on.problems()
+        context.writer().write(context.files().minimums(), text.toString());
+        context.problems()
                 .report(
                         "minimums",
                         ProblemCode.SETTINGS_RAISED,
@@ -97,13 +97,13 @@ public final class RequiredMinimums {
         for (String name : LABELS.keySet()) {
             running.put(name, session.text("SELECT current_setting('" + name + "')"));
         }
-        return above(running, deadline);
+        return higherOnPrimary(running, deadline);
     }
 
     /** Returns the parameters for which the primary had a higher value, with the primary's values. */
-    private Map<String, String> above(Map<String, String> values, Deadline deadline)
+    private Map<String, String> higherOnPrimary(Map<String, String> values, Deadline deadline)
             throws OperationFailed, InterruptedException {
-        return above(values, on.programs().controlData(on.files().data(), deadline));
+        return above(values, context.programs().controlData(context.files().data(), deadline));
     }
 
     /**
@@ -114,9 +114,9 @@ public final class RequiredMinimums {
     public static Map<String, String> above(Map<String, String> values, ControlData control) {
         Map<String, String> required = new TreeMap<>();
         values.forEach((name, value) -> {
-            String had = control.fields().getOrDefault(LABELS.getOrDefault(name, ""), "0");
-            if (Long.parseLong(value) < Long.parseLong(had)) {
-                required.put(name, had);
+            String primaryValue = control.fields().getOrDefault(LABELS.getOrDefault(name, ""), "0");
+            if (Long.parseLong(value) < Long.parseLong(primaryValue)) {
+                required.put(name, primaryValue);
             }
         });
         return required;

@@ -28,10 +28,10 @@ public final class ServedTls {
     private static final Logger LOG = LoggerFactory.getLogger(ServedTls.class);
     private static final String TOPIC = "TLS";
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    public ServedTls(ServerContext on) {
-        this.on = on;
+    public ServedTls(ServerContext context) {
+        this.context = context;
     }
 
     /**
@@ -39,17 +39,17 @@ public final class ServedTls {
      * settings. Overridden settings are tried again if they or their files have changed.
      */
     void prepareStart() throws IOException {
-        Path file = on.files().tlsPassedOver();
+        Path file = context.files().tlsOverrides();
         if (Files.notExists(file) || !read(file).endsWith(lastLine())) {
-            on.writer().writeForThisRun(file, "");
+            context.writer().writeForThisRun(file, "");
         }
         boolean unused = prepare();
-        if (configured().isOff(on.settings().certificate().isPresent())) {
+        if (configured().isOff(context.settings().certificate().isPresent())) {
             // Standbys connect as soon as this node is primary, so report now that TLS is off.
-            on.takenTls().told(Optional.of(false));
+            context.tlsAcceptance().set(Optional.of(false));
         }
-        on.problems()
-                .report(TOPIC, ProblemCode.TLS_SETTINGS_INVALID, passedOver().sentences());
+        context.problems()
+                .report(TOPIC, ProblemCode.TLS_SETTINGS_INVALID, overridden().messages());
     }
 
     /**
@@ -58,21 +58,21 @@ public final class ServedTls {
      * @return true if a reload is needed
      */
     public boolean prepare() throws IOException {
-        Path data = on.files().data();
+        Path data = context.files().data();
         ConfiguredTls configured = configured();
-        boolean hasChanged = on.writer()
+        boolean hasChanged = context.writer()
                 .writeChangedForThisRun(
-                        on.files().tls(), configured.defaults(on.settings().certificate(), data));
-        TlsFaults passedOver = passedOver();
+                        context.files().tls(), configured.defaults(context.settings().certificate(), data));
+        TlsFaults overridden = overridden();
         Optional<Path> lockout = configured
                 .certificate(data)
-                .filter(theirs -> !passedOver.has(TlsPart.CERTIFICATE))
-                .filter(ServerCertificate::shutsOut);
+                .filter(userCertificate -> !overridden.has(TlsPart.CERTIFICATE))
+                .filter(ServerCertificate::breaksChannelBinding);
         if (lockout.isPresent()) {
-            TlsFaults more = passedOver.and(TlsPart.CERTIFICATE, TlsTrial.lockout(lockout.get()));
-            hasChanged |= put(new TlsTrial(on, "start").instead(more));
-        } else if (Files.notExists(on.files().tlsPassedOver())) {
-            on.writer().writeForThisRun(on.files().tlsPassedOver(), "");
+            TlsFaults more = overridden.and(TlsPart.CERTIFICATE, TlsValidation.lockoutMessage(lockout.get()));
+            hasChanged |= put(new TlsValidation(context, "start").withOwnCertificate(more));
+        } else if (Files.notExists(context.files().tlsOverrides())) {
+            context.writer().writeForThisRun(context.files().tlsOverrides(), "");
         }
         return hasChanged;
     }
@@ -81,13 +81,13 @@ public final class ServedTls {
      * Writes the TLS files for a validation of settings. The node's certificate is omitted if PostgreSQL lacks TLS
      * support, because it would then reject all settings.
      */
-    void writeTried(ServerFiles tried) throws IOException {
-        ConfiguredTls unused = writeTried(tried, on.settings().certificate().filter(own -> !cannotEncrypt()));
+    void writeForValidation(ServerFiles candidate) throws IOException {
+        ConfiguredTls unused = writeForValidation(candidate, context.settings().certificate().filter(own -> !cannotEncrypt()));
     }
 
     private boolean cannotEncrypt() {
         try {
-            return passedOver().has(TlsPart.ENCRYPTION);
+            return overridden().has(TlsPart.ENCRYPTION);
         } catch (IOException notKnown) {
             return false;
         }
@@ -97,28 +97,28 @@ public final class ServedTls {
      * Writes the TLS files for a validation, without any overrides. The settings to validate must already have been
      * written.
      */
-    ConfiguredTls writeTried(ServerFiles tried, Optional<Path> own) throws IOException {
-        Path data = on.files().data();
-        ConfiguredTls configured = ConfiguredTls.read(on.settings().userConfig(), tried.settings(), data);
-        on.writer().writeForThisRun(tried.tls(), configured.defaults(own, data));
-        on.writer().writeForThisRun(tried.tlsPassedOver(), "");
+    ConfiguredTls writeForValidation(ServerFiles candidate, Optional<Path> own) throws IOException {
+        Path data = context.files().data();
+        ConfiguredTls configured = ConfiguredTls.read(context.settings().userConfig(), candidate.settings(), data);
+        context.writer().writeForThisRun(candidate.tls(), configured.defaults(own, data));
+        context.writer().writeForThisRun(candidate.tlsOverrides(), "");
         return configured;
     }
 
     /** Overrides the TLS settings that caused a failed start. Returns true if another attempt is worthwhile. */
-    public boolean passOver(Deadline deadline) throws InterruptedException {
+    public boolean overrideInvalidSettings(Deadline deadline) throws InterruptedException {
         try {
-            TlsTrial.Verdict verdict =
-                    new TlsTrial(on, "start").judge(on.shared().current(), deadline);
+            TlsValidation.Result verdict =
+                    new TlsValidation(context, "start").validate(context.shared().current(), deadline);
             if (verdict.faults().isNone() || !put(verdict)) {
                 return false;
             }
-            verdict.faults().sentences().forEach(this::warn);
-            on.problems()
+            verdict.faults().messages().forEach(this::warn);
+            context.problems()
                     .report(
                             TOPIC,
                             ProblemCode.TLS_SETTINGS_INVALID,
-                            verdict.faults().sentences());
+                            verdict.faults().messages());
             return true;
         } catch (IOException | OperationFailed notKnown) {
             LOG.atDebug().setCause(notKnown).log("could not determine whether the TLS settings prevent PostgreSQL from starting");
@@ -135,48 +135,48 @@ public final class ServedTls {
      */
     public boolean review(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        TlsTrial.Verdict verdict = new TlsTrial(on, "review").judge(on.shared().current(), deadline);
-        TlsFaults before = passedOver();
+        TlsValidation.Result verdict = new TlsValidation(context, "review").validate(context.shared().current(), deadline);
+        TlsFaults before = overridden();
         TlsFaults now =
                 verdict.isLockout() ? verdict.faults() : verdict.faults().within(before);
-        boolean hasChanged = put(new TlsTrial.Verdict(now, verdict.certificate(), verdict.isLockout()));
+        boolean hasChanged = put(new TlsValidation.Result(now, verdict.certificate(), verdict.isLockout()));
         if (hasChanged) {
-            now.sentences().forEach(this::warn);
+            now.messages().forEach(this::warn);
         }
-        List<String> problems = new ArrayList<>(now.sentences());
+        List<String> problems = new ArrayList<>(now.messages());
         verdict.faults().reasons().forEach((part, reason) -> {
             if (!now.has(part)) {
                 problems.add(
                         "PostgreSQL is still using previously loaded settings for TLS, but would not start with the current" + " ones: " + reason);
             }
         });
-        on.problems().report(TOPIC, ProblemCode.TLS_SETTINGS_INVALID, problems);
+        context.problems().report(TOPIC, ProblemCode.TLS_SETTINGS_INVALID, problems);
         return hasChanged;
     }
 
     private void warn(String sentence) {
-        LOG.atWarn().addKeyValue("node", on.settings().node()).log(sentence);
+        LOG.atWarn().addKeyValue("node", context.settings().node()).log(sentence);
     }
 
     /** Records after a reload that TLS is off, so that the other nodes do not have to discover it themselves. */
-    public void noticeOff(ServerSession session) throws SQLException {
+    public void recordIfDisabled(ServerSession session) throws SQLException {
         if (!session.isTrue("SELECT current_setting('ssl') = 'on'")) {
-            on.takenTls().told(Optional.of(false));
+            context.tlsAcceptance().set(Optional.of(false));
         }
     }
 
     /** Writes the overrides. Returns true if anything changed. */
-    private boolean put(TlsTrial.Verdict verdict) throws IOException {
+    private boolean put(TlsValidation.Result verdict) throws IOException {
         // An ALTER SYSTEM value would take precedence over the overrides.
-        List<ForeignSetting> bySystem = new ManagedFiles(on)
+        List<ForeignSetting> bySystem = new ManagedFiles(context)
                 .removeFromAutoConfig(setting -> verdict.faults().covers(setting.name()));
         for (ForeignSetting setting : bySystem) {
-            String told = "reset " + (setting.name().equals(TlsPart.SECRET) ? setting.name() : setting) + ", because it prevents PostgreSQL from starting or from accepting connections; set it again after fixing the cause";
-            warn(told);
-            on.problems().tellForAWhile(ProblemCode.SETTING_REVERTED.remark(told));
+            String message = "reset " + (setting.name().equals(TlsPart.SECRET) ? setting.name() : setting) + ", because it prevents PostgreSQL from starting or from accepting connections; set it again after fixing the cause";
+            warn(message);
+            context.problems().reportTemporarily(ProblemCode.SETTING_REVERTED.remark(message));
         }
         String text = verdict.faults().text(configured(), verdict.certificate());
-        return on.writer().writeChanged(on.files().tlsPassedOver(), text.isEmpty() ? "" : text + lastLine())
+        return context.writer().writeChanged(context.files().tlsOverrides(), text.isEmpty() ? "" : text + lastLine())
                 || !bySystem.isEmpty();
     }
 
@@ -185,16 +185,16 @@ public final class ServedTls {
      * changed since.
      */
     private String lastLine() throws IOException {
-        return "# Of " + Integer.toHexString(looks().hashCode()) + "\n";
+        return "# Of " + Integer.toHexString(fingerprint().hashCode()) + "\n";
     }
 
     private ConfiguredTls configured() throws IOException {
         return ConfiguredTls.read(
-                on.settings().userConfig(), on.files().settings(), on.files().data());
+                context.settings().userConfig(), context.files().settings(), context.files().data());
     }
 
-    private TlsFaults passedOver() throws IOException {
-        Path file = on.files().tlsPassedOver();
+    private TlsFaults overridden() throws IOException {
+        Path file = context.files().tlsOverrides();
         return Files.exists(file) ? TlsFaults.in(read(file)) : TlsFaults.NONE;
     }
 
@@ -206,30 +206,30 @@ public final class ServedTls {
      * Returns true if any of the user's TLS settings is overridden. Such a setting, for example a passphrase command,
      * may start working again without a change.
      */
-    public boolean passesOver() throws IOException {
-        return !passedOver().isNone();
+    public boolean hasOverrides() throws IOException {
+        return !overridden().isNone();
     }
 
     /** Returns a value that changes whenever anything changes that affects TLS on a running server. */
     public String state() throws IOException {
-        return looks() + passedOver();
+        return fingerprint() + overridden();
     }
 
     /**
      * Returns a fingerprint of the TLS settings and of the files that they name, which also changes with file modes and
      * owners.
      */
-    private String looks() throws IOException {
+    private String fingerprint() throws IOException {
         ConfiguredTls configured = configured();
-        StringBuilder looks = new StringBuilder(new TreeMap<>(configured.values()).toString());
+        StringBuilder fingerprint = new StringBuilder(new TreeMap<>(configured.values()).toString());
         Stream.concat(
-                        on.settings().certificate().stream(),
-                        configured.places(on.files().data()).stream())
-                .forEach(file -> looks.append(file).append(lookOf(file)));
-        return looks.toString();
+                        context.settings().certificate().stream(),
+                        configured.paths(context.files().data()).stream())
+                .forEach(file -> fingerprint.append(file).append(fingerprintOf(file)));
+        return fingerprint.toString();
     }
 
-    private static String lookOf(Path file) {
+    private static String fingerprintOf(Path file) {
         try {
             return new TreeMap<>(Files.readAttributes(file, "unix:ino,size,ctime")).toString();
         } catch (IOException | UnsupportedOperationException missing) {
@@ -241,10 +241,10 @@ public final class ServedTls {
      * Returns true if the user has set no TLS parameters and the node's own certificate is readable. No validation is
      * needed then.
      */
-    public boolean isPlain() throws IOException {
+    public boolean isDefault() throws IOException {
         return configured().values().isEmpty()
-                && passedOver().isNone()
-                && on.settings()
+                && overridden().isNone()
+                && context.settings()
                         .certificate()
                         .filter(file -> !Files.isReadable(file))
                         .isEmpty();

@@ -12,7 +12,7 @@ import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.SettingsFiles;
 import io.quorate.agent.postgres.datadir.SlotMarks;
-import io.quorate.agent.postgres.datadir.TakenTls;
+import io.quorate.agent.postgres.datadir.TlsAcceptance;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
 import io.quorate.agent.postgres.session.Secrets;
 import io.quorate.agent.postgres.session.ServerSessions;
@@ -37,7 +37,7 @@ public record ServerContext(
         ServerProcesses processes,
         Problems problems,
         DataIncarnation incarnation,
-        TakenTls takenTls) {
+        TlsAcceptance tlsAcceptance) {
 
     public static ServerContext of(ServerConfig settings, ServerAccount account, ServerProcesses processes) {
         return of(settings, account, processes, UnfinishedRejoin.Hook.NONE);
@@ -70,6 +70,6 @@ public record ServerContext(
                 processes,
                 problems,
                 new DataIncarnation(files, writer, rejoin, problems),
-                new TakenTls());
+                new TlsAcceptance());
     }
 }

@@ -20,23 +20,23 @@ import org.slf4j.LoggerFactory;
 public final class SettingsInstallation {
     private static final Logger LOG = LoggerFactory.getLogger(SettingsInstallation.class);
 
-    private final ServerContext on;
-    private final BooleanSupplier areDataOthers;
+    private final ServerContext context;
+    private final BooleanSupplier isDataForeign;
 
     /**
      * Creates an installer for this node's server.
      *
-     * @param areDataOthers returns true if the data directory holds data that does not belong to the cluster and must
+     * @param isDataForeign returns true if the data directory holds data that does not belong to the cluster and must
      *     not be changed
      */
-    public SettingsInstallation(ServerContext on, BooleanSupplier areDataOthers) {
-        this.on = on;
-        this.areDataOthers = areDataOthers;
+    public SettingsInstallation(ServerContext context, BooleanSupplier isDataForeign) {
+        this.context = context;
+        this.isDataForeign = isDataForeign;
     }
 
     /** Returns the settings version in this node's files, or 0 if none has been installed. */
     public long version() throws IOException {
-        return SettingsText.versionIn(on.shared().current());
+        return SettingsText.versionIn(context.shared().current());
     }
 
     /**
@@ -44,14 +44,14 @@ public final class SettingsInstallation {
      * {@code NodeSettings.apply} encounters it again and reports it.
      */
     public void installRecorded(Deadline deadline) throws InterruptedException {
-        SettingsVersion version = on.shared().recorded();
+        SettingsVersion version = context.shared().recorded();
         try {
             if (version.number() >= version()) {
                 String unused = install(version, deadline);
             }
         } catch (IOException | OperationFailed e) {
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .addKeyValue("reason", e.getMessage())
                     .log("could not install the latest cluster-wide parameters; PostgreSQL starts with an older version");
         }
@@ -61,25 +61,25 @@ public final class SettingsInstallation {
     public String install(SettingsVersion version, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         String text = SettingsText.of(version);
-        String before = on.shared().current();
-        cedeTo(before);
+        String before = context.shared().current();
+        removeDuplicatesFromAutoConfig(before);
         boolean isNothing = version.number() == 0 && before.isEmpty();
-        if (isNothing || before.equals(text) || on.shared().refusal(text).isPresent()) {
-            return on.shared().started();
+        if (isNothing || before.equals(text) || context.shared().refusal(text).isPresent()) {
+            return context.shared().started();
         }
         // Validate first: while a file contains an unknown parameter, PostgreSQL rejects every reload, including the
         // agent's.
-        SettingsTrial trial = new SettingsTrial(on);
-        List<String> problems = trial.problems(version.settings(), deadline);
+        SettingsValidation validation = new SettingsValidation(context);
+        List<String> problems = validation.problems(version.settings(), deadline);
         if (problems.isEmpty()) {
-            on.shared().put(text);
-            cedeTo(text);
-        } else if (trial.areOfOwnFiles(problems, deadline)) {
+            context.shared().put(text);
+            removeDuplicatesFromAutoConfig(text);
+        } else if (validation.areCausedByLocalFiles(problems, deadline)) {
             // Recording a rejection would be permanent. Failing instead retries this version until the file has been
             // corrected.
             throw new OperationFailed("a configuration file of this node is invalid: " + String.join("; ", problems));
         } else {
-            on.shared().refuse(text, String.join("; ", problems));
+            context.shared().refuse(text, String.join("; ", problems));
         }
         return before;
     }
@@ -88,18 +88,18 @@ public final class SettingsInstallation {
      * Removes ALTER SYSTEM settings that have the same value as these cluster-wide parameters. They would override the
      * next change, on this node and on every node cloned from it in the meantime. The values in effect do not change.
      */
-    private void cedeTo(String settings) throws IOException {
-        if (areDataOthers.getAsBoolean()
-                || !on.fence().isMarked()
-                || on.rejoin().isUnderWay()) {
+    private void removeDuplicatesFromAutoConfig(String settings) throws IOException {
+        if (isDataForeign.getAsBoolean()
+                || !context.fence().isMarked()
+                || context.rejoin().isUnderWay()) {
             return;
         }
         Map<String, String> same = values(settings);
-        for (ForeignSetting gone : new ManagedFiles(on)
+        for (ForeignSetting removed : new ManagedFiles(context)
                 .removeFromAutoConfig(setting -> setting.value().equals(same.get(setting.name())))) {
             LOG.atInfo()
-                    .addKeyValue("node", on.settings().node())
-                    .addKeyValue("parameter", gone.name())
+                    .addKeyValue("node", context.settings().node())
+                    .addKeyValue("parameter", removed.name())
                     .log("removed an ALTER SYSTEM setting that duplicates a cluster-wide parameter");
         }
     }

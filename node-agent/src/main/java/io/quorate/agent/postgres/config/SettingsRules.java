@@ -22,7 +22,7 @@ public final class SettingsRules {
      * The values of synchronous_commit, including PostgreSQL's synonyms, with which a commit waits until the standbys
      * have flushed it.
      */
-    private static final Set<String> WAITING = Set.of("on", "true", "yes", "1", "remote_apply");
+    private static final Set<String> SYNCHRONOUS_COMMIT_LEVELS = Set.of("on", "true", "yes", "1", "remote_apply");
 
     /** The number of WAL senders needed for a clone, in addition to those of the standbys. */
     private static final int SPARE_SENDERS = 2;
@@ -98,7 +98,7 @@ public final class SettingsRules {
      * Returns the value that replaces a disallowed one. Returns empty for parameters that Quorate manages, and for
      * those without a minimum.
      */
-    public static Optional<String> instead(String name) {
+    public static Optional<String> replacementValue(String name) {
         return Optional.ofNullable(FLOORS.get(name));
     }
 
@@ -122,7 +122,7 @@ public final class SettingsRules {
         if (parameters.getOrDefault("wal_level", "").toLowerCase(Locale.ROOT).startsWith("min")) {
             refusals.add(Refusal.of("wal_level", "wal_level cannot be minimal: standbys could not replicate"));
         }
-        if (!WAITING.contains(
+        if (!SYNCHRONOUS_COMMIT_LEVELS.contains(
                 parameters.getOrDefault("synchronous_commit", "on").toLowerCase(Locale.ROOT))) {
             refusals.add(Refusal.of(
                     "synchronous_commit",
@@ -138,23 +138,23 @@ public final class SettingsRules {
                 refusals);
     }
 
-    private static int number(Map<String, String> parameters, String name, int standard) {
+    private static int number(Map<String, String> parameters, String name, int defaultValue) {
         String value = parameters.getOrDefault(name, "");
-        return value.matches("[0-9]{1,8}") ? Integer.parseInt(value) : standard;
+        return value.matches("[0-9]{1,8}") ? Integer.parseInt(value) : defaultValue;
     }
 
     /** Adds a refusal if the value is below the minimum. A non-numeric value is left for PostgreSQL to validate. */
     private static void requireAtLeast(
-            Map<String, String> parameters, String name, int least, String who, List<Refusal> refusals) {
+            Map<String, String> parameters, String name, int minimum, String who, List<Refusal> refusals) {
         String value = parameters.getOrDefault(name, "");
-        if (value.matches("[0-9]{1,9}") && Integer.parseInt(value) < least) {
-            refusals.add(Refusal.of(name, name + " cannot be " + value + ": " + who + " need at least " + least));
+        if (value.matches("[0-9]{1,9}") && Integer.parseInt(value) < minimum) {
+            refusals.add(Refusal.of(name, name + " cannot be " + value + ": " + who + " need at least " + minimum));
         }
     }
 
     private static void checkLine(String line, List<Refusal> refusals) {
-        List<String> words = List.of(line.strip().split("\\s+"));
-        String type = words.get(0);
+        List<String> fields = List.of(line.strip().split("\\s+"));
+        String type = fields.get(0);
         if (type.equals("local")) {
             refusals.add(new Refusal(
                     Optional.empty(), "invalid pg_hba.conf rule '" + line + "': the Unix-domain socket is reserved for the agent; clients connect by TCP"));

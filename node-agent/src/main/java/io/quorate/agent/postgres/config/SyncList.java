@@ -32,7 +32,7 @@ public final class SyncList {
      * added. With k names at most k - 1 can then respond, and the text makes it obvious that commits are blocked.
      */
     public static String text(Epoch epoch, SyncSet set) {
-        if (set.waitsForNobody()) {
+        if (set.isAsynchronous()) {
             return "";
         }
         Stream<String> names = set.standbys().stream().map(node -> new StandbyName(node, epoch).toString());
@@ -48,7 +48,7 @@ public final class SyncList {
     /** Parses the list. Returns empty if the text was not produced by {@link #text}, or belongs to another epoch. */
     static Optional<SyncSet> parse(String text, Epoch epoch) {
         if (text.isEmpty()) {
-            return Optional.of(SyncSet.NOBODY);
+            return Optional.of(SyncSet.ASYNCHRONOUS);
         }
         Matcher matcher = FORM.matcher(text);
         if (!matcher.matches()) {

@@ -56,15 +56,15 @@ record TlsFaults(Map<TlsPart, String> reasons) {
      * Returns a copy with the fault that a PostgreSQL error message describes. If the message is not recognized, all
      * parts that the user has set are marked as faulty.
      */
-    TlsFaults and(String complaint, ConfiguredTls configured) {
-        Optional<TlsPart> blamed = TlsPart.blamedIn(complaint);
+    TlsFaults and(String serverError, ConfiguredTls configured) {
+        Optional<TlsPart> blamed = TlsPart.fromError(serverError);
         if (blamed.isPresent()) {
-            return and(blamed.get(), complaint);
+            return and(blamed.get(), serverError);
         }
         TlsFaults all = this;
         for (TlsPart part : TlsPart.values()) {
-            boolean isSet = part.safe().keySet().stream().anyMatch(configured.values()::containsKey);
-            all = isSet && part != TlsPart.ENCRYPTION ? all.and(part, complaint) : all;
+            boolean isSet = part.fallbackValues().keySet().stream().anyMatch(configured.values()::containsKey);
+            all = isSet && part != TlsPart.ENCRYPTION ? all.and(part, serverError) : all;
         }
         return all;
     }
@@ -83,7 +83,7 @@ record TlsFaults(Map<TlsPart, String> reasons) {
     /** Returns true if the parameter is overridden because of these faults. */
     boolean covers(String name) {
         String lower = name.toLowerCase(Locale.ROOT);
-        return reasons.keySet().stream().anyMatch(part -> part.safe().containsKey(lower));
+        return reasons.keySet().stream().anyMatch(part -> part.fallbackValues().containsKey(lower));
     }
 
     /**
@@ -104,7 +104,7 @@ record TlsFaults(Map<TlsPart, String> reasons) {
                     .append(": ")
                     .append(reasons.get(part))
                     .append('\n');
-            new TreeMap<>(part.safe()).forEach((name, value) -> {
+            new TreeMap<>(part.fallbackValues()).forEach((name, value) -> {
                 if (CERTIFICATE_FILES.contains(name)) {
                     text.append(ConfigText.setting(name, certificate.toString()));
                 } else if (part == TlsPart.ENCRYPTION || configured.values().containsKey(name)) {
@@ -131,19 +131,19 @@ record TlsFaults(Map<TlsPart, String> reasons) {
     /** Returns the reasons of the faults that involve any of the given parameters. */
     List<String> reasonsOf(Set<String> names) {
         return Stream.of(TlsPart.values())
-                .filter(part -> has(part) && part.safe().keySet().stream().anyMatch(names::contains))
+                .filter(part -> has(part) && part.fallbackValues().keySet().stream().anyMatch(names::contains))
                 .map(reasons::get)
                 .toList();
     }
 
     /** Returns a message for each fault. */
-    List<String> sentences() {
-        List<String> sentences = new ArrayList<>();
+    List<String> messages() {
+        List<String> messages = new ArrayList<>();
         for (TlsPart part : TlsPart.values()) {
             if (has(part)) {
-                sentences.add("PostgreSQL cannot start with the configured settings for TLS: " + reasons.get(part) + "; " + part.consequence());
+                messages.add("PostgreSQL cannot start with the configured settings for TLS: " + reasons.get(part) + "; " + part.consequence());
             }
         }
-        return sentences;
+        return messages;
     }
 }

@@ -49,29 +49,29 @@ enum TlsPart {
     private static final Pattern QUOTED = Pattern.compile("\"(?!ssl_m)[^\"]*\"");
 
     private static final Pattern PATHS = Pattern.compile("\"[^\"]*/[^\"]*\"");
-    private static final Pattern OF_TLS = Pattern.compile("(?i)ssl|tls");
+    private static final Pattern MENTIONS_TLS = Pattern.compile("(?i)ssl|tls");
 
-    private final Pattern words;
+    private final Pattern errorPattern;
 
     @SuppressWarnings("ImmutableEnumChecker") // The map is sorted and never modified.
-    private final Map<String, String> safe;
+    private final Map<String, String> fallbackValues;
 
     private final String consequence;
 
     /**
      * Defines a group of parameters.
      *
-     * @param words a regular expression for PostgreSQL's error messages about these parameters
+     * @param errorPattern a regular expression for PostgreSQL's error messages about these parameters
      */
-    TlsPart(String words, Map<String, String> safe, String consequence) {
-        this.words = Pattern.compile(words);
-        this.safe = new TreeMap<>(safe);
+    TlsPart(String errorPattern, Map<String, String> fallbackValues, String consequence) {
+        this.errorPattern = Pattern.compile(errorPattern);
+        this.fallbackValues = new TreeMap<>(fallbackValues);
         this.consequence = consequence;
     }
 
     /** Returns the fallback values by parameter name. The values for {@link #CERTIFICATE} depend on the node. */
-    Map<String, String> safe() {
-        return Map.copyOf(safe);
+    Map<String, String> fallbackValues() {
+        return Map.copyOf(fallbackValues);
     }
 
     /** Returns a clause that describes the effect of overriding these parameters. */
@@ -80,16 +80,16 @@ enum TlsPart {
     }
 
     /** Returns true if a PostgreSQL error message is about TLS. */
-    static boolean isOfTls(String complaint) {
-        return blamedIn(complaint).isPresent()
-                || OF_TLS.matcher(PATHS.matcher(complaint).replaceAll("")).find();
+    static boolean isTlsError(String serverError) {
+        return fromError(serverError).isPresent()
+                || MENTIONS_TLS.matcher(PATHS.matcher(serverError).replaceAll("")).find();
     }
 
     /** Returns the group that a PostgreSQL error message refers to, or empty if the message is not recognized. */
-    static Optional<TlsPart> blamedIn(String complaint) {
-        String text = QUOTED.matcher(complaint).replaceAll("");
+    static Optional<TlsPart> fromError(String serverError) {
+        String text = QUOTED.matcher(serverError).replaceAll("");
         return Stream.of(values())
-                .filter(part -> part.words.matcher(text).find())
+                .filter(part -> part.errorPattern.matcher(text).find())
                 .findFirst();
     }
 }

@@ -24,14 +24,14 @@ import java.util.Set;
  */
 public final class UserFiles {
     /** The byte order marks of UTF-8 and, below, of UTF-16, as raw text. */
-    private static final String MARK = "\u00EF\u00BB\u00BF";
+    private static final String UTF8_BOM = "\u00EF\u00BB\u00BF";
 
-    private static final List<String> MARKS_OF_WIDE_TEXT = List.of("\u00FF\u00FE", "\u00FE\u00FF");
+    private static final List<String> UTF16_BOMS = List.of("\u00FF\u00FE", "\u00FE\u00FF");
 
     private static final String ONE_LINE =
             " has carriage returns but no line feeds, so PostgreSQL reads it as a single line; save it with line feeds";
 
-    private static final String OF_ALL = "# Now cluster-wide: ";
+    private static final String CLUSTER_WIDE_PREFIX = "# Now cluster-wide: ";
 
     private final ServerConfig settings;
     private final ServerFiles files;
@@ -45,29 +45,29 @@ public final class UserFiles {
         this.shared = shared;
     }
 
-    public void makeMissing() throws IOException {
-        FormerFiles former = new FormerFiles(files);
-        PostgresSettings ofAll = shared.recorded().settings();
+    public void createIfMissing() throws IOException {
+        PreviousConfigFiles former = new PreviousConfigFiles(files);
+        PostgresSettings clusterWide = shared.recorded().settings();
         if (Files.notExists(settings.userConfig())) {
-            FormerFiles.Source source = former.config();
+            PreviousConfigFiles.Source source = former.config();
             make(
                     settings.userConfig(),
                     source.isReadable()
-                            ? withoutNeedless(
-                                    ConfigTree.whole(source.file()) + commandLine(former),
-                                    ofAll.parameters().keySet())
+                            ? commentOutOverridden(
+                                    ConfigTree.flatten(source.file()) + commandLine(former),
+                                    clusterWide.parameters().keySet())
                             : "# Your own PostgreSQL settings.\n");
         }
         if (Files.notExists(settings.userHba())) {
-            FormerFiles.Source source = former.hba();
+            PreviousConfigFiles.Source source = former.hba();
             make(
                     settings.userHba(),
                     source.isReadable()
-                            ? withoutShared(
+                            ? commentOutClusterWideRules(
                                     HbaIncludes.movedFrom(
                                             RawText.of(directoryOf(source.file())), RawText.read(source.file())),
-                                    ofAll.hbaLines())
-                            : HbaText.newUserLines(ofAll.hbaLines()));
+                                    clusterWide.hbaLines())
+                            : HbaText.newUserLines(clusterWide.hbaLines()));
         }
     }
 
@@ -76,20 +76,20 @@ public final class UserFiles {
      * removed, the rules would otherwise apply on this node alone, including those that have since been removed from
      * the cluster-wide rules.
      */
-    private static String withoutShared(String text, List<String> ofAll) {
-        if (!ofAll.containsAll(HbaText.CLOSING)) {
+    private static String commentOutClusterWideRules(String text, List<String> clusterWide) {
+        if (!clusterWide.containsAll(HbaText.REJECT_ALL_RULES)) {
             return text;
         }
         StringBuilder kept = new StringBuilder();
         for (String line : ConfigText.lines(text)) {
             // Continuation lines are commented out as well.
-            kept.append(line.isBlank() || line.startsWith("#") ? "" : OF_ALL).append(line);
+            kept.append(line.isBlank() || line.startsWith("#") ? "" : CLUSTER_WIDE_PREFIX).append(line);
         }
         return kept.toString();
     }
 
     /** Returns the parameters from the server's previous command line, as lines to append to its configuration file. */
-    private static String commandLine(FormerFiles former) throws IOException {
+    private static String commandLine(PreviousConfigFiles former) throws IOException {
         StringBuilder lines = new StringBuilder();
         for (ConfigTree.Line option : former.options()) {
             String name = option.content().name();
@@ -105,14 +105,14 @@ public final class UserFiles {
      * Cluster-wide parameters are commented out as well: they would take effect again on this node alone when they are
      * removed from the cluster-wide settings.
      */
-    private static String withoutNeedless(String text, Set<String> ofAll) {
+    private static String commentOutOverridden(String text, Set<String> clusterWide) {
         StringBuilder kept = new StringBuilder();
         for (String line : ConfigText.lines(text)) {
             String name = ConfigText.nameIn(line).orElse("");
             if (OwnedSettings.includes(name)) {
                 kept.append("# Now managed by Quorate: ");
-            } else if (ofAll.contains(name)) {
-                kept.append(OF_ALL);
+            } else if (clusterWide.contains(name)) {
+                kept.append(CLUSTER_WIDE_PREFIX);
             }
             kept.append(line);
         }
@@ -125,7 +125,7 @@ public final class UserFiles {
      */
     public void requireReadable() throws IOException, OperationFailed {
         Path config = settings.userConfig();
-        if (Files.isReadable(config) && narrow(config).startsWith(MARK)) {
+        if (Files.isReadable(config) && readRejectingUtf16(config).startsWith(UTF8_BOM)) {
             throw new OperationFailed(
                     config + " begins with a byte order mark, which PostgreSQL reads as part of the" + " first line; save it as UTF-8 without a byte order mark");
         }
@@ -136,18 +136,18 @@ public final class UserFiles {
      * file.
      */
     public String hbaLines() throws IOException, OperationFailed {
-        String text = narrow(settings.userHba());
+        String text = readRejectingUtf16(settings.userHba());
         if (isOneLine(text)) {
             throw new OperationFailed(settings.userHba() + ONE_LINE);
         }
         return HbaIncludes.movedFrom(
                 RawText.of(directoryOf(settings.userHba())),
-                text.startsWith(MARK) ? text.substring(MARK.length()) : text);
+                text.startsWith(UTF8_BOM) ? text.substring(UTF8_BOM.length()) : text);
     }
 
-    private static String narrow(Path file) throws IOException, OperationFailed {
+    private static String readRejectingUtf16(Path file) throws IOException, OperationFailed {
         String text = RawText.read(file);
-        if (MARKS_OF_WIDE_TEXT.stream().anyMatch(text::startsWith) || text.indexOf('\0') >= 0) {
+        if (UTF16_BOMS.stream().anyMatch(text::startsWith) || text.indexOf('\0') >= 0) {
             throw new OperationFailed(
                     file + " is in UTF-16 or contains zero bytes, so PostgreSQL cannot read it; save it as UTF-8");
         }
@@ -175,10 +175,10 @@ public final class UserFiles {
      * Returns a problem if each node needs its own pg_hba.conf rules and this node has none. Clients could then not
      * connect while this node is the primary.
      */
-    public Optional<String> missingLines(PostgresSettings ofAll) throws IOException {
+    public Optional<String> missingRulesProblem(PostgresSettings clusterWide) throws IOException {
         Path file = settings.userHba();
-        boolean areNeeded = ofAll.hbaLines().contains(HbaText.EACH_ITS_OWN)
-                && !ofAll.hbaLines().containsAll(HbaText.CLOSING);
+        boolean areNeeded = clusterWide.hbaLines().contains(HbaText.PER_NODE_RULES_MARKER)
+                && !clusterWide.hbaLines().containsAll(HbaText.REJECT_ALL_RULES);
         boolean areThere = Files.exists(file)
                 && !RawText.read(file).equals(HbaText.DEFAULT_USER_LINES)
                 && RawText.read(file)

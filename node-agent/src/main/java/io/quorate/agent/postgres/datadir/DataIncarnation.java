@@ -34,8 +34,8 @@ public final class DataIncarnation {
     private static final Logger LOG = LoggerFactory.getLogger(DataIncarnation.class);
     private static final Pattern RECORD = Pattern.compile("([0-9a-f]{16}) born=(\\S+) (inode=.*)");
     private static final String TOPIC = "incarnation";
-    private static final String NOT_KNOWN = "?";
-    private static final Duration BIRTH_LIMIT = Duration.ofMillis(500);
+    private static final String UNKNOWN = "?";
+    private static final Duration STAT_TIMEOUT = Duration.ofMillis(500);
 
     private final ServerFiles files;
     private final DurableFiles writer;
@@ -43,7 +43,7 @@ public final class DataIncarnation {
     private final UnfinishedRejoin rejoin;
     private final Problems problems;
     private final SecureRandom random = new SecureRandom();
-    private Optional<Life> known = Optional.empty();
+    private Optional<IncarnationRecord> known = Optional.empty();
 
     public DataIncarnation(ServerFiles files, DurableFiles writer, UnfinishedRejoin rejoin, Problems problems) {
         this.files = files;
@@ -62,13 +62,13 @@ public final class DataIncarnation {
      */
     public synchronized Optional<String> read() {
         try {
-            boolean isElsewhere = DataDirectoryLook.isEmpty(files.data());
-            if (isElsewhere || DataDirectoryLook.state(files, rejoin) != DataDirectory.PRESENT) {
+            boolean isElsewhere = DataDirectoryProbe.isEmpty(files.data());
+            if (isElsewhere || DataDirectoryProbe.state(files, rejoin) != DataDirectory.PRESENT) {
                 return Optional.empty();
             }
-            Optional<String> word = wordOf(DirectoryIdentity.of(files));
+            Optional<String> id = idOf(DirectoryIdentity.of(files));
             problems.report(TOPIC, List.of());
-            return word;
+            return id;
         } catch (IOException e) {
             problems.report(
                     TOPIC,
@@ -89,20 +89,20 @@ public final class DataIncarnation {
      * @throws IOException if this cannot be determined
      */
     public synchronized boolean isOfThisDirectory() throws IOException {
-        if (!DataDirectoryLook.isThere(files.incarnation())) {
+        if (!DataDirectoryProbe.exists(files.incarnation())) {
             return false;
         }
-        Optional<Life> recorded = recorded();
+        Optional<IncarnationRecord> recorded = recorded();
         if (recorded.isEmpty()) {
             // The record is corrupt, but it has not been removed.
             return true;
         }
-        Life life = recorded.get();
+        IncarnationRecord entry = recorded.get();
         try {
             DirectoryIdentity present = DirectoryIdentity.of(files);
-            return life.identity().equals(present)
-                    || (life.identity().mayBe(present) && !isOtherBirth(life.born(), birth(files)));
-        } catch (NoSuchFileException notWhole) {
+            return entry.identity().equals(present)
+                    || (entry.identity().mayBeSameAs(present) && !isDifferentCreationTime(entry.createdAt(), creationTime(files)));
+        } catch (NoSuchFileException incomplete) {
             return false;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -127,102 +127,102 @@ public final class DataIncarnation {
      *
      * @param next the files of the other directory, at its current path
      */
-    public synchronized void goOnIn(ServerFiles next) throws IOException, InterruptedException {
-        Optional<Life> present = known.isPresent() || Files.notExists(files.incarnation()) ? known : recorded();
+    public synchronized void transferTo(ServerFiles next) throws IOException, InterruptedException {
+        Optional<IncarnationRecord> present = known.isPresent() || Files.notExists(files.incarnation()) ? known : recorded();
         if (present.isPresent()) {
-            record(new Life(present.get().word(), birth(next), DirectoryIdentity.of(next)));
+            record(new IncarnationRecord(present.get().id(), creationTime(next), DirectoryIdentity.of(next)));
         }
     }
 
-    private Optional<String> wordOf(DirectoryIdentity present) throws IOException, InterruptedException {
+    private Optional<String> idOf(DirectoryIdentity present) throws IOException, InterruptedException {
         if (Files.notExists(files.incarnation())) {
-            return beginBehindFence(present, "no incarnation was recorded for it");
+            return beginIfFenced(present, "no incarnation was recorded for it");
         }
-        Optional<Life> recorded = known.isPresent() ? known : recorded();
+        Optional<IncarnationRecord> recorded = known.isPresent() ? known : recorded();
         if (recorded.isEmpty()) {
-            return beginBehindFence(present, "its incarnation record is corrupt");
+            return beginIfFenced(present, "its incarnation record is corrupt");
         }
-        Life life = recorded.get();
-        if (life.identity().equals(present)) {
+        IncarnationRecord entry = recorded.get();
+        if (entry.identity().equals(present)) {
             known = recorded;
-            return Optional.of(life.word());
+            return Optional.of(entry.id());
         }
-        if (life.identity().mayBe(present) && isSameBirth(life.born(), birth(files))) {
-            record(new Life(life.word(), life.born(), present));
-            return Optional.of(life.word());
+        if (entry.identity().mayBeSameAs(present) && isSameCreationTime(entry.createdAt(), creationTime(files))) {
+            record(new IncarnationRecord(entry.id(), entry.createdAt(), present));
+            return Optional.of(entry.id());
         }
-        return beginBehindFence(present, "the recorded data directory has been replaced by a different one");
+        return beginIfFenced(present, "the recorded data directory has been replaced by a different one");
     }
 
     /**
      * Starts a new incarnation if the directory is fenced. The fence is checked last, so that a directory that has
      * replaced this one in the meantime gets no record.
      */
-    private Optional<String> beginBehindFence(DirectoryIdentity present, String why)
+    private Optional<String> beginIfFenced(DirectoryIdentity present, String why)
             throws IOException, InterruptedException {
         return fence.isMarked() ? Optional.of(begin(present, why)) : Optional.empty();
     }
 
     private String begin(DirectoryIdentity identity, String why) throws IOException, InterruptedException {
-        Life life = new Life(String.format("%016x", random.nextLong()), birth(files), identity);
-        record(life);
-        LOG.atInfo().addKeyValue("incarnation", life.word()).log("starting a new incarnation of data directory {}: {}", files.data(), why);
-        return life.word();
+        IncarnationRecord entry = new IncarnationRecord(String.format("%016x", random.nextLong()), creationTime(files), identity);
+        record(entry);
+        LOG.atInfo().addKeyValue("incarnation", entry.id()).log("starting a new incarnation of data directory {}: {}", files.data(), why);
+        return entry.id();
     }
 
-    private void record(Life life) throws IOException {
+    private void record(IncarnationRecord entry) throws IOException {
         writer.makeDirectory(files.state());
-        writer.write(files.incarnation(), life.text());
-        known = Optional.of(life);
+        writer.write(files.incarnation(), entry.text());
+        known = Optional.of(entry);
     }
 
-    private Optional<Life> recorded() throws IOException {
+    private Optional<IncarnationRecord> recorded() throws IOException {
         Matcher matcher = RECORD.matcher(Files.readString(files.incarnation()).strip());
         return matcher.matches()
                 ? DirectoryIdentity.parse(matcher.group(3))
-                        .map(identity -> new Life(matcher.group(1), matcher.group(2), identity))
+                        .map(identity -> new IncarnationRecord(matcher.group(1), matcher.group(2), identity))
                 : Optional.empty();
     }
 
-    private static boolean isOtherBirth(String recorded, String present) {
-        return !recorded.equals(NOT_KNOWN) && !present.equals(NOT_KNOWN) && !recorded.equals(present);
+    private static boolean isDifferentCreationTime(String recorded, String present) {
+        return !recorded.equals(UNKNOWN) && !present.equals(UNKNOWN) && !recorded.equals(present);
     }
 
-    private static boolean isSameBirth(String recorded, String present) {
-        return !recorded.equals(NOT_KNOWN) && recorded.equals(present);
+    private static boolean isSameCreationTime(String recorded, String present) {
+        return !recorded.equals(UNKNOWN) && recorded.equals(present);
     }
 
     /**
      * Returns the creation time of PG_VERSION. It is unaffected by a change of owner, which some container platforms
      * make at every start. Java 17 cannot read it, and not every file system stores it.
      */
-    private static String birth(ServerFiles of) throws InterruptedException {
+    private static String creationTime(ServerFiles of) throws InterruptedException {
         Path program = Path.of("/usr/bin/stat");
         if (!Files.isExecutable(program)) {
-            return NOT_KNOWN;
+            return UNKNOWN;
         }
         List<String> command = List.of(
                 program.toString(),
                 "--format=%w",
                 DirectoryIdentity.versionFile(of).toString());
         try {
-            ProgramRun run = new Programs().run(command, Map.of("TZ", "UTC"), BIRTH_LIMIT);
-            String born = run.output().strip().replace(' ', '_');
-            return run.isSuccess() && born.matches("[0-9]{4}-\\S+") ? born : NOT_KNOWN;
+            ProgramRun run = new Programs().run(command, Map.of("TZ", "UTC"), STAT_TIMEOUT);
+            String createdAt = run.output().strip().replace(' ', '_');
+            return run.isSuccess() && createdAt.matches("[0-9]{4}-\\S+") ? createdAt : UNKNOWN;
         } catch (IOException e) {
             LOG.atDebug().log("could not run stat: {}", e.getMessage());
-            return NOT_KNOWN;
+            return UNKNOWN;
         }
     }
 
     /**
      * The stored record of an incarnation.
      *
-     * @param born the creation time of the PG_VERSION file; {@link #NOT_KNOWN} if it cannot be determined
+     * @param createdAt the creation time of the PG_VERSION file; {@link #UNKNOWN} if it cannot be determined
      */
-    private record Life(String word, String born, DirectoryIdentity identity) {
+    private record IncarnationRecord(String id, String createdAt, DirectoryIdentity identity) {
         String text() {
-            return word + " born=" + born + " " + identity.text() + "\n";
+            return id + " born=" + createdAt + " " + identity.text() + "\n";
         }
     }
 }

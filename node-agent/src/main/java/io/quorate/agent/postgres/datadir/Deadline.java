@@ -15,8 +15,8 @@ import java.util.function.Supplier;
  * operation makes progress ({@link #afterStall}). Thread-safe.
  */
 public final class Deadline {
-    private static final Duration USUAL_INTERVAL = Duration.ofMillis(500);
-    private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration DEFAULT_INTERVAL = Duration.ofMillis(500);
+    private static final Duration MAX_INTERVAL = Duration.ofSeconds(5);
 
     private final Duration length;
     private final Optional<Progress> progress;
@@ -109,8 +109,8 @@ public final class Deadline {
 
     /** A measurement may scan {@code /proc}, so long limits are measured less often. */
     private long measurementIntervalNanos() {
-        long usual = Math.min(USUAL_INTERVAL.toNanos(), length.toNanos() / 10);
-        return Math.max(usual, Math.min(LONGEST_INTERVAL.toNanos(), length.toNanos() / 600));
+        long usual = Math.min(DEFAULT_INTERVAL.toNanos(), length.toNanos() / 10);
+        return Math.max(usual, Math.min(MAX_INTERVAL.toNanos(), length.toNanos() / 600));
     }
 
     public boolean hasPassed() {

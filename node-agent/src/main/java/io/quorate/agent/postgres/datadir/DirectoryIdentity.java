@@ -33,7 +33,7 @@ record DirectoryIdentity(long inode, String changed, long controlInode, long sys
     static DirectoryIdentity of(ServerFiles files) throws IOException {
         Map<String, Object> version = attributes(versionFile(files));
         Map<String, Object> control = attributes(files.control());
-        long system = DataDirectoryLook.systemIdentifier(files)
+        long system = DataDirectoryProbe.systemIdentifier(files)
                 .orElseThrow(() -> new IOException("could not read the system identifier from " + files.control()));
         if (version.get("ino") instanceof Long inode
                 && version.get("ctime") instanceof FileTime changed
@@ -72,7 +72,7 @@ record DirectoryIdentity(long inode, String changed, long controlInode, long sys
      * Returns true if both identities may refer to the same directory. Either only the owner or permissions of
      * PG_VERSION have changed, or its inode number was reused.
      */
-    boolean mayBe(DirectoryIdentity other) {
+    boolean mayBeSameAs(DirectoryIdentity other) {
         return inode == other.inode && controlInode == other.controlInode && systemIdentifier == other.systemIdentifier;
     }
 }

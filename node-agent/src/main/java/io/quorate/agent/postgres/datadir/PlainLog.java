@@ -20,24 +20,24 @@ final class PlainLog {
 
     private PlainLog() {}
 
-    private record Choice(String plain, String asGood) {}
+    private record Choice(String plain, String acceptable) {}
 
     static List<String> names() {
         return List.copyOf(SETTINGS.keySet());
     }
 
     static boolean isPlain(String name, String value) {
-        return value.matches(Objects.requireNonNull(SETTINGS.get(name), name).asGood());
+        return value.matches(Objects.requireNonNull(SETTINGS.get(name), name).acceptable());
     }
 
     /**
      * Returns the command-line options that enforce the logging settings.
      *
-     * @param asked a parameter that is not overridden, because its configured value is being queried
+     * @param queried a parameter that is not overridden, because its configured value is being queried
      */
-    static List<String> options(String asked) {
+    static List<String> options(String queried) {
         return SETTINGS.entrySet().stream()
-                .filter(setting -> !setting.getKey().equals(asked))
+                .filter(setting -> !setting.getKey().equals(queried))
                 .flatMap(setting -> Stream.of(
                         "-c", setting.getKey() + "=" + setting.getValue().plain()))
                 .toList();

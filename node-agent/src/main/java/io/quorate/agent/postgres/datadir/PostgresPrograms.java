@@ -29,17 +29,17 @@ public final class PostgresPrograms {
      * The timeout of a test start. It exceeds the time that a start waits for the passphrase of its key, so that this
      * wait is not reported as a failure.
      */
-    private static final Duration TRIED_START = Duration.ofSeconds(20);
+    private static final Duration TEST_START_TIMEOUT = Duration.ofSeconds(20);
     /** The programs that modify the data directory or control its server. */
     private static final Set<String> CHANGING = Set.of("initdb", "pg_basebackup", "pg_ctl", "pg_rewind", "pg_upgrade");
 
     /** These connect to another node as the replication role. */
-    private static final Set<String> OF_REPLICATION_ROLE = Set.of("pg_basebackup", "pg_rewind");
+    private static final Set<String> REPLICATION_PROGRAMS = Set.of("pg_basebackup", "pg_rewind");
 
     /** These start a server, whose archive_command, restore_command and outgoing connections would inherit {@code PGOPTIONS}. */
     private static final Set<String> STARTING_SERVER = Set.of("initdb", "pg_ctl", "postgres");
 
-    private static final Duration TO_DIE = Duration.ofSeconds(10);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
     private static final Pattern VERSION = Pattern.compile("PostgreSQL\\) (\\S+)");
 
     private final ServerConfig settings;
@@ -47,7 +47,7 @@ public final class PostgresPrograms {
     private final ServerFiles files;
     private final Programs programs = new Programs();
     private final LeftOverPrograms leftOvers;
-    private final Optional<Integer> release;
+    private final Optional<Integer> majorVersion;
 
     /** Creates an instance that uses the programs of the data directory's major version. */
     public PostgresPrograms(ServerConfig settings, ServerAccount account, ServerFiles files) {
@@ -55,8 +55,8 @@ public final class PostgresPrograms {
     }
 
     private PostgresPrograms(
-            ServerConfig settings, ServerAccount account, ServerFiles files, Optional<Integer> release) {
-        this.release = release;
+            ServerConfig settings, ServerAccount account, ServerFiles files, Optional<Integer> majorVersion) {
+        this.majorVersion = majorVersion;
         this.settings = settings;
         this.account = account;
         this.files = files;
@@ -67,22 +67,22 @@ public final class PostgresPrograms {
      * Returns an instance that uses the programs of the given major version, regardless of the data directory's
      * version.
      *
-     * @throws NotBegun if those programs are not installed
+     * @throws OperationNotStarted if those programs are not installed
      */
-    public PostgresPrograms ofRelease(int number, Deadline deadline) throws OperationFailed, InterruptedException {
+    public PostgresPrograms forMajorVersion(int number, Deadline deadline) throws OperationFailed, InterruptedException {
         PostgresPrograms all = new PostgresPrograms(settings, account, files, Optional.of(number));
-        boolean isFound = ReleasePrograms.find(settings.binaries(), number).isPresent();
+        boolean isFound = MajorVersionPrograms.find(settings.binaries(), number).isPresent();
         if (!isFound && !all.version(deadline).matches(number + "\\D.*")) {
-            throw new NotBegun(
-                    "PostgreSQL " + number + " is not installed on " + settings.node() + ": " + ReleasePrograms.place(settings.binaries(), number).map(place -> "its programs were not found in " + place + " (Debian, Ubuntu: apt install postgresql-" + number + ")").orElse("postgres.binaries is " + settings.binaries() + ", which contains no version number: specify a directory such as /usr/lib/postgresql/" + number + "/bin"));
+            throw new OperationNotStarted(
+                    "PostgreSQL " + number + " is not installed on " + settings.node() + ": " + MajorVersionPrograms.expectedDirectory(settings.binaries(), number).map(path -> "its programs were not found in " + path + " (Debian, Ubuntu: apt install postgresql-" + number + ")").orElse("postgres.binaries is " + settings.binaries() + ", which contains no version number: specify a directory such as /usr/lib/postgresql/" + number + "/bin"));
         }
         return all;
     }
 
     /** Returns the directory of the programs. Without a data directory, this is the configured one. */
     public Path directory() {
-        return release.or(() -> DataDirectoryLook.majorVersion(files.data()))
-                .flatMap(number -> ReleasePrograms.find(settings.binaries(), number))
+        return majorVersion.or(() -> DataDirectoryProbe.majorVersion(files.data()))
+                .flatMap(number -> MajorVersionPrograms.find(settings.binaries(), number))
                 .orElse(settings.binaries());
     }
 
@@ -113,7 +113,7 @@ public final class PostgresPrograms {
         Map<String, String> environment = sessionEnvironment(tool);
         environment.put("PGPASSFILE", files.passwords().toString());
         if (CHANGING.contains(tool)) {
-            environment.putAll(leftOvers.mark());
+            environment.putAll(leftOvers.markerEnvironment());
         }
         try {
             return programs.run(command(tool, arguments), environment, limit, reader);
@@ -125,10 +125,10 @@ public final class PostgresPrograms {
     /** Returns a modifiable environment that protects every session of the program: see {@link SessionOptions}. */
     private Map<String, String> sessionEnvironment(String tool) {
         Map<String, String> environment = new HashMap<>();
-        if (OF_REPLICATION_ROLE.contains(tool)) {
-            environment.put("PGOPTIONS", SessionOptions.ofReplicationProgram(oldestServerVersion(tool)));
+        if (REPLICATION_PROGRAMS.contains(tool)) {
+            environment.put("PGOPTIONS", SessionOptions.forReplicationProgram(oldestServerVersion(tool)));
         } else if (!STARTING_SERVER.contains(tool)) {
-            environment.put("PGOPTIONS", SessionOptions.ofSuperuserProgram(oldestServerVersion(tool)));
+            environment.put("PGOPTIONS", SessionOptions.forSuperuserProgram(oldestServerVersion(tool)));
         }
         return environment;
     }
@@ -138,15 +138,15 @@ public final class PostgresPrograms {
      * also connects to the old server, whose data directory has been renamed unless it only checks.
      */
     private int oldestServerVersion(String tool) {
-        return release.filter(number -> !tool.equals("pg_upgrade"))
-                .or(() -> DataDirectoryLook.majorVersion(files.data()))
-                .or(() -> Staging.displaced(files).flatMap(DataDirectoryLook::majorVersion))
+        return majorVersion.filter(number -> !tool.equals("pg_upgrade"))
+                .or(() -> DataDirectoryProbe.majorVersion(files.data()))
+                .or(() -> Staging.displaced(files).flatMap(DataDirectoryProbe::majorVersion))
                 .orElse(0);
     }
 
     private Map<String, String> markedSessionEnvironment(String tool) {
         Map<String, String> environment = sessionEnvironment(tool);
-        environment.putAll(leftOvers.mark());
+        environment.putAll(leftOvers.markerEnvironment());
         return environment;
     }
 
@@ -156,8 +156,8 @@ public final class PostgresPrograms {
      *
      * @return the pids of the killed processes
      */
-    public List<Long> endLeftOver(Deadline deadline) throws IOException, InterruptedException {
-        return leftOvers.endAll(deadline.atMost(TO_DIE).remaining());
+    public List<Long> killLeftOver(Deadline deadline) throws IOException, InterruptedException {
+        return leftOvers.killAll(deadline.atMost(KILL_TIMEOUT).remaining());
     }
 
     /** Runs a program in the given working directory, for programs that write files there. */
@@ -267,7 +267,7 @@ public final class PostgresPrograms {
         command.addAll(PlainLog.options(""));
         command.addAll(options);
         try {
-            return programs.run(command, Map.of(), deadline.atMost(TRIED_START).remaining());
+            return programs.run(command, Map.of(), deadline.atMost(TEST_START_TIMEOUT).remaining());
         } catch (IOException e) {
             throw new OperationFailed("could not start postgres from " + directory(), e);
         }
@@ -291,7 +291,7 @@ public final class PostgresPrograms {
     }
 
     /** Runs an external program that works for PostgreSQL. If this agent dies, the next agent kills the program. */
-    public ProgramRun other(List<String> command, Deadline deadline, Consumer<String> reader)
+    public ProgramRun runExternal(List<String> command, Deadline deadline, Consumer<String> reader)
             throws OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(account.workloadCommand());
         all.addAll(command);

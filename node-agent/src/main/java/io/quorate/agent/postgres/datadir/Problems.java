@@ -19,13 +19,13 @@ import java.util.stream.Stream;
  * This class is thread-safe.
  */
 public final class Problems {
-    private static final Duration FOR_A_WHILE = Duration.ofMinutes(10);
+    private static final Duration TEMPORARY_REPORT_TIME = Duration.ofMinutes(10);
 
     private final Map<String, List<Remark>> byTopic = new TreeMap<>();
     private final Map<Remark, Deadline> past = new LinkedHashMap<>();
     private final Map<Remark, Deadline> pastNotes = new LinkedHashMap<>();
     private final Map<String, List<Remark>> notes = new TreeMap<>();
-    private Optional<Remark> complaint = Optional.empty();
+    private Optional<Remark> serverError = Optional.empty();
     private boolean restartWaits;
     private BackupReport backups = BackupReport.NONE;
 
@@ -45,8 +45,8 @@ public final class Problems {
     }
 
     /** Reports a past problem for ten minutes, so that the user who caused it can still see the outcome. */
-    public synchronized void tellForAWhile(Remark what) {
-        past.put(what, Deadline.in(FOR_A_WHILE));
+    public synchronized void reportTemporarily(Remark what) {
+        past.put(what, Deadline.in(TEMPORARY_REPORT_TIME));
     }
 
     /** Replaces the informational notes of a topic. */
@@ -109,21 +109,21 @@ public final class Problems {
         }
     }
 
-    /** Reports an informational note for ten minutes, like {@link #tellForAWhile}. */
-    public synchronized void noteForAWhile(Remark what) {
-        pastNotes.put(what, Deadline.in(FOR_A_WHILE));
+    /** Reports an informational note for ten minutes, like {@link #reportTemporarily}. */
+    public synchronized void noteTemporarily(Remark what) {
+        pastNotes.put(what, Deadline.in(TEMPORARY_REPORT_TIME));
     }
 
     /**
      * Sets PostgreSQL's own error message about why it does not stream. The value is empty if it streams or has logged
      * no reason.
      */
-    public synchronized void complain(Optional<Remark> words) {
-        complaint = words;
+    public synchronized void setServerError(Optional<Remark> message) {
+        serverError = message;
     }
 
-    public synchronized void restartWaits(boolean isSo) {
-        restartWaits = isSo;
+    public synchronized void setRestartPending(boolean isPending) {
+        restartWaits = isPending;
     }
 
     public synchronized void backups(BackupReport report) {
@@ -135,7 +135,7 @@ public final class Problems {
     }
 
     public synchronized Remarks remarks() {
-        return new Remarks(complaint, problems().toList(), notes().toList(), restartWaits, backups);
+        return new Remarks(serverError, problems().toList(), notes().toList(), restartWaits, backups);
     }
 
     private Stream<Remark> problems() {

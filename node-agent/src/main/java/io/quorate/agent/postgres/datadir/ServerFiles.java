@@ -88,14 +88,14 @@ public record ServerFiles(Path data, Path state) {
     }
 
     /** Returns the file that overrides TLS parameters with which the server fails to start. It is usually empty. */
-    public Path tlsPassedOver() {
+    public Path tlsOverrides() {
         return state.resolve("tls.passed-over.conf");
     }
 
     /**
      * Returns the file with a fallback key and an untrusted certificate, used when no other certificate is available.
      */
-    public Path spareCertificate() {
+    public Path fallbackCertificate() {
         return state.resolve("spare.pem");
     }
 
@@ -115,12 +115,12 @@ public record ServerFiles(Path data, Path state) {
     }
 
     /** Returns the file with the cluster-wide pg_hba.conf rules. */
-    public Path clients() {
+    public Path clusterHbaRules() {
         return state.resolve("clients.conf");
     }
 
     /** Returns the file with the cluster-wide pg_ident.conf mappings. */
-    public Path clientMaps() {
+    public Path clusterIdentMappings() {
         return state.resolve("client_maps.conf");
     }
 
@@ -161,7 +161,7 @@ public record ServerFiles(Path data, Path state) {
     }
 
     /** Returns the directory for configuration that is being validated. No server is started with it. */
-    public Path trial() {
+    public Path validationDirectory() {
         return state.resolve("trial");
     }
 
@@ -195,7 +195,7 @@ public record ServerFiles(Path data, Path state) {
     }
 
     /** Returns the file with the cluster's system identifier, as recorded in the Raft log. */
-    public Path clustersSystem() {
+    public Path clusterSystemIdentifier() {
         return state.resolve("system_identifier");
     }
 
@@ -205,7 +205,7 @@ public record ServerFiles(Path data, Path state) {
     }
 
     /** Returns the file that records the state of the data directory when it was detached from Quorate. */
-    public Path released() {
+    public Path detachRecord() {
         return state.resolve("released");
     }
 
@@ -219,7 +219,7 @@ public record ServerFiles(Path data, Path state) {
 
     /** Returns the directory in which a clone is built. It replaces the data directory once the clone is complete. */
     public Path cloning() {
-        return beside(".cloning");
+        return sibling(".cloning");
     }
 
     /**
@@ -227,7 +227,7 @@ public record ServerFiles(Path data, Path state) {
      * Raft log records it as the cluster's data.
      */
     public Path upgrading() {
-        return beside(".upgrading");
+        return sibling(".upgrading");
     }
 
     /**
@@ -235,10 +235,10 @@ public record ServerFiles(Path data, Path state) {
      * {@link #upgrading}.
      */
     public Path beforeUpgrade() {
-        return beside(".before-upgrade");
+        return sibling(".before-upgrade");
     }
 
-    public Path beside(String suffix) {
+    public Path sibling(String suffix) {
         Path name = Objects.requireNonNull(data.getFileName(), "the data directory must not be the root directory");
         return data.resolveSibling(name + suffix);
     }

@@ -27,20 +27,20 @@ public final class ServerLog {
      * PostgreSQL's {@code current_logfiles}, which names the files that the logging collector writes. It is absent at
      * the beginning of each start.
      */
-    private final Path collecting;
+    private final Path currentLogfiles;
 
     private final FileOwner owner;
 
     public ServerLog(ServerFiles files) {
         this.file = files.log();
-        this.collecting = files.data().resolve("current_logfiles");
+        this.currentLogfiles = files.data().resolve("current_logfiles");
         this.owner = FileOwner.of(files.data());
     }
 
-    public void make() throws IOException {
+    public void createIfMissing() throws IOException {
         if (Files.notExists(file)) {
             Files.createFile(file);
-            owner.give(file);
+            owner.assignTo(file);
         }
     }
 
@@ -53,7 +53,7 @@ public final class ServerLog {
      * truncated file. On a nearly full volume only the end is copied, so that the rotation frees space and cannot
      * prevent a start.
      */
-    public void keepBounded() throws IOException {
+    public void rotateIfTooLarge() throws IOException {
         if (size() <= LIMIT) {
             return;
         }
@@ -67,7 +67,7 @@ public final class ServerLog {
             empty();
             Files.writeString(older, end);
         }
-        owner.give(older);
+        owner.assignTo(older);
     }
 
     private void empty() throws IOException {
@@ -80,21 +80,21 @@ public final class ServerLog {
      * Returns the end of the log for a message to the operator. If the logging collector is running, the text comes
      * from its current file and may predate this start, so it must not be used for decisions.
      */
-    public String toldSince(long size) {
-        return collected().map(file -> tail(file, 0)).orElseGet(() -> tailSince(size));
+    public String describeTailSince(long size) {
+        return collectorFile().map(file -> tail(file, 0)).orElseGet(() -> tailSince(size));
     }
 
     /**
      * Returns the current file of the logging collector, if any. Among several files, the plain-text (stderr) one is
      * preferred.
      */
-    private Optional<Path> collected() {
+    private Optional<Path> collectorFile() {
         try {
-            return Files.exists(collecting)
-                    ? RawText.readable(RawText.read(collecting))
+            return Files.exists(currentLogfiles)
+                    ? RawText.readable(RawText.read(currentLogfiles))
                             .lines()
                             .max(Comparator.comparing(line -> line.startsWith("stderr ")))
-                            .map(line -> collecting.resolveSibling(line.substring(line.indexOf(' ') + 1)))
+                            .map(line -> currentLogfiles.resolveSibling(line.substring(line.indexOf(' ') + 1)))
                     : Optional.empty();
         } catch (IOException | InvalidPathException unreadable) {
             return Optional.empty();
@@ -118,8 +118,8 @@ public final class ServerLog {
      * Returns the size of the file that the server currently writes, which is the logging collector's file if the
      * collector is running.
      */
-    public long written() throws IOException {
-        Path now = collected().orElse(file);
+    public long currentFileSize() throws IOException {
+        Path now = collectorFile().orElse(file);
         return Files.exists(now) ? Files.size(now) : 0;
     }
 
@@ -127,14 +127,14 @@ public final class ServerLog {
      * Returns the text appended to the server's current log file since it had the given size, limited to the last
      * {@code maxBytes} bytes.
      */
-    public String since(long size, int most) throws IOException {
-        return since(collected().orElse(file), size, most);
+    public String since(long size, int maxBytes) throws IOException {
+        return since(collectorFile().orElse(file), size, maxBytes);
     }
 
-    private static String since(Path file, long size, int most) throws IOException {
+    private static String since(Path file, long size, int maxBytes) throws IOException {
         try (RandomAccessFile reader = new RandomAccessFile(file.toFile(), "r")) {
             long end = reader.length();
-            long start = Math.max(Math.min(size, end), end - most);
+            long start = Math.max(Math.min(size, end), end - maxBytes);
             byte[] bytes = new byte[(int) (end - start)];
             reader.seek(start);
             reader.readFully(bytes);

@@ -12,7 +12,7 @@ public final class SessionOptions {
      * because it may be the statement that allows them to connect. A standby rejects every statement of a serializable
      * session. A preloaded session library may be missing on this node.
      */
-    private static final String OF_ANY_ROLE = "-c search_path=pg_catalog -c default_transaction_read_only=off"
+    private static final String ANY_ROLE_OPTIONS = "-c search_path=pg_catalog -c default_transaction_read_only=off"
             + " -c default_transaction_isolation=read\\ committed -c synchronous_commit=local -c role=none"
             + " -c local_preload_libraries= -c exit_on_error=off"
             + " -c standard_conforming_strings=on -c jit=off -c max_parallel_workers_per_gather=0"
@@ -23,7 +23,7 @@ public final class SessionOptions {
      * library the parameter is an unused placeholder. Each configuration check, one every few seconds, would otherwise
      * log every missing optional file.
      */
-    private static final String OF_SUPERUSER = " -c session_preload_libraries= -c temp_file_limit=-1"
+    private static final String SUPERUSER_OPTIONS = " -c session_preload_libraries= -c temp_file_limit=-1"
             + " -c log_statement=none -c log_duration=off -c log_min_duration_statement=-1 -c log_min_messages=fatal"
             + " -c pg_stat_statements.track=none";
 
@@ -33,14 +33,14 @@ public final class SessionOptions {
      * The options for libpq programs. The JDBC driver sets the encoding and the date style itself, but libpq does not.
      * SQL_ASCII disables encoding conversion, so that it cannot fail.
      */
-    private static final String OF_PROGRAM =
+    private static final String PROGRAM_OPTIONS =
             NO_STATEMENT_TIMEOUT + " -c client_encoding=SQL_ASCII -c DateStyle=ISO,MDY -c client_min_messages=warning";
 
     /**
      * The options for programs that run as a superuser. The agent parses their messages, and a damaged page must be an
      * error in a dump or a verification.
      */
-    private static final String OF_SUPERUSER_PROGRAM =
+    private static final String SUPERUSER_PROGRAM_OPTIONS =
             " -c lc_messages=C -c zero_damaged_pages=off -c ignore_checksum_failure=off";
 
     /**
@@ -53,7 +53,7 @@ public final class SessionOptions {
      * The options for a session of the replication role on another node, whose version is unknown before login. See
      * {@link #afterLogin}.
      */
-    public static final String FOR_UPSTREAM = OF_ANY_ROLE + NO_STATEMENT_TIMEOUT;
+    public static final String FOR_UPSTREAM = ANY_ROLE_OPTIONS + NO_STATEMENT_TIMEOUT;
 
     private static final int WITH_IDLE_SESSION_TIMEOUT = 14;
     private static final int WITH_TRANSACTION_TIMEOUT = 17;
@@ -61,22 +61,22 @@ public final class SessionOptions {
 
     private SessionOptions() {}
 
-    /** Returns the options of the agent's own superuser sessions, to which the caller adds {@link #limit}. */
+    /** Returns the options of the agent's own superuser sessions, to which the caller adds {@link #statementTimeout}. */
     public static String of(int majorVersion) {
-        return OF_ANY_ROLE
-                + OF_SUPERUSER
+        return ANY_ROLE_OPTIONS
+                + SUPERUSER_OPTIONS
                 + timeouts(majorVersion)
                 + (majorVersion >= WITH_LOGIN_TRIGGERS ? " -c event_triggers=off" : "");
     }
 
     /** Returns {@code PGOPTIONS} for a program that connects as a superuser. */
-    static String ofSuperuserProgram(int majorVersion) {
-        return of(majorVersion) + OF_PROGRAM + OF_SUPERUSER_PROGRAM;
+    static String forSuperuserProgram(int majorVersion) {
+        return of(majorVersion) + PROGRAM_OPTIONS + SUPERUSER_PROGRAM_OPTIONS;
     }
 
     /** Returns {@code PGOPTIONS} for a program that connects as the replication role. */
-    static String ofReplicationProgram(int majorVersion) {
-        return OF_ANY_ROLE + timeouts(majorVersion) + OF_PROGRAM;
+    static String forReplicationProgram(int majorVersion) {
+        return ANY_ROLE_OPTIONS + timeouts(majorVersion) + PROGRAM_OPTIONS;
     }
 
     /** Returns the statements that complete {@link #FOR_UPSTREAM} once the server's version is known; an empty string if none are needed. */
@@ -89,7 +89,7 @@ public final class SessionOptions {
                 + (majorVersion >= WITH_IDLE_SESSION_TIMEOUT ? " -c idle_session_timeout=0" : "");
     }
 
-    public static String limit(Deadline deadline) {
+    public static String statementTimeout(Deadline deadline) {
         return " -c statement_timeout=" + Math.max(1, deadline.remaining().toMillis());
     }
 }

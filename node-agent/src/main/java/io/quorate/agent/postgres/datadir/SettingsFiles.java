@@ -38,7 +38,7 @@ public final class SettingsFiles {
     }
 
     /** Creates an empty parameter file if none exists yet, because PostgreSQL logs a missing file at every reload. */
-    public synchronized void makeMissing() throws IOException {
+    public synchronized void createIfMissing() throws IOException {
         put(current());
     }
 

@@ -22,13 +22,13 @@ import java.util.TreeSet;
  */
 public final class SlotMarks {
     /** The mark of an invalid slot: its consumer would miss changes, or encounter WAL that cannot be decoded. */
-    private static final String UNSOUND = "unsound";
+    private static final String INVALID = "unsound";
     /** The key under which the latest known settings version is stored. It is not a valid slot name. */
     private static final String VERSION = ".";
 
     private final Path file;
     private final DurableFiles writer;
-    private boolean isInSuccession;
+    private boolean isTakeoverInProgress;
 
     public SlotMarks(Path file, DurableFiles writer) {
         this.file = file;
@@ -36,12 +36,12 @@ public final class SlotMarks {
     }
 
     /** Returns true while a promotion is deciding which slots it takes over. */
-    public synchronized boolean isInSuccession() {
-        return isInSuccession;
+    public synchronized boolean isTakeoverInProgress() {
+        return isTakeoverInProgress;
     }
 
-    public synchronized void inSuccession(boolean isUnderWay) {
-        isInSuccession = isUnderWay;
+    public synchronized void setTakeoverInProgress(boolean isUnderWay) {
+        isTakeoverInProgress = isUnderWay;
     }
 
     public synchronized Set<String> slots() throws IOException {
@@ -50,29 +50,29 @@ public final class SlotMarks {
         return slots;
     }
 
-    public synchronized boolean isUnsound(String slot) throws IOException {
-        return UNSOUND.equals(all().get(slot));
+    public synchronized boolean isInvalid(String slot) throws IOException {
+        return INVALID.equals(all().get(slot));
     }
 
     /**
      * Returns true if, on the primary of the given epoch, the slot is marked invalid or has not been taken over from
      * the previous primary.
      */
-    public synchronized boolean isUnsound(String slot, Epoch epoch) throws IOException {
+    public synchronized boolean isInvalid(String slot, Epoch epoch) throws IOException {
         String mark = all().getOrDefault(slot, text(epoch));
         return !mark.equals(text(epoch));
     }
 
-    public synchronized boolean isSound(String slot, Epoch epoch) throws IOException {
+    public synchronized boolean isValid(String slot, Epoch epoch) throws IOException {
         return text(epoch).equals(all().get(slot));
     }
 
-    public synchronized void sound(String slot, Epoch epoch) throws IOException {
+    public synchronized void markValid(String slot, Epoch epoch) throws IOException {
         put(slot, text(epoch), epoch);
     }
 
-    public synchronized void unsound(String slot) throws IOException {
-        put(slot, UNSOUND);
+    public synchronized void markInvalid(String slot) throws IOException {
+        put(slot, INVALID);
     }
 
     /**
@@ -80,8 +80,8 @@ public final class SlotMarks {
      *
      * @param epoch the epoch of the primary that was queried
      */
-    public synchronized void unsound(String slot, Epoch epoch) throws IOException {
-        put(slot, UNSOUND, epoch);
+    public synchronized void markInvalid(String slot, Epoch epoch) throws IOException {
+        put(slot, INVALID, epoch);
     }
 
     public synchronized void forget(String slot) throws IOException {
@@ -99,7 +99,7 @@ public final class SlotMarks {
         return version >= Long.parseLong(all().getOrDefault(VERSION, "0"));
     }
 
-    public synchronized void saw(long version) throws IOException {
+    public synchronized void recordVersion(long version) throws IOException {
         if (isLatest(version)) {
             put(VERSION, Long.toString(version));
         }
@@ -112,12 +112,12 @@ public final class SlotMarks {
      *
      * @param wanted the slots that the previous primary should have had, including any that this node has no mark for
      */
-    public synchronized void succeed(Epoch before, Epoch epoch, List<PermanentSlot> wanted) throws IOException {
+    public synchronized void takeOver(Epoch before, Epoch epoch, List<PermanentSlot> wanted) throws IOException {
         Map<String, String> marks = all();
         for (PermanentSlot slot : wanted) {
-            String mark = marks.getOrDefault(slot.name(), UNSOUND);
+            String mark = marks.getOrDefault(slot.name(), INVALID);
             if (!mark.equals(text(before))) {
-                marks.put(slot.name(), UNSOUND);
+                marks.put(slot.name(), INVALID);
             } else if (!slot.isLogical()) {
                 marks.put(slot.name(), text(epoch));
             }

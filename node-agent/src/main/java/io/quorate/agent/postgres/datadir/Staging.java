@@ -31,7 +31,7 @@ public enum Staging {
 
     /** Returns the directory in which the new data is prepared. */
     public Path incoming(ServerFiles files) {
-        return this == UPGRADE ? files.upgrading() : files.beside(".quorate-incoming");
+        return this == UPGRADE ? files.upgrading() : files.sibling(".quorate-incoming");
     }
 
     /**
@@ -39,7 +39,7 @@ public enum Staging {
      * cluster.
      */
     public Path outgoing(ServerFiles files) {
-        return this == UPGRADE ? files.beforeUpgrade() : files.beside(".quorate-outgoing");
+        return this == UPGRADE ? files.beforeUpgrade() : files.sibling(".quorate-outgoing");
     }
 
     /** Returns the directory that holds the current data while it is being replaced, or empty if there is none. */

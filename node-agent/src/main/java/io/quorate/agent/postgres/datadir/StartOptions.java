@@ -38,7 +38,7 @@ public final class StartOptions {
             Map.entry("t", ""),
             Map.entry("W", ""));
 
-    private static final Map<String, String> ALONE =
+    private static final Map<String, String> WITHOUT_VALUE =
             Map.of("F", "fsync=off", "l", "ssl=on", "i", "listen_addresses=*", "e", "datestyle=euro");
 
     private final Map<String, String> settings = new TreeMap<>();
@@ -51,31 +51,31 @@ public final class StartOptions {
         String text = Files.exists(file) ? RawText.read(file).stripTrailing() : "";
         int first = text.indexOf(" \"");
         if (first >= 0 && text.endsWith("\"")) {
-            Iterator<String> words = List.of(
+            Iterator<String> arguments = List.of(
                             text.substring(first + 2, text.length() - 1).split("\" \"", -1))
                     .iterator();
-            while (words.hasNext()) {
-                options.take(words.next(), words);
+            while (arguments.hasNext()) {
+                options.parseArgument(arguments.next(), arguments);
             }
         }
         return options.settings;
     }
 
-    private void take(String word, Iterator<String> next) {
-        if (word.startsWith("--")) {
-            set(word.substring(2));
+    private void parseArgument(String argument, Iterator<String> next) {
+        if (argument.startsWith("--")) {
+            set(argument.substring(2));
             return;
         }
-        for (int at = 1; at < word.length(); at++) {
-            String letter = word.substring(at, at + 1);
+        for (int at = 1; at < argument.length(); at++) {
+            String letter = argument.substring(at, at + 1);
             String name = WITH_VALUE.get(letter);
             if (name != null || letter.equals("c")) {
-                String rest = word.substring(at + 1);
+                String rest = argument.substring(at + 1);
                 String value = rest.isEmpty() && next.hasNext() ? next.next() : rest;
                 set(name == null ? value : name + "=" + value);
                 return;
             }
-            set(ALONE.getOrDefault(letter, ""));
+            set(WITHOUT_VALUE.getOrDefault(letter, ""));
         }
     }
 

@@ -4,7 +4,7 @@ import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.TextOfFile;
+import io.quorate.agent.postgres.datadir.ConfigFileBytes;
 import io.quorate.agent.postgres.session.RefusedByServer;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
@@ -64,7 +64,7 @@ final class AccessCheck {
      * and the server keeps its values.
      */
     private static final String READ_ONLY_IN_FILE = "SELECT bool_or(applied), "
-            + TextOfFile.bytes("max(CASE WHEN applied AND lower(name) = 'default_transaction_read_only'"
+            + ConfigFileBytes.bytes("max(CASE WHEN applied AND lower(name) = 'default_transaction_read_only'"
                     + " THEN CASE WHEN setting::boolean THEN sourcefile END END)")
             + " FROM pg_file_settings";
 
@@ -81,7 +81,7 @@ final class AccessCheck {
 
     private static final Duration BETWEEN_REFUSED_LOGINS = Duration.ofSeconds(10);
 
-    private final ServerContext on;
+    private final ServerContext context;
 
     /** Identifies the configuration that the fields below describe. */
     private String configuration = "";
@@ -92,8 +92,8 @@ final class AccessCheck {
     private Optional<String> loginRefusal = Optional.empty();
     private Optional<Deadline> nextLogin = Optional.empty();
 
-    AccessCheck(ServerContext on) {
-        this.on = on;
+    AccessCheck(ServerContext context) {
+        this.context = context;
     }
 
     List<HealthIssue> run(ServerSession session, Deadline deadline) throws SQLException {
@@ -109,7 +109,7 @@ final class AccessCheck {
             tryLogin(deadline);
         }
         Row application = new Row(session.row(
-                APPLICATION, on.settings().applicationRole(), on.settings().applicationDatabase()));
+                APPLICATION, context.settings().applicationRole(), context.settings().applicationDatabase()));
         refusals(session, application).forEach(why -> issues.add(HealthCondition.CONNECTIONS_REFUSED.issue(why)));
         readOnlySource(application)
                 .map(source -> HealthCondition.READ_ONLY.issue(
@@ -142,7 +142,7 @@ final class AccessCheck {
     /** Finds settings that make every login fail, such as a missing library in {@code session_preload_libraries}. */
     private void tryLogin(Deadline deadline) throws SQLException {
         try {
-            on.sessions().openAsClient(deadline).close();
+            context.sessions().openAsClient(deadline).close();
             loginRefusal = Optional.empty();
             nextLogin = Optional.empty();
         } catch (RefusedByServer refusal) {
@@ -158,18 +158,18 @@ final class AccessCheck {
         if (rejectsAll) {
             refusals.add("no pg_hba.conf rule accepts a client");
         }
-        List<String> ofRole = roleRefusals(application);
-        List<String> ofDatabase = databaseRefusals(application);
-        if (ofRole.isEmpty() && ofDatabase.isEmpty()) {
+        List<String> roleReasons = roleRefusals(application);
+        List<String> databaseReasons = databaseRefusals(application);
+        if (roleReasons.isEmpty() && databaseReasons.isEmpty()) {
             return refusals;
         }
         Row unused = new Row(session.row(
-                UNUSED, on.settings().applicationRole(), on.settings().applicationDatabase()));
+                UNUSED, context.settings().applicationRole(), context.settings().applicationDatabase()));
         if (!unused.isTrue(0)) {
-            refusals.addAll(ofRole);
+            refusals.addAll(roleReasons);
         }
         if (!unused.isTrue(0) || !unused.isTrue(1)) {
-            refusals.addAll(ofDatabase);
+            refusals.addAll(databaseReasons);
         }
         return refusals;
     }
@@ -217,10 +217,10 @@ final class AccessCheck {
     }
 
     private String role() {
-        return "role \"" + on.settings().applicationRole() + "\"";
+        return "role \"" + context.settings().applicationRole() + "\"";
     }
 
     private String database() {
-        return "database \"" + on.settings().applicationDatabase() + "\"";
+        return "database \"" + context.settings().applicationDatabase() + "\"";
     }
 }

@@ -5,7 +5,7 @@ import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.TextOfFile;
+import io.quorate.agent.postgres.datadir.ConfigFileBytes;
 import io.quorate.agent.postgres.session.RefusedByServer;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
@@ -30,10 +30,10 @@ public final class HealthProbe implements AutoCloseable {
     private static final Duration FILE_INTERVAL = Duration.ofSeconds(10);
 
     private static final String SERVER = "SELECT pg_is_in_recovery(), current_setting('ssl') = 'on', "
-            + TextOfFile.bytes("current_setting('ssl_cert_file')")
+            + ConfigFileBytes.bytes("current_setting('ssl_cert_file')")
             + ", (SELECT backend_type = 'client backend' FROM pg_stat_activity WHERE pid = pg_backend_pid())";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final AccessCheck access;
     private final ReplicationCheck replication;
     private final LongSupplier nanoTime;
@@ -42,17 +42,17 @@ public final class HealthProbe implements AutoCloseable {
     private List<HealthIssue> fileIssues = List.of();
     private long memberSegments;
 
-    public HealthProbe(ServerContext on, LongSupplier nanoTime) {
-        this.on = on;
-        this.access = new AccessCheck(on);
+    public HealthProbe(ServerContext context, LongSupplier nanoTime) {
+        this.context = context;
+        this.access = new AccessCheck(context);
         this.replication = new ReplicationCheck(nanoTime);
         this.nanoTime = nanoTime;
         this.nextFileCheck = nanoTime.getAsLong();
     }
 
     /** Returns an issue for each of the server's volumes that is low on disk space. The server need not be running. */
-    public static List<HealthIssue> lowSpace(ServerContext on) throws IOException {
-        return new VolumeCheck(on).lowSpace();
+    public static List<HealthIssue> lowSpace(ServerContext context) throws IOException {
+        return new VolumeCheck(context).lowSpace();
     }
 
     /** Returns true if a session is open, so that the next run needs no new backend. */
@@ -84,7 +84,7 @@ public final class HealthProbe implements AutoCloseable {
     }
 
     private ServerSession open() throws SQLException {
-        return HealthQuery.prepare(on.sessions().openNew(Deadline.in(LIMIT)), LIMIT);
+        return HealthQuery.prepare(context.sessions().openNew(Deadline.in(LIMIT)), LIMIT);
     }
 
     /**
@@ -92,11 +92,11 @@ public final class HealthProbe implements AutoCloseable {
      * about clients, and is rethrown.
      */
     private static HealthReport refused(RefusedByServer refusal) throws RefusedByServer {
-        if (!refusal.isForRoom() && !refusal.isForSession()) {
+        if (!refusal.isOutOfConnections() && !refusal.isForSession()) {
             throw refusal;
         }
         HealthCondition condition =
-                refusal.isForRoom() ? HealthCondition.CONNECTIONS_EXHAUSTED : HealthCondition.CONNECTIONS_REFUSED;
+                refusal.isOutOfConnections() ? HealthCondition.CONNECTIONS_EXHAUSTED : HealthCondition.CONNECTIONS_REFUSED;
         return HealthReport.UNCHECKED.and(List.of(condition.issue(String.valueOf(refusal.getMessage()))));
     }
 
@@ -111,14 +111,14 @@ public final class HealthProbe implements AutoCloseable {
             checkFiles(session, server);
         }
         issues.addAll(fileIssues);
-        issues.addAll(new VolumeCheck(on).full());
+        issues.addAll(new VolumeCheck(context).full());
         return WraparoundCheck.run(session, isInRecovery, memberSegments).and(issues);
     }
 
     private void checkFiles(ServerSession session, Row server) throws IOException, SQLException {
-        List<HealthIssue> issues = new ArrayList<>(new VolumeCheck(on).unwritable());
+        List<HealthIssue> issues = new ArrayList<>(new VolumeCheck(context).unwritable());
         if (server.isTrue(1)) {
-            CertificateCheck.run(on.files().data().resolve(server.name(2)), Instant.now())
+            CertificateCheck.run(context.files().data().resolve(server.name(2)), Instant.now())
                     .ifPresent(issues::add);
         }
         memberSegments = WraparoundCheck.countMemberSegments(session);

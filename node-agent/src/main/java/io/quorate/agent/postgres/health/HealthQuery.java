@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.health;
 
-import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.health.Activity.State;
 import io.quorate.agent.postgres.session.RefusedByServer;
@@ -37,13 +37,13 @@ final class HealthQuery {
      *
      * @param session the monitoring session, or empty if it could not be kept open
      */
-    record Result(SessionLook look, Optional<WalPosition> position, Optional<ServerSession> session) {}
+    record Result(SessionObservation observation, Optional<WalPosition> position, Optional<ServerSession> session) {}
 
     /** Replaces the timeouts that a session was opened with by those of a monitoring session. */
     static ServerSession prepare(ServerSession session, Duration statementLimit) throws SQLException {
         if (session.mayBeKept()) {
             try {
-                session.setLimit(Deadline.in(statementLimit), true);
+                session.setTimeouts(Deadline.in(statementLimit), true);
                 session.execute(LOCK_TIMEOUT);
             } catch (SQLException e) {
                 session.close();
@@ -62,14 +62,14 @@ final class HealthQuery {
     Result run(Optional<ServerSession> kept, Optional<RefusedByServer> recentRefusal) throws SQLException {
         ServerSession session = kept.isPresent() ? kept.get() : open(recentRefusal);
         if (!session.mayBeKept()) {
-            SessionLook look;
+            SessionObservation observation;
             try (session) {
-                look = query(session);
+                observation = query(session);
             }
-            return new Result(look, position(look), Optional.empty());
+            return new Result(observation, position(observation), Optional.empty());
         }
         try {
-            SessionLook look = query(session);
+            SessionObservation look = query(session);
             return new Result(look, position(look), Optional.of(session));
         } catch (SQLException | RuntimeException e) {
             session.close();
@@ -77,10 +77,10 @@ final class HealthQuery {
         }
     }
 
-    private SessionLook query(ServerSession session) throws SQLException {
+    private SessionObservation query(ServerSession session) throws SQLException {
         inUse = Optional.of(session);
         try {
-            return SessionLook.of(session);
+            return SessionObservation.of(session);
         } finally {
             inUse = Optional.empty();
         }
@@ -99,13 +99,13 @@ final class HealthQuery {
         }
     }
 
-    private Optional<WalPosition> position(SessionLook look) throws SQLException {
-        if (!look.isInRecovery()) {
+    private Optional<WalPosition> position(SessionObservation observation) throws SQLException {
+        if (!observation.isInRecovery()) {
             sessions.closeKeptReplication();
-            return look.primaryPosition();
+            return observation.primaryPosition();
         }
         try (ServerSession replication = sessions.keptReplication(Deadline.in(connectLimit))) {
-            replication.setLimit(Deadline.in(statementLimit), false);
+            replication.setTimeouts(Deadline.in(statementLimit), false);
             inUse = Optional.of(replication);
             try {
                 return Optional.of(StandbyPosition.of(replication));

@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.health;
 
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.postgres.ResponseTimeouts;
-import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.health.Activity.State;
 import io.quorate.agent.postgres.session.RefusedByServer;
@@ -60,7 +60,7 @@ public final class ObservationSessions {
      * Until this deadline, only short connection attempts are made. Long attempts would pile up on a server that shows
      * no progress.
      */
-    private Deadline endOfImpatience = Deadline.in(Duration.ZERO);
+    private Deadline shortAttemptsUntil = Deadline.in(Duration.ZERO);
 
     private Optional<RefusedByServer> refusal = Optional.empty();
     private Deadline endOfRefusal = Deadline.in(Duration.ZERO);
@@ -76,7 +76,7 @@ public final class ObservationSessions {
      *
      * @param generation the value that was passed to the call that sent the query
      */
-    public record Answer(SessionLook look, Optional<WalPosition> position, long generation) {}
+    public record Answer(SessionObservation observation, Optional<WalPosition> position, long generation) {}
 
     private record Pending(
             HealthQuery query, BackgroundCall<HealthQuery.Result> call, long generation, boolean isNewSession) {}
@@ -88,7 +88,7 @@ public final class ObservationSessions {
      * @throws RefusedByServer if there is no session and the server refuses a new one
      * @throws SQLException if the query fails, or if other clients cannot connect
      */
-    public synchronized Optional<Answer> ask(long seenPostmaster, long generation, Deadline deadline)
+    public synchronized Optional<Answer> poll(long seenPostmaster, long generation, Deadline deadline)
             throws SQLException, InterruptedException {
         if (seenPostmaster != postmaster) {
             close();
@@ -112,7 +112,7 @@ public final class ObservationSessions {
         } else {
             checkConnections(deadline);
         }
-        return Optional.of(new Answer(result.get().look(), result.get().position(), sent.generation()));
+        return Optional.of(new Answer(result.get().observation(), result.get().position(), sent.generation()));
     }
 
     /**
@@ -135,10 +135,10 @@ public final class ObservationSessions {
         Optional<ServerSession> kept = session;
         session = Optional.empty();
         Optional<RefusedByServer> recent = refusal.filter(any -> !endOfRefusal.hasPassed());
-        boolean isPatient = hasTimedOut && endOfImpatience.hasPassed();
+        boolean allowsLongAttempt = hasTimedOut && shortAttemptsUntil.hasPassed();
         // Half of the limit leaves time to replace a session that hangs on a server that works.
         HealthQuery query =
-                new HealthQuery(sessions, longestWait.dividedBy(2), isPatient ? longestWait : FIRST_ATTEMPT);
+                new HealthQuery(sessions, longestWait.dividedBy(2), allowsLongAttempt ? longestWait : FIRST_ATTEMPT);
         return new Pending(
                 query, new BackgroundCall<>(threads, () -> query.run(kept, recent)), generation, kept.isEmpty());
     }
@@ -208,7 +208,7 @@ public final class ObservationSessions {
 
     /** Stops waiting for a server that shows no progress. The next call starts again with a new session. */
     public synchronized void abandonLateRequests() {
-        endOfImpatience = Deadline.in(ABANDON_AFTER);
+        shortAttemptsUntil = Deadline.in(ABANDON_AFTER);
         if (pending.filter(sent -> sent.call().elapsed().compareTo(ABANDON_AFTER) >= 0)
                 .isPresent()) {
             abandonQuery();
@@ -243,7 +243,7 @@ public final class ObservationSessions {
         abandonQuery();
         connections.abandon();
         closeSession();
-        sessions.closeKept();
+        sessions.closeSpareSessions();
         refusal = Optional.empty();
         hasSessionHung = false;
     }

@@ -128,8 +128,8 @@ final class ProcessSampler {
         List<Long> pids = new ArrayList<>(List.of(postmaster));
         Optional<String> children = file(postmaster, "task/" + postmaster + "/children");
         if (children.isPresent()) {
-            for (StringTokenizer words = new StringTokenizer(children.get()); words.hasMoreTokens(); ) {
-                pids.add(Long.parseLong(words.nextToken()));
+            for (StringTokenizer tokens = new StringTokenizer(children.get()); tokens.hasMoreTokens(); ) {
+                pids.add(Long.parseLong(tokens.nextToken()));
             }
         } else {
             // The kernel was built without CONFIG_PROC_CHILDREN. This reads all of /proc.

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.health;
 
-import io.quorate.agent.postgres.datadir.TextOfFile;
+import io.quorate.agent.postgres.datadir.ConfigFileBytes;
 import java.util.List;
 import java.util.Optional;
 
@@ -23,8 +23,8 @@ record Row(List<Optional<String>> columns) {
         return Long.parseLong(columns.get(column).orElseThrow());
     }
 
-    /** Reads a column that was selected with {@link TextOfFile#bytes}, because shared catalogs mix the encodings of all databases. */
+    /** Reads a column that was selected with {@link ConfigFileBytes#bytes}, because shared catalogs mix the encodings of all databases. */
     String name(int column) {
-        return TextOfFile.read(columns.get(column)).orElse("");
+        return ConfigFileBytes.read(columns.get(column)).orElse("");
     }
 }

@@ -28,10 +28,10 @@ final class VolumeCheck {
      */
     private static final String PROBE_FILE = "pgsql_tmp.quorate";
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    VolumeCheck(ServerContext on) {
-        this.on = on;
+    VolumeCheck(ServerContext context) {
+        this.context = context;
     }
 
     /**
@@ -40,8 +40,8 @@ final class VolumeCheck {
      */
     List<HealthIssue> lowSpace() throws IOException {
         Set<Long> seen = new HashSet<>();
-        seen.add(Volume.device(on.settings().reserved().directory()));
-        seen.add(Volume.device(on.files().state()));
+        seen.add(Volume.device(context.settings().reserved().directory()));
+        seen.add(Volume.device(context.files().state()));
         List<HealthIssue> issues = new ArrayList<>();
         for (Volume volume : volumes(seen)) {
             if (volume.freeBytes() < FULL) {
@@ -76,10 +76,10 @@ final class VolumeCheck {
 
     private Optional<String> tryWrite(Volume volume) {
         // Other programs expect only WAL in pg_wal. A failed WAL write crashes the server anyway.
-        if (volume.directory().equals(on.files().wal())) {
+        if (volume.directory().equals(context.files().wal())) {
             return Optional.empty();
         }
-        boolean isData = volume.directory().equals(on.files().data());
+        boolean isData = volume.directory().equals(context.files().data());
         Path file = (isData ? volume.directory().resolve("base") : volume.directory()).resolve(PROBE_FILE);
         try {
             try {
@@ -95,7 +95,7 @@ final class VolumeCheck {
 
     private List<Volume> volumes(Set<Long> seenDevices) throws IOException {
         List<Volume> volumes = new ArrayList<>();
-        for (Path directory : DataVolumes.of(on.files().data()).values()) {
+        for (Path directory : DataVolumes.of(context.files().data()).values()) {
             Volume volume = Volume.of(directory);
             if (seenDevices.add(volume.device())) {
                 volumes.add(volume);

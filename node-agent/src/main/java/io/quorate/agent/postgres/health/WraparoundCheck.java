@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.health;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.observation.HealthReport;
-import io.quorate.agent.postgres.datadir.TextOfFile;
+import io.quorate.agent.postgres.datadir.ConfigFileBytes;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ final class WraparoundCheck {
      */
     private static final String AGES = "SELECT current_setting('server_version_num'),"
             + " current_setting('autovacuum_freeze_max_age'), current_setting('autovacuum_multixact_freeze_max_age'),"
-            + " x.age, " + TextOfFile.bytes("x.datname::text") + ", m.age, " + TextOfFile.bytes("m.datname::text")
+            + " x.age, " + ConfigFileBytes.bytes("x.datname::text") + ", m.age, " + ConfigFileBytes.bytes("m.datname::text")
             + ", (SELECT age(oldest_xid) FROM pg_control_checkpoint()),"
             + " current_setting('block_size')::int / 20 * 4 * 32"
             + " FROM (SELECT datname, age(datfrozenxid) AS age FROM pg_database"
@@ -51,7 +51,7 @@ final class WraparoundCheck {
      * Queries what holds back the VACUUM horizon. Every running statement does so briefly, so only sessions that have
      * done so for a long time are listed.
      */
-    private static final String HOLDERS = "SELECT " + TextOfFile.bytes("what") + ", age FROM ("
+    private static final String HOLDERS = "SELECT " + ConfigFileBytes.bytes("what") + ", age FROM ("
             + "SELECT format('prepared transaction %L in database \"%s\"', gid, database) AS what,"
             + " age(transaction) AS age FROM pg_prepared_xacts"
             + " UNION ALL SELECT format('replication slot \"%s\"', slot_name)"

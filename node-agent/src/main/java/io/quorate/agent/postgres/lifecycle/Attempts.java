@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.lifecycle;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.datadir.CommitsBlocked;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.rewind.CloneRequired;
 import io.quorate.agent.postgres.rewind.SourceLost;
@@ -16,17 +16,17 @@ import java.time.Duration;
 public final class Attempts {
     private Attempts() {}
 
-    public static <T> ActionResult<T> settle(String operation, Duration deadline, Step<ActionResult<T>> step) {
+    public static <T> ActionResult<T> runAndCatch(String operation, Duration deadline, Step<ActionResult<T>> step) {
         try {
             return step.run(Deadline.in(deadline));
         } catch (DataUnusable | CloneRequired e) {
-            return ActionResult.failedForData(operation + ": " + e.getMessage());
+            return ActionResult.failedDueToData(operation + ": " + e.getMessage());
         } catch (SourceLost e) {
-            return ActionResult.failedForSource(operation + ": " + e.getMessage());
+            return ActionResult.failedDueToSource(operation + ": " + e.getMessage());
         } catch (CommitsBlocked e) {
             return new ActionResult.Failed<>(operation + ": " + e.getMessage(), ActionResult.Extent.COMMITS_BLOCKED);
-        } catch (NotBegun e) {
-            return ActionResult.failedBeforeBegin(operation + ": " + e.getMessage());
+        } catch (OperationNotStarted e) {
+            return ActionResult.failedBeforeStart(operation + ": " + e.getMessage());
         } catch (OperationFailed e) {
             return ActionResult.failed(operation + ": " + e.getMessage());
         } catch (RefusedByServer e) {

@@ -21,13 +21,13 @@ final class AwaitedWal {
      * How long the server may wait for one segment. By default PostgreSQL retries after 5s
      * ({@code wal_retrieve_retry_interval}).
      */
-    private static final Duration PATIENCE = Duration.ofSeconds(12);
+    private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(12);
 
-    private static final Duration BETWEEN_LOOKS = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     private final ServerProcesses processes;
-    private Deadline nextLook = Deadline.in(Duration.ZERO);
-    private Deadline patience = Deadline.in(PATIENCE);
+    private Deadline nextPoll = Deadline.in(Duration.ZERO);
+    private Deadline timeout = Deadline.in(WAIT_TIMEOUT);
     private Optional<String> awaited = Optional.empty();
 
     AwaitedWal(ServerProcesses processes) {
@@ -35,21 +35,21 @@ final class AwaitedWal {
     }
 
     /** Returns the segment that the server has been waiting for longer than the timeout, if any. */
-    Optional<String> inVain() {
-        if (nextLook.hasPassed()) {
-            nextLook = Deadline.in(BETWEEN_LOOKS);
+    Optional<String> missingSegment() {
+        if (nextPoll.hasPassed()) {
+            nextPoll = Deadline.in(POLL_INTERVAL);
             Optional<String> now = processes.all().stream()
-                    .flatMap(pid -> in(String.join(" ", ProcessStatus.argumentsOf(pid))).stream())
+                    .flatMap(pid -> segmentInTitle(String.join(" ", ProcessStatus.argumentsOf(pid))).stream())
                     .findAny();
             if (!now.equals(awaited)) {
                 awaited = now;
-                patience = Deadline.in(PATIENCE);
+                timeout = Deadline.in(WAIT_TIMEOUT);
             }
         }
-        return awaited.filter(segment -> patience.hasPassed());
+        return awaited.filter(segment -> timeout.hasPassed());
     }
 
-    static Optional<String> in(String title) {
+    static Optional<String> segmentInTitle(String title) {
         Matcher waits = WAITS.matcher(title);
         return waits.find() ? Optional.of(waits.group(1)) : Optional.empty();
     }

@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.config.ForeignSettings;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -21,7 +21,7 @@ public final class ClientAdmission {
      * How long to wait for another session to exit after the previous one did. PostgreSQL either terminates a session
      * within moments, or cannot interrupt it at all.
      */
-    static final Duration LONGEST_GOODBYE = Duration.ofSeconds(2);
+    static final Duration TERMINATION_TIMEOUT = Duration.ofSeconds(2);
 
     private static final Duration POLL = Duration.ofMillis(5);
 
@@ -31,25 +31,25 @@ public final class ClientAdmission {
      * private socket. Since PostgreSQL 18 the view also shows logins in progress, without role or name; pg_hba.conf and
      * {@link LoginsInProgress} handle those.
      */
-    private static final String TELL_CLIENTS = "SELECT pg_terminate_backend(pid), " + SessionText.COLUMNS
+    private static final String TERMINATE_CLIENTS = "SELECT pg_terminate_backend(pid), " + SessionText.COLUMNS
             + " FROM pg_stat_activity WHERE backend_type = 'client backend'"
             + " AND " + LoginsInProgress.IS_SESSION
             + " AND usename IS DISTINCT FROM '" + UpstreamConfig.REPLICATION_ROLE + "'"
             + " AND (client_addr IS NOT NULL OR application_name IS DISTINCT FROM '"
             + ServerSessions.APPLICATION_NAME + "')";
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    public ClientAdmission(ServerContext on) {
-        this.on = on;
+    public ClientAdmission(ServerContext context) {
+        this.context = context;
     }
 
     public void admit(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        new ForeignSettings(on).raise(session);
-        on.userFiles().makeMissing();
-        on.live().writeAdmission(true);
-        on.live().reload(session, deadline);
+        new ForeignSettings(context).enforceMinimums(session);
+        context.userFiles().createIfMissing();
+        context.live().writeAdmission(true);
+        context.live().reload(session, deadline);
         requireReadable(session, deadline);
     }
 
@@ -57,9 +57,9 @@ public final class ClientAdmission {
      * Writes the pg_hba.conf that accepts clients. Returns true if a reload is needed, after which the caller must call
      * {@link #requireReadable}.
      */
-    boolean write(SessionLook look) throws IOException, OperationFailed {
-        on.userFiles().makeMissing();
-        return on.live().writeAdmission(true) || !look.admitsClients();
+    boolean write(SessionObservation observation) throws IOException, OperationFailed {
+        context.userFiles().createIfMissing();
+        return context.live().writeAdmission(true) || !observation.admitsClients();
     }
 
     /**
@@ -69,10 +69,10 @@ public final class ClientAdmission {
     void requireReadable(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         try {
-            on.live().requireReadableHba(session);
+            context.live().requireReadableHba(session);
         } catch (OperationFailed unreadable) {
-            on.live().writeAdmission(false);
-            on.live().reload(session, deadline);
+            context.live().writeAdmission(false);
+            context.live().reload(session, deadline);
             throw unreadable;
         }
     }
@@ -86,38 +86,38 @@ public final class ClientAdmission {
     List<String> refuse(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         // Always reload, because a session may have read the files later than the postmaster did.
-        on.live().writeAdmission(false);
-        on.live().reload(session, deadline);
+        context.live().writeAdmission(false);
+        context.live().reload(session, deadline);
         // Terminate established sessions first, so that a hung login does not delay them.
-        tellClients(session);
-        List<String> logins = new LoginsInProgress(on).awaitOrEnd(session, deadline);
-        return logins.isEmpty() ? end(session, deadline) : logins;
+        terminateClients(session);
+        List<String> logins = new LoginsInProgress(context).awaitOrTerminate(session, deadline);
+        return logins.isEmpty() ? terminateAll(session, deadline) : logins;
     }
 
-    private static List<String> end(ServerSession session, Deadline deadline)
+    private static List<String> terminateAll(ServerSession session, Deadline deadline)
             throws SQLException, InterruptedException {
-        Deadline patience = deadline.atMost(LONGEST_GOODBYE);
+        Deadline timeout = deadline.atMost(TERMINATION_TIMEOUT);
         int fewest = Integer.MAX_VALUE;
-        int looksWithoutAny = 0;
+        int emptyChecks = 0;
         while (true) {
-            List<String> told = tellClients(session);
-            looksWithoutAny = told.isEmpty() ? looksWithoutAny + 1 : 0;
-            if (looksWithoutAny == 2 || (patience.hasPassed() && !told.isEmpty())) {
-                return told;
+            List<String> signaled = terminateClients(session);
+            emptyChecks = signaled.isEmpty() ? emptyChecks + 1 : 0;
+            if (emptyChecks == 2 || (timeout.hasPassed() && !signaled.isEmpty())) {
+                return signaled;
             }
-            if (told.size() < fewest) {
-                fewest = told.size();
-                patience = deadline.atMost(LONGEST_GOODBYE);
+            if (signaled.size() < fewest) {
+                fewest = signaled.size();
+                timeout = deadline.atMost(TERMINATION_TIMEOUT);
             }
             Thread.sleep(POLL.toMillis());
         }
     }
 
-    private static List<String> tellClients(ServerSession session) throws SQLException {
-        List<String> told = new ArrayList<>();
-        for (List<Optional<String>> row : session.rows(TELL_CLIENTS)) {
-            told.add(SessionText.of(row.subList(1, row.size())));
+    private static List<String> terminateClients(ServerSession session) throws SQLException {
+        List<String> signaled = new ArrayList<>();
+        for (List<Optional<String>> row : session.rows(TERMINATE_CLIENTS)) {
+            signaled.add(SessionText.of(row.subList(1, row.size())));
         }
-        return told;
+        return signaled;
     }
 }

@@ -37,26 +37,26 @@ import java.util.Optional;
  */
 public final class CommitWaits {
     private static final Duration POLL = Duration.ofMillis(5);
-    private static final Duration ONE_ANSWER = Duration.ofSeconds(5);
+    private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(5);
 
     /**
      * The timeout for a new connection. An overloaded server can need a minute to start a backend, and a login gets
      * half of this limit.
      */
-    private static final Duration CONNECTION = Duration.ofMinutes(2);
+    private static final Duration CONNECTION_TIMEOUT = Duration.ofMinutes(2);
 
-    private static final String SHOWN = "SELECT current_setting('synchronous_standby_names'), current_setting('"
+    private static final String STATE_QUERY = "SELECT current_setting('synchronous_standby_names'), current_setting('"
             + EpochSetting.NAME + "', true), clock_timestamp()::text, pg_postmaster_start_time()::text";
 
-    private static final String END_OLDER = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity"
+    private static final String TERMINATE_OLDER_SENDERS = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity"
             + " WHERE backend_type = 'walsender' AND application_name ~* '" + StandbyName.PATTERN
             + "' AND backend_start <= ?::timestamptz";
 
-    private final ServerContext on;
-    private Optional<Proof> proof = Optional.empty();
+    private final ServerContext context;
+    private Optional<Confirmation> confirmed = Optional.empty();
 
-    public CommitWaits(ServerContext on) {
-        this.on = on;
+    public CommitWaits(ServerContext context) {
+        this.context = context;
     }
 
     /**
@@ -68,16 +68,16 @@ public final class CommitWaits {
      */
     public Lsn apply(ServerSession session, Epoch epoch, SyncSet set, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        Shown before = Shown.in(session);
+        SessionState before = SessionState.in(session);
         if (session.isTrue("SELECT pg_is_in_recovery()")) {
             throw new OperationFailed("the server is in recovery; its synchronous standbys are set when it is promoted");
         }
         if (!before.epoch().equals(epoch)) {
             throw new OperationFailed("the server is primary in epoch " + before.epoch() + ", not in epoch " + epoch);
         }
-        Proof wanted = new Proof(before.serverStart(), epoch, SyncList.text(epoch, set));
-        if (!before.list().equals(wanted.list()) || !proof.equals(Optional.of(wanted))) {
-            bringIntoForce(session, before, wanted, deadline);
+        Confirmation wanted = new Confirmation(before.serverStart(), epoch, SyncList.text(epoch, set));
+        if (!before.list().equals(wanted.list()) || !confirmed.equals(Optional.of(wanted))) {
+            applyAndConfirm(session, before, wanted, deadline);
         }
         return Lsn.parse(session.text("SELECT pg_current_wal_insert_lsn()::text"));
     }
@@ -91,44 +91,44 @@ public final class CommitWaits {
      */
     void prepare(ServerSession session, Epoch epoch, SyncSet set, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        Shown before = Shown.in(session);
-        on.live().writeEpoch(epoch);
-        bringIntoForce(session, before, new Proof(before.serverStart(), epoch, SyncList.text(epoch, set)), deadline);
+        SessionState before = SessionState.in(session);
+        context.live().writeEpoch(epoch);
+        applyAndConfirm(session, before, new Confirmation(before.serverStart(), epoch, SyncList.text(epoch, set)), deadline);
     }
 
     /** Restores the previous epoch and the blocking list after a promotion attempt that changed nothing. */
     void withdraw(ServerSession session, Epoch before, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        proof = Optional.empty();
-        on.live().writeEpoch(before);
-        on.live().writeStandbys(SyncList.blocked());
-        on.live().reload(session, deadline);
+        confirmed = Optional.empty();
+        context.live().writeEpoch(before);
+        context.live().writeStandbys(SyncList.blocked());
+        context.live().reload(session, deadline);
     }
 
-    private void bringIntoForce(ServerSession session, Shown before, Proof wanted, Deadline deadline)
+    private void applyAndConfirm(ServerSession session, SessionState before, Confirmation wanted, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        proof = Optional.empty();
+        confirmed = Optional.empty();
         // A value set with ALTER SYSTEM would take precedence.
-        new ManagedFiles(on).cleanAutoConfig(on.files().data());
-        boolean isWaitingOn = on.live().isWaitingOn() && !before.list().isEmpty();
-        on.live().writeStandbys(wanted.list(), isWaitingOn);
-        on.live().reload(session, deadline);
+        new ManagedFiles(context).cleanAutoConfig(context.files().data());
+        boolean isWaitingOn = context.live().isWaitingOn() && !before.list().isEmpty();
+        context.live().writeStandbys(wanted.list(), isWaitingOn);
+        context.live().reload(session, deadline);
         String moment = awaitNewConnection(wanted, deadline);
-        endOlder(session, moment, deadline);
+        terminateOlderSenders(session, moment, deadline);
         if (!isWaitingOn && !wanted.list().isEmpty()) {
-            Checkpoints.runImmediate(on, session, deadline);
-            on.live().writeStandbys(wanted.list(), true);
+            Checkpoints.runImmediate(context, session, deadline);
+            context.live().writeStandbys(wanted.list(), true);
         }
-        proof = Optional.of(wanted);
+        confirmed = Optional.of(wanted);
     }
 
     /** Waits until a new connection shows the wanted list, and returns the server's time at that moment. */
-    private String awaitNewConnection(Proof wanted, Deadline deadline)
+    private String awaitNewConnection(Confirmation wanted, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
-        Deadline limit = deadline.atMost(ONE_ANSWER);
+        Deadline limit = deadline.atMost(CONFIRMATION_TIMEOUT);
         while (true) {
-            try (ServerSession fresh = on.sessions().openNew(deadline.atMost(CONNECTION))) {
-                Shown shown = Shown.in(fresh);
+            try (ServerSession fresh = context.sessions().openNew(deadline.atMost(CONNECTION_TIMEOUT))) {
+                SessionState shown = SessionState.in(fresh);
                 if (!shown.serverStart().equals(wanted.serverStart())) {
                     throw new OperationFailed("the server was restarted while synchronous_standby_names was being changed");
                 }
@@ -147,9 +147,9 @@ public final class CommitWaits {
      * Terminates the WAL senders that started before the given time. Their standbys reconnect within
      * wal_retrieve_retry_interval.
      */
-    private static void endOlder(ServerSession session, String moment, Deadline deadline)
+    private static void terminateOlderSenders(ServerSession session, String moment, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
-        while (!session.text(END_OLDER, moment).equals("0")) {
+        while (!session.text(TERMINATE_OLDER_SENDERS, moment).equals("0")) {
             if (deadline.hasPassed()) {
                 throw new OperationFailed("WAL senders that may still use an older synchronous_standby_names did not exit");
             }
@@ -158,13 +158,13 @@ public final class CommitWaits {
     }
 
     /** The list and epoch that have been confirmed, and the start time of the server to which they apply. */
-    private record Proof(String serverStart, Epoch epoch, String list) {}
+    private record Confirmation(String serverStart, Epoch epoch, String list) {}
 
     /** The list, epoch and times that one session reports. */
-    private record Shown(String list, Epoch epoch, String time, String serverStart) {
-        static Shown in(ServerSession session) throws SQLException {
-            List<Optional<String>> row = session.row(SHOWN);
-            return new Shown(
+    private record SessionState(String list, Epoch epoch, String time, String serverStart) {
+        static SessionState in(ServerSession session) throws SQLException {
+            List<Optional<String>> row = session.row(STATE_QUERY);
+            return new SessionState(
                     row.get(0).orElse(""),
                     EpochSetting.of(row.get(1)),
                     row.get(2).orElseThrow(),

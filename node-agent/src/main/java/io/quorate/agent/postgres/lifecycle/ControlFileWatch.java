@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ControlData;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.consensus.model.WalPosition;
@@ -17,12 +17,12 @@ import java.util.Optional;
 public final class ControlFileWatch {
     private static final Duration SETTLED = Duration.ofSeconds(1);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private Optional<FileTime> readAt = Optional.empty();
     private Optional<ControlData> last = Optional.empty();
 
-    public ControlFileWatch(ServerContext on) {
-        this.on = on;
+    public ControlFileWatch(ServerContext context) {
+        this.context = context;
     }
 
     /**
@@ -31,7 +31,7 @@ public final class ControlFileWatch {
      */
     public Optional<WalPosition> endOfWal(Deadline deadline) throws InterruptedException {
         try {
-            if (!DataDirectoryLook.mayBeShutDown(Files.readAllBytes(on.files().control()))) {
+            if (!DataDirectoryProbe.mayBeShutDown(Files.readAllBytes(context.files().control()))) {
                 return Optional.empty();
             }
         } catch (IOException unreadable) {
@@ -46,12 +46,12 @@ public final class ControlFileWatch {
      */
     public Optional<ControlData> read(Deadline deadline) throws InterruptedException {
         try {
-            FileTime changed = Files.getLastModifiedTime(on.files().control());
+            FileTime changed = Files.getLastModifiedTime(context.files().control());
             if (!readAt.equals(Optional.of(changed))) {
                 // Two changes may have the same modification time, so a file that was just written is read again next
                 // time.
                 boolean isSettled = changed.toInstant().plus(SETTLED).isBefore(Instant.now());
-                last = Optional.of(on.programs().controlData(on.files().data(), deadline));
+                last = Optional.of(context.programs().controlData(context.files().data(), deadline));
                 readAt = Optional.of(changed).filter(time -> isSettled);
             }
             return last;

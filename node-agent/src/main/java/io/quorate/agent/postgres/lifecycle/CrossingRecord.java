@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.rewind.WalFiles;
@@ -30,15 +30,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class CrossingRecord {
     private static final Logger LOG = LoggerFactory.getLogger(CrossingRecord.class);
-    private static final Duration QUESTION = Duration.ofSeconds(3);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration STOP_STALL = Duration.ofSeconds(30);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final WalFiles wal;
     private final List<WalPosition> records = new ArrayList<>();
 
-    private CrossingRecord(ServerContext on, WalFiles wal) {
-        this.on = on;
+    private CrossingRecord(ServerContext context, WalFiles wal) {
+        this.context = context;
         this.wal = wal;
     }
 
@@ -49,14 +49,14 @@ public final class CrossingRecord {
      * @throws OperationFailed if the upstream's history is needed and cannot be read
      */
     static CrossingRecord find(
-            ServerContext on, ServerSession own, Upstream upstream, WalPosition end, Deadline deadline)
+            ServerContext context, ServerSession own, Upstream upstream, WalPosition end, Deadline deadline)
             throws IOException, SQLException, OperationFailed {
         Lsn replayed = Lsn.parse(own.text("SELECT COALESCE(pg_last_wal_replay_lsn(), '0/0')::text"));
-        CrossingRecord found = new CrossingRecord(on, new WalFiles(on.files().wal(), WalSegments.bytes(own)));
+        CrossingRecord found = new CrossingRecord(context, new WalFiles(context.files().wal(), WalSegments.segmentSize(own)));
         if (!found.wal.hasFilledSegmentFrom(new WalPosition(end.timeline(), replayed))) {
             return found;
         }
-        for (TimelineHistory.Fork fork : historyOf(on, upstream, deadline).forks()) {
+        for (TimelineHistory.Fork fork : historyOf(context, upstream, deadline).forks()) {
             WalPosition start = new WalPosition(fork.timeline(), fork.lsn());
             boolean isAhead = !end.timeline().isAfter(fork.timeline()) && !replayed.isAfter(fork.lsn());
             if (isAhead && found.wal.isIncompleteAcrossSegments(start, end)) {
@@ -73,17 +73,17 @@ public final class CrossingRecord {
      * @throws OperationFailed if the WAL ends in an incomplete record that crosses a segment boundary, or if that
      *     cannot be determined
      */
-    public static void requireNone(ServerContext on, BooleanSupplier isLeaseSafe, Deadline deadline)
+    public static void requireNone(ServerContext context, BooleanSupplier isLeaseSafe, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        new PromotableStandby(on).make(isLeaseSafe, deadline);
+        new PromotableStandby(context).prepare(isLeaseSafe, deadline);
         Deadline afterReplay = deadline.restarted();
-        try (ServerSession session = on.sessions().openQuickly(afterReplay)) {
-            SessionLook look = PromotableStandby.promotable(session);
-            WalPosition end = on.sessions().endOfStandby(afterReplay);
+        try (ServerSession session = context.sessions().openQuickly(afterReplay)) {
+            SessionObservation observation = PromotableStandby.requirePromotable(session);
+            WalPosition end = context.sessions().standbyWalEnd(afterReplay);
             WalPosition replayed =
-                    new WalPosition(end.timeline(), look.replayLsn().orElse(end.lsn()));
-            WalFiles wal = new WalFiles(on.files().wal(), WalSegments.bytes(session));
-            if (look.isReplayDelayed() ? wal.hasFilledSegmentFrom(replayed) : wal.crossesSegmentEnd(replayed)) {
+                    new WalPosition(end.timeline(), observation.replayLsn().orElse(end.lsn()));
+            WalFiles wal = new WalFiles(context.files().wal(), WalSegments.segmentSize(session));
+            if (observation.isReplayDelayed() ? wal.hasFilledSegmentFrom(replayed) : wal.crossesSegmentEnd(replayed)) {
                 throw new OperationFailed("not promoted in the same epoch: the WAL after " + replayed.lsn()
                         + " may end in an incomplete record that crosses a segment boundary."
                         + " The standbys will discard that record after a new election");
@@ -91,13 +91,13 @@ public final class CrossingRecord {
         }
     }
 
-    private static TimelineHistory historyOf(ServerContext on, Upstream upstream, Deadline deadline)
+    private static TimelineHistory historyOf(ServerContext context, Upstream upstream, Deadline deadline)
             throws OperationFailed {
         try {
-            return new UpstreamQuestion(on, upstream, deadline.atMost(QUESTION)).history();
+            return new UpstreamProbe(context, upstream, deadline.atMost(QUERY_TIMEOUT)).history();
         } catch (SQLException refusal) {
             throw new OperationFailed("could not read the timeline history of " + upstream.node() + ": "
-                    + UpstreamRefusal.words(upstream, refusal));
+                    + UpstreamRefusal.describe(upstream, refusal));
         }
     }
 
@@ -107,14 +107,14 @@ public final class CrossingRecord {
 
     /** Stops the standby, removes the record, and starts the standby again without an upstream. */
     void discard() throws IOException, OperationFailed, InterruptedException {
-        new ServerStop(on).run(Deadline.in(STOP_STALL));
+        new ServerStop(context).run(Deadline.in(STOP_STALL));
         for (WalPosition record : records) {
             wal.discardFrom(record);
             LOG.atInfo()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .addKeyValue("lsn", record.lsn())
                     .log("stopped the standby and discarded an incomplete WAL record that crosses a segment boundary");
         }
-        WalPosition unused = new ServerStart(on).run(Deadline.in(FreshStandby.REPLAY));
+        WalPosition unused = new ServerStart(context).run(Deadline.in(StandbyRestart.REPLAY_STALL_TIMEOUT));
     }
 }

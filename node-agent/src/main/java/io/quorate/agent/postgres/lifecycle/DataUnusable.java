@@ -11,11 +11,11 @@ public final class DataUnusable extends OperationFailed {
     private static final long serialVersionUID = 1L;
 
     /** The messages that PostgreSQL logs when recovery fails, or when its control file is invalid or too short. */
-    private static final List<String> SIGNS =
+    private static final List<String> DATA_ERRORS =
             List.of("startup process failure", "in control file", "global/pg_control\": read");
 
     /** The environmental causes for which recovery also fails, and would fail with any other data. */
-    private static final List<String> SURROUNDINGS = List.of(
+    private static final List<String> ENVIRONMENT_ERRORS = List.of(
             "terminated by signal 9",
             "required WAL directory",
             "No space left on device",
@@ -35,7 +35,7 @@ public final class DataUnusable extends OperationFailed {
     }
 
     /** Returns the failure for a recovery that needs a missing WAL segment. */
-    static DataUnusable lacking(String segment) {
+    static DataUnusable missingSegment(String segment) {
         return new DataUnusable("PostgreSQL needs WAL segment " + segment + " to reach a consistent state, but the segment is neither in pg_wal nor anywhere else on this node");
     }
 
@@ -44,9 +44,9 @@ public final class DataUnusable extends OperationFailed {
      *
      * @param logged the server log; only English messages are recognized
      */
-    static OperationFailed orNot(String message, String logged) {
-        boolean isForData = SIGNS.stream().anyMatch(logged::contains)
-                && SURROUNDINGS.stream().noneMatch(logged::contains);
+    static OperationFailed classify(String message, String logged) {
+        boolean isForData = DATA_ERRORS.stream().anyMatch(logged::contains)
+                && ENVIRONMENT_ERRORS.stream().noneMatch(logged::contains);
         return isForData ? new DataUnusable(message) : new OperationFailed(message);
     }
 }

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.consensus.model.Lsn;
@@ -27,17 +27,17 @@ final class FencePassage {
      */
     private static final Duration NUDGE_INTERVAL = Duration.ofMillis(30);
 
-    private static final Duration END_LIMIT = Duration.ofSeconds(10);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    FencePassage(ServerContext on) {
-        this.on = on;
+    FencePassage(ServerContext context) {
+        this.context = context;
     }
 
     /** A server that is being promoted. */
-    interface Leaving {
-        void ask() throws SQLException, OperationFailed, InterruptedException;
+    interface PromotionTarget {
+        void requestPromotion() throws SQLException, OperationFailed, InterruptedException;
 
         boolean isInRecovery() throws SQLException, OperationFailed;
 
@@ -48,7 +48,7 @@ final class FencePassage {
         Optional<Lsn> replayed() throws SQLException;
 
         /** Returns the server's state after it has left recovery. */
-        SessionLook look() throws SQLException;
+        SessionObservation observe() throws SQLException;
     }
 
     /**
@@ -56,7 +56,7 @@ final class FencePassage {
      * know, even if the data directory's path no longer exists.
      */
     void requireGuarded() throws OperationFailed {
-        if (on.processes().postmaster().isEmpty() || !on.processes().isKnownToGuards()) {
+        if (context.processes().postmaster().isEmpty() || !context.processes().isKnownToGuards()) {
             throw new OperationFailed(
                     "not promoted: could not register the server's processes with the guards; check that the lease directory is writable");
         }
@@ -67,28 +67,28 @@ final class FencePassage {
      * did not complete as specified, the server is killed.
      */
     void run(
-            Leaving server,
+            PromotionTarget server,
             Timeline timeline,
             List<Timeline> placeholders,
             BooleanSupplier isLeaseSafe,
             Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        boolean isCalled = false;
+        boolean isRequested = false;
         boolean isDone = false;
         try {
-            on.fence().lower();
+            context.fence().lower();
             if (!isLeaseSafe.getAsBoolean()) {
                 throw new OperationFailed("not promoted: the lease is no longer safe");
             }
-            isCalled = true;
-            server.ask();
+            isRequested = true;
+            server.requestPromotion();
             awaitEndOfRecovery(server, deadline);
-            requireTimeline(server.look(), timeline);
-            on.fence().restore();
+            requireTimeline(server.observe(), timeline);
+            context.fence().restore();
             isDone = true;
         } finally {
             if (!isDone) {
-                giveUp(isCalled, placeholders);
+                giveUp(isRequested, placeholders);
             }
         }
     }
@@ -97,14 +97,14 @@ final class FencePassage {
      * Cleans up after a failed promotion. A server that was asked to promote may do so at any later moment, so it is
      * killed even if the fence cannot be restored.
      */
-    private void giveUp(boolean isCalled, List<Timeline> placeholders) throws IOException {
+    private void giveUp(boolean isRequested, List<Timeline> placeholders) throws IOException {
         try {
-            on.fence().restore();
+            context.fence().restore();
         } finally {
-            if (isCalled) {
-                endServer();
+            if (isRequested) {
+                killServer();
             } else {
-                on.history().remove(placeholders);
+                context.history().remove(placeholders);
             }
         }
     }
@@ -113,7 +113,7 @@ final class FencePassage {
      * Waits for the end of recovery, and raises the fence as soon as the promotion has passed it. The wait continues
      * while replay advances, for example through delayed WAL, because a killed server would have to replay it again.
      */
-    private void awaitEndOfRecovery(Leaving server, Deadline deadline)
+    private void awaitEndOfRecovery(PromotionTarget server, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         Deadline nudge = Deadline.in(NUDGE_INTERVAL);
         Deadline end = deadline;
@@ -126,10 +126,10 @@ final class FencePassage {
                     throw new OperationFailed("the promotion did not finish before the deadline");
                 }
                 replayed = now;
-                end = Deadline.in(PromotableStandby.LONGEST_STANDSTILL);
+                end = Deadline.in(PromotableStandby.REPLAY_STALL_TIMEOUT);
             }
-            if (!isRaised && on.fence().isPassed()) {
-                on.fence().raise();
+            if (!isRaised && context.fence().isStandbySignalRemoved()) {
+                context.fence().raise();
                 isRaised = true;
             }
             if (nudge.hasPassed()) {
@@ -140,8 +140,8 @@ final class FencePassage {
         }
     }
 
-    private static void requireTimeline(SessionLook look, Timeline timeline) throws OperationFailed {
-        Timeline taken = look.primaryPosition()
+    private static void requireTimeline(SessionObservation observe, Timeline timeline) throws OperationFailed {
+        Timeline taken = observe.primaryPosition()
                 .map(WalPosition::timeline)
                 .orElseThrow(() -> new OperationFailed("the promoted server did not report its timeline"));
         if (!taken.equals(timeline)) {
@@ -150,9 +150,9 @@ final class FencePassage {
         }
     }
 
-    void endServer() {
-        if (!on.processes().endAll(END_LIMIT)) {
-            LOG.atError().addKeyValue("node", on.settings().node()).log("could not kill the server after its promotion failed");
+    void killServer() {
+        if (!context.processes().killAll(KILL_TIMEOUT)) {
+            LOG.atError().addKeyValue("node", context.settings().node()).log("could not kill the server after its promotion failed");
         }
     }
 }

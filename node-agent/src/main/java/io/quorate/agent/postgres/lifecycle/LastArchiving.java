@@ -26,18 +26,18 @@ final class LastArchiving {
     private static final Duration POLL = Duration.ofMillis(20);
 
     /** The time limit, which is enough to archive the last segments even to a remote location. */
-    private static final Duration LONGEST = Duration.ofSeconds(5);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(5);
 
     /** The running time after which an archive_command is considered hung. */
-    private static final Duration HANGS = Duration.ofMinutes(1);
+    private static final Duration HUNG_AFTER = Duration.ofMinutes(1);
 
-    private static final Duration TO_END = Duration.ofSeconds(1);
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(1);
     private static final Pattern SENDER = Pattern.compile(": walsender ");
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    LastArchiving(ServerContext on) {
-        this.on = on;
+    LastArchiving(ServerContext context) {
+        this.context = context;
     }
 
     /**
@@ -45,20 +45,20 @@ final class LastArchiving {
      * extend the wait.
      */
     void await(BooleanSupplier mayExtend) throws OperationFailed, InterruptedException {
-        Deadline fixed = Deadline.in(LONGEST);
-        try (ServerWork senders = ServerWork.ofWalSenders(on)) {
-            Deadline extended = senders.extend(Deadline.in(LONGEST));
+        Deadline fixed = Deadline.in(MAX_WAIT);
+        try (ServerWork senders = ServerWork.ofWalSenders(context)) {
+            Deadline extended = senders.extend(Deadline.in(MAX_WAIT));
             awaitUntil(() -> (mayExtend.getAsBoolean() ? extended : fixed).hasPassed());
         }
     }
 
     private void awaitUntil(BooleanSupplier isOverdue) throws OperationFailed, InterruptedException {
-        while (!on.processes().all().isEmpty()) {
+        while (!context.processes().all().isEmpty()) {
             Optional<ProcessHandle> command = command();
             boolean isAlone = !isSending();
             if (isOverdue.getAsBoolean()
                     || (isAlone && command.filter(LastArchiving::hangs).isPresent())) {
-                endNow(command);
+                stopImmediately(command);
                 return;
             }
             Thread.sleep(POLL.toMillis());
@@ -70,13 +70,13 @@ final class LastArchiving {
      * takes over.
      */
     private boolean isSending() {
-        return on.processes().all().stream()
+        return context.processes().all().stream()
                 .anyMatch(pid -> SENDER.matcher(String.join(" ", ProcessStatus.argumentsOf(pid)))
                         .find());
     }
 
     private Optional<ProcessHandle> command() {
-        return new Archiver(on)
+        return new Archiver(context)
                 .process()
                 .flatMap(archiver -> archiver.children().findFirst());
     }
@@ -84,7 +84,7 @@ final class LastArchiving {
     private static boolean hangs(ProcessHandle command) {
         return command.info()
                 .startInstant()
-                .filter(start -> start.isBefore(Instant.now().minus(HANGS)))
+                .filter(start -> start.isBefore(Instant.now().minus(HUNG_AFTER)))
                 .isPresent();
     }
 
@@ -92,16 +92,16 @@ final class LastArchiving {
      * Requests an immediate shutdown. PostgreSQL then terminates archive_command together with the archiver, whereas
      * killing the server's processes would leave the command running.
      */
-    private void endNow(Optional<ProcessHandle> command) throws OperationFailed, InterruptedException {
+    private void stopImmediately(Optional<ProcessHandle> command) throws OperationFailed, InterruptedException {
         LOG.atWarn()
-                .addKeyValue("node", on.settings().node())
+                .addKeyValue("node", context.settings().node())
                 .addKeyValue(
                         "archive_command", command.map(LastArchiving::describe).orElse("not running"))
                 .log("PostgreSQL has written its shutdown checkpoint but has not exited; requesting an immediate shutdown");
-        Deadline deadline = Deadline.in(TO_END);
-        ProgramRun unused = on.programs()
-                .run("pg_ctl", List.of("stop", "-D", on.files().data().toString(), "-m", "immediate", "-W"), deadline);
-        while (!deadline.hasPassed() && !on.processes().all().isEmpty()) {
+        Deadline deadline = Deadline.in(EXIT_TIMEOUT);
+        ProgramRun unused = context.programs()
+                .run("pg_ctl", List.of("stop", "-D", context.files().data().toString(), "-m", "immediate", "-W"), deadline);
+        while (!deadline.hasPassed() && !context.processes().all().isEmpty()) {
             Thread.sleep(POLL.toMillis());
         }
     }

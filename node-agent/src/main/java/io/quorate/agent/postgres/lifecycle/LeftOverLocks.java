@@ -12,10 +12,10 @@ import java.util.Optional;
  * also refuses if the file has no process ID, as after a power failure.
  */
 final class LeftOverLocks {
-    private final ServerContext on;
+    private final ServerContext context;
 
-    LeftOverLocks(ServerContext on) {
-        this.on = on;
+    LeftOverLocks(ServerContext context) {
+        this.context = context;
     }
 
     /**
@@ -23,20 +23,20 @@ final class LeftOverLocks {
      * because the locks may then be in use.
      */
     void remove() throws IOException {
-        if (!on.processes().all().isEmpty()) {
+        if (!context.processes().all().isEmpty()) {
             return;
         }
-        String socket = on.files().socket(on.settings().port()).toString();
-        on.writer().delete(Path.of(socket));
-        on.writer().delete(Path.of(socket + ".lock"));
-        Optional<LockFile> lock = LockFile.read(on.files().data());
-        boolean isInTheWay = lock.isPresent()
+        String socket = context.files().socket(context.settings().port()).toString();
+        context.writer().delete(Path.of(socket));
+        context.writer().delete(Path.of(socket + ".lock"));
+        Optional<LockFile> lock = LockFile.read(context.files().data());
+        boolean blocksStart = lock.isPresent()
                 && lock.get()
                         .pid()
                         .map(pid -> ProcessHandle.of(pid).isPresent())
                         .orElse(true);
-        if (isInTheWay) {
-            on.writer().delete(LockFile.in(on.files().data()));
+        if (blocksStart) {
+            context.writer().delete(LockFile.in(context.files().data()));
         }
     }
 }

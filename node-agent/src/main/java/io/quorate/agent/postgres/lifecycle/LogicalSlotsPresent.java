@@ -18,7 +18,7 @@ import java.util.TreeSet;
  * slot.c), which {@link LoweredPromotion} requires.
  */
 public final class LogicalSlotsPresent {
-    private static final String REFUSES = "SELECT number >= 180000 OR number BETWEEN 170005 AND 179999"
+    private static final String IS_AFFECTED_VERSION = "SELECT number >= 180000 OR number BETWEEN 170005 AND 179999"
             + " OR number BETWEEN 160009 AND 169999 FROM (SELECT current_setting('server_version_num')::int AS number) v";
 
     private static final String SLOTS =
@@ -27,8 +27,8 @@ public final class LogicalSlotsPresent {
     private LogicalSlotsPresent() {}
 
     /** Returns the logical slots that prevent this server's values from being lowered. */
-    static List<String> in(ServerSession session) throws SQLException {
-        return session.isTrue(REFUSES)
+    static List<String> blockingSlots(ServerSession session) throws SQLException {
+        return session.isTrue(IS_AFFECTED_VERSION)
                 ? session.rows(SLOTS).stream().map(row -> row.get(0).orElse("")).toList()
                 : List.of();
     }
@@ -47,9 +47,9 @@ public final class LogicalSlotsPresent {
             throws SQLException {
         Map<String, String> numbers = new TreeMap<>(wanted.parameters());
         numbers.values().removeIf(value -> !value.matches("[0-9]{1,9}"));
-        Map<String, String> had = RequiredMinimums.above(numbers, control);
-        TreeSet<String> slots = new TreeSet<>(in(session));
-        if (session.isTrue(REFUSES)) {
+        Map<String, String> currentValues = RequiredMinimums.above(numbers, control);
+        TreeSet<String> slots = new TreeSet<>(blockingSlots(session));
+        if (session.isTrue(IS_AFFECTED_VERSION)) {
             wanted.slots().stream()
                     .filter(PermanentSlot::isLogical)
                     .map(PermanentSlot::name)
@@ -57,7 +57,7 @@ public final class LogicalSlotsPresent {
         }
         boolean isKnown = recorded.slots().equals(wanted.slots());
         List<String> problems = new ArrayList<>();
-        had.forEach((name, value) -> {
+        currentValues.forEach((name, value) -> {
             boolean isNew =
                     !numbers.getOrDefault(name, "").equals(recorded.parameters().get(name));
             if (!slots.isEmpty() && (isNew || !isKnown)) {

@@ -30,10 +30,10 @@ final class LoginsInProgress {
     private static final Pattern OTHERS =
             Pattern.compile(": (logger|stats collector|archiver( (last was|failed on|archiving) .*)?) *$");
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    LoginsInProgress(ServerContext on) {
-        this.on = on;
+    LoginsInProgress(ServerContext context) {
+        this.context = context;
     }
 
     /**
@@ -42,23 +42,23 @@ final class LoginsInProgress {
      * @return descriptions of the logins that did neither, for example because authentication is waiting for an
      *     external system
      */
-    List<String> awaitOrEnd(ServerSession session, Deadline deadline) throws SQLException, InterruptedException {
-        Set<Long> unseen = new HashSet<>(on.processes().all());
-        on.processes().postmaster().ifPresent(unseen::remove);
+    List<String> awaitOrTerminate(ServerSession session, Deadline deadline) throws SQLException, InterruptedException {
+        Set<Long> unseen = new HashSet<>(context.processes().all());
+        context.processes().postmaster().ifPresent(unseen::remove);
         unseen.removeIf(LoginsInProgress::isOther);
-        Deadline patience = Deadline.in(GRACE);
-        Deadline end = deadline.atMost(GRACE.plus(ClientAdmission.LONGEST_GOODBYE));
+        Deadline gracePeriod = Deadline.in(GRACE);
+        Deadline end = deadline.atMost(GRACE.plus(ClientAdmission.TERMINATION_TIMEOUT));
         while (true) {
             for (var row : session.rows("SELECT pid FROM pg_stat_activity WHERE " + IS_SESSION)) {
                 row.get(0).map(Long::valueOf).ifPresent(unseen::remove);
             }
-            unseen.removeIf(pid -> !on.processes().isAlive(pid));
+            unseen.removeIf(pid -> !context.processes().isAlive(pid));
             if (unseen.isEmpty() || end.hasPassed()) {
                 return unseen.stream()
                         .map(pid -> "process " + pid + ", a login in progress")
                         .toList();
             }
-            if (patience.hasPassed()) {
+            if (gracePeriod.hasPassed()) {
                 unseen.forEach(LoginsInProgress::terminate);
             }
             Thread.sleep(POLL.toMillis());

@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.lifecycle;
 import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.RequiredMinimums;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -38,14 +38,14 @@ final class LoweredPromotion {
      */
     private static final long NOTHING_TO_REPLAY = 512;
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final CommitWaits waits;
     private final FencePassage passage;
 
-    LoweredPromotion(ServerContext on, CommitWaits waits) {
-        this.on = on;
+    LoweredPromotion(ServerContext context, CommitWaits waits) {
+        this.context = context;
         this.waits = waits;
-        this.passage = new FencePassage(on);
+        this.passage = new FencePassage(context);
     }
 
     /**
@@ -53,21 +53,21 @@ final class LoweredPromotion {
      * replay.
      */
     boolean isDue(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException {
-        if (!new RequiredMinimums(on).areRaised()) {
+        if (!new RequiredMinimums(context).areRaised()) {
             return false;
         }
-        try (ServerSession session = on.sessions().open(deadline)) {
-            SessionLook look = PromotableStandby.promotable(session);
-            List<String> slots = LogicalSlotsPresent.in(session);
+        try (ServerSession session = context.sessions().open(deadline)) {
+            SessionObservation look = PromotableStandby.requirePromotable(session);
+            List<String> slots = LogicalSlotsPresent.blockingSlots(session);
             if (!slots.isEmpty()) {
-                on.problems()
+                context.problems()
                         .report(
                                 "minimums",
                                 ProblemCode.SLOTS_EXCEED_SETTINGS,
                                 List.of(LogicalSlotsPresent.remedy(slots)));
                 return false;
             }
-            Lsn redo = on.programs().controlData(on.files().data(), deadline).redo();
+            Lsn redo = context.programs().controlData(context.files().data(), deadline).redo();
             return look.replayLsn()
                     .filter(replayed -> replayed.bytesSince(redo) <= NOTHING_TO_REPLAY)
                     .isPresent();
@@ -80,37 +80,37 @@ final class LoweredPromotion {
      */
     boolean run(Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        Epoch before = EpochSetting.lastIn(on.files().epoch());
-        new ServerStop(on).run(deadline);
+        Epoch before = EpochSetting.lastIn(context.files().epoch());
+        new ServerStop(context).run(deadline);
         boolean isPromoted = false;
         try {
             if (!start(epoch, deadline)) {
-                on.live().writeEpoch(before);
-                new ServerStart(on).run(deadline);
+                context.live().writeEpoch(before);
+                new ServerStart(context).run(deadline);
                 return false;
             }
             promote(timeline, epoch, set, isLeaseSafe, deadline);
             isPromoted = true;
             return true;
         } finally {
-            if (!isPromoted && new RequiredMinimums(on).areWaived()) {
+            if (!isPromoted && new RequiredMinimums(context).areWaived()) {
                 // Without hot standby the server accepts no connections, so it could not be monitored.
-                passage.endServer();
-                on.live().writeEpoch(before);
+                passage.killServer();
+                context.live().writeEpoch(before);
             }
         }
     }
 
     private boolean start(Epoch epoch, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         try {
-            new ServerStart(on).runUnseen(epoch, deadline);
+            new ServerStart(context).runWithoutHotStandby(epoch, deadline);
             return true;
         } catch (OperationFailed e) {
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .addKeyValue("reason", e.getMessage())
                     .log("PostgreSQL did not start with the lowered parameters; keeping the previous values");
-            passage.endServer();
+            passage.killServer();
             return false;
         }
     }
@@ -122,36 +122,36 @@ final class LoweredPromotion {
     private void promote(Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         passage.requireGuarded();
-        List<Timeline> placeholders = on.history().reserve(timeline);
-        try (FromOutside server = new FromOutside(on, deadline)) {
+        List<Timeline> placeholders = context.history().reserve(timeline);
+        try (PgCtlTarget server = new PgCtlTarget(context, deadline)) {
             passage.run(server, timeline, placeholders, isLeaseSafe, deadline);
             Lsn unused = waits.apply(server.session(), epoch, set, deadline);
         }
     }
 
     /** A server that accepts no connections until it has left recovery, and is therefore promoted with pg_ctl. */
-    private static final class FromOutside implements FencePassage.Leaving, AutoCloseable {
+    private static final class PgCtlTarget implements FencePassage.PromotionTarget, AutoCloseable {
         private static final String CANNOT_CONNECT_NOW = "57P03";
 
-        private final ServerContext on;
+        private final ServerContext context;
         private final Deadline deadline;
         private Optional<ServerSession> session = Optional.empty();
 
-        FromOutside(ServerContext on, Deadline deadline) {
-            this.on = on;
+        PgCtlTarget(ServerContext context, Deadline deadline) {
+            this.context = context;
             this.deadline = deadline;
         }
 
         @Override
-        public void ask() throws OperationFailed, InterruptedException {
-            String unused = on.programs()
-                    .output("pg_ctl", List.of("promote", "-D", on.files().data().toString(), "-W"), deadline);
+        public void requestPromotion() throws OperationFailed, InterruptedException {
+            String unused = context.programs()
+                    .output("pg_ctl", List.of("promote", "-D", context.files().data().toString(), "-W"), deadline);
         }
 
         @Override
         public boolean isInRecovery() throws SQLException {
             try {
-                session = Optional.of(on.sessions().open(deadline));
+                session = Optional.of(context.sessions().open(deadline));
                 return false;
             } catch (SQLException e) {
                 if (CANNOT_CONNECT_NOW.equals(e.getSQLState())) {
@@ -171,8 +171,8 @@ final class LoweredPromotion {
         }
 
         @Override
-        public SessionLook look() throws SQLException {
-            return SessionLook.of(session());
+        public SessionObservation observe() throws SQLException {
+            return SessionObservation.of(session());
         }
 
         ServerSession session() throws SQLException {

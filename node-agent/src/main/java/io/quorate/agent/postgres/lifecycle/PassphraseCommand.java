@@ -17,35 +17,35 @@ final class PassphraseCommand {
     private static final Logger LOG = LoggerFactory.getLogger(PassphraseCommand.class);
 
     /** The timeout, which is long enough for a request to a remote machine. */
-    static final Duration PATIENCE = Duration.ofSeconds(15);
+    static final Duration TIMEOUT = Duration.ofSeconds(15);
 
-    private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     private static final String SERVER = "postgres";
 
     /** The title prefix of the postmaster's child processes. The postmaster itself shows the path of its executable. */
     private static final String TITLE = "postgres:";
 
     private final ProcessHandle server;
-    private final Deadline patience;
-    private Deadline nextLook = Deadline.in(BETWEEN_LOOKS);
+    private final Deadline timeout;
+    private Deadline nextPoll = Deadline.in(POLL_INTERVAL);
 
     /**
      * Starts the timeout for one server start.
      *
      * @param server the postmaster, or the process that started it
      */
-    PassphraseCommand(ProcessHandle server, Duration patience) {
+    PassphraseCommand(ProcessHandle server, Duration timeout) {
         this.server = server;
-        this.patience = Deadline.in(patience);
+        this.timeout = Deadline.in(timeout);
     }
 
-    void endIfItHangs() {
-        if (!patience.hasPassed() || !nextLook.hasPassed()) {
+    void killIfHung() {
+        if (!timeout.hasPassed() || !nextPoll.hasPassed()) {
             return;
         }
-        nextLook = Deadline.in(BETWEEN_LOOKS);
+        nextPoll = Deadline.in(POLL_INTERVAL);
         List<ProcessHandle> hanging = Stream.concat(Stream.of(server), server.descendants())
-                .filter(process -> isPostmaster(process.pid()) && !hasBegunOthers(process))
+                .filter(process -> isPostmaster(process.pid()) && !hasStartedChildren(process))
                 .flatMap(ProcessHandle::children)
                 .filter(child -> isAnotherProgram(child.pid()))
                 .toList();
@@ -68,7 +68,7 @@ final class PassphraseCommand {
      * Returns true if the postmaster has started child processes. It loads its key before that, so it is not waiting
      * for any program that is still running; such a program may belong to an extension.
      */
-    private static boolean hasBegunOthers(ProcessHandle postmaster) {
+    private static boolean hasStartedChildren(ProcessHandle postmaster) {
         return postmaster.children().anyMatch(child -> isServer(child.pid()));
     }
 

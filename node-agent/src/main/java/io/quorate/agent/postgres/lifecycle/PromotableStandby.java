@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.progress.ServerWork;
@@ -29,28 +29,28 @@ final class PromotableStandby {
      * How long replay may make no progress. Replay that advances has no time limit, because no other node would replay
      * that WAL sooner.
      */
-    static final Duration LONGEST_STANDSTILL = Duration.ofSeconds(10);
+    static final Duration REPLAY_STALL_TIMEOUT = Duration.ofSeconds(10);
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    PromotableStandby(ServerContext on) {
-        this.on = on;
+    PromotableStandby(ServerContext context) {
+        this.context = context;
     }
 
-    void make(BooleanSupplier isLeaseSafe, Deadline deadline)
+    void prepare(BooleanSupplier isLeaseSafe, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        List<String> staying;
+        List<String> stuckSessions;
         Optional<Lsn> replayed;
-        try (ServerSession session = on.sessions().openQuickly(deadline)) {
-            replayed = promotable(session).replayLsn();
-            staying = new ClientAdmission(on).refuse(session, deadline);
-            if (staying.isEmpty()) {
+        try (ServerSession session = context.sessions().openQuickly(deadline)) {
+            replayed = requirePromotable(session).replayLsn();
+            stuckSessions = new ClientAdmission(context).refuse(session, deadline);
+            if (stuckSessions.isEmpty()) {
                 awaitReplay(session, isLeaseSafe);
             }
         }
-        if (!staying.isEmpty()) {
-            WalPosition unused = new FreshStandby(on).make(staying, replayed);
-            try (ServerSession session = on.sessions().openQuickly(deadline.restarted())) {
+        if (!stuckSessions.isEmpty()) {
+            WalPosition unused = new StandbyRestart(context).run(stuckSessions, replayed);
+            try (ServerSession session = context.sessions().openQuickly(deadline.restarted())) {
                 awaitReplay(session, isLeaseSafe);
             }
         }
@@ -62,7 +62,7 @@ final class PromotableStandby {
      */
     private void awaitReplay(ServerSession session, BooleanSupplier isLeaseSafe)
             throws SQLException, OperationFailed, InterruptedException {
-        try (ServerWork work = ServerWork.of(on, "replay before promotion")) {
+        try (ServerWork work = ServerWork.of(context, "replay before promotion")) {
             awaitReplay(session, isLeaseSafe, work);
         }
     }
@@ -70,15 +70,15 @@ final class PromotableStandby {
     private static void awaitReplay(ServerSession session, BooleanSupplier isLeaseSafe, ServerWork work)
             throws SQLException, OperationFailed, InterruptedException {
         AtomicReference<Lsn> last = new AtomicReference<>();
-        Deadline patience = work.extend(Deadline.afterStall(LONGEST_STANDSTILL, () -> Optional.ofNullable(last.get())));
+        Deadline stallTimeout = work.extend(Deadline.afterStall(REPLAY_STALL_TIMEOUT, () -> Optional.ofNullable(last.get())));
         // Intentionally delayed WAL is replayed immediately when a promotion is requested. Such a standby is promoted
         // only if an operator names it.
-        for (SessionLook look = promotable(session);
-                !look.isLocalReplayFinished() && !look.isReplayDelayed();
-                look = promotable(session)) {
-            look.replayLsn().ifPresent(last::set);
-            if (patience.hasPassed()) {
-                throw new OperationFailed("not promoted: WAL replay has been stalled at " + look.replayLsn().map(Lsn::toString).orElse("an unknown position") + " for " + LONGEST_STANDSTILL.toSeconds() + " s");
+        for (SessionObservation observation = requirePromotable(session);
+                !observation.isLocalReplayFinished() && !observation.isReplayDelayed();
+                observation = requirePromotable(session)) {
+            observation.replayLsn().ifPresent(last::set);
+            if (stallTimeout.hasPassed()) {
+                throw new OperationFailed("not promoted: WAL replay has been stalled at " + observation.replayLsn().map(Lsn::toString).orElse("an unknown position") + " for " + REPLAY_STALL_TIMEOUT.toSeconds() + " s");
             }
             if (!isLeaseSafe.getAsBoolean()) {
                 throw new OperationFailed("not promoted: the lease is no longer safe");
@@ -87,14 +87,14 @@ final class PromotableStandby {
         }
     }
 
-    static SessionLook promotable(ServerSession session) throws SQLException, OperationFailed {
-        SessionLook look = SessionLook.of(session);
-        if (!look.isInRecovery()) {
+    static SessionObservation requirePromotable(ServerSession session) throws SQLException, OperationFailed {
+        SessionObservation observation = SessionObservation.of(session);
+        if (!observation.isInRecovery()) {
             throw new OperationFailed("the server has already left recovery");
         }
-        if (look.isReplayPaused()) {
+        if (observation.isReplayPaused()) {
             throw new OperationFailed("WAL replay is paused, so a promotion would shut down the server");
         }
-        return look;
+        return observation;
     }
 }

@@ -1,16 +1,16 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.Complaint;
+import io.quorate.agent.postgres.ServerError;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerLog;
 import io.quorate.agent.postgres.progress.Checkpoints;
 import io.quorate.agent.postgres.progress.ServerWork;
 import io.quorate.agent.postgres.session.ServerSession;
-import io.quorate.agent.postgres.slots.SlotSuccession;
+import io.quorate.agent.postgres.slots.SlotTakeover;
 import io.quorate.agent.postgres.wal.PartialSegment;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.consensus.model.Epoch;
@@ -38,20 +38,20 @@ public final class PromotionRun {
      * The delay before the checkpoint that follows a promotion. During that time standbys attach and clients connect,
      * and both need the same disk.
      */
-    private static final Duration BEFORE_CHECKPOINT = Duration.ofMillis(400);
+    private static final Duration CHECKPOINT_DELAY = Duration.ofMillis(400);
 
-    private static final int LOG_OF_PROMOTION = 64 << 10;
+    private static final int MAX_LOG_BYTES = 64 << 10;
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final CommitWaits waits;
     private final Checkpoints checkpoints;
     private final FencePassage passage;
 
-    public PromotionRun(ServerContext on, CommitWaits waits, Checkpoints checkpoints) {
+    public PromotionRun(ServerContext context, CommitWaits waits, Checkpoints checkpoints) {
         this.checkpoints = checkpoints;
-        this.on = on;
+        this.context = context;
         this.waits = waits;
-        this.passage = new FencePassage(on);
+        this.passage = new FencePassage(context);
     }
 
     /**
@@ -61,41 +61,41 @@ public final class PromotionRun {
      */
     public Promoted run(Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Duration limit)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        ServerLog log = new ServerLog(on.files());
-        long before = log.written();
-        try (SlotSuccession slots = new SlotSuccession(on);
-                ServerWork work = ServerWork.of(on, "promotion")) {
-            restartWhereItsEndIsHidden(Deadline.in(limit));
-            new PromotableStandby(on).make(isLeaseSafe, Deadline.in(limit));
+        ServerLog log = new ServerLog(context.files());
+        long before = log.currentFileSize();
+        try (SlotTakeover slots = new SlotTakeover(context);
+                ServerWork work = ServerWork.of(context, "promotion")) {
+            restartIfSegmentIncomplete(Deadline.in(limit));
+            new PromotableStandby(context).prepare(isLeaseSafe, Deadline.in(limit));
             Deadline deadline = work.extend(Deadline.in(limit));
-            LoweredPromotion lowered = new LoweredPromotion(on, waits);
+            LoweredPromotion lowered = new LoweredPromotion(context, waits);
             if (!lowered.isDue(deadline) || !lowered.run(timeline, epoch, set, isLeaseSafe, deadline)) {
                 promote(timeline, epoch, set, isLeaseSafe, deadline);
             }
             slots.run(epoch, deadline);
         } catch (SQLException lost) {
             // The session error shows only that the server has exited. The server log has the cause.
-            Optional<String> why = Complaint.ofPromotion(log.since(before, LOG_OF_PROMOTION));
+            Optional<String> why = ServerError.promotionError(log.since(before, MAX_LOG_BYTES));
             if (why.isPresent()) {
                 throw new OperationFailed("PostgreSQL exited during the promotion: " + why.get(), lost);
             }
             throw lost;
         }
-        writeOutPages();
-        TimelineHistory.Fork parent = on.history().read(timeline).parent();
+        startCheckpoint();
+        TimelineHistory.Fork parent = context.history().read(timeline).parent();
         return new Promoted(timeline, parent.timeline(), parent.lsn());
     }
 
     private void promote(Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         passage.requireGuarded();
-        try (ServerSession session = on.sessions().openQuickly(deadline)) {
-            SessionLook look = PromotableStandby.promotable(session);
+        try (ServerSession session = context.sessions().openQuickly(deadline)) {
+            SessionObservation look = PromotableStandby.requirePromotable(session);
             boolean isPromoted = false;
             try {
                 waits.prepare(session, epoch, set, deadline);
-                List<Timeline> placeholders = on.history().reserve(timeline);
-                passage.run(new InSession(session), timeline, placeholders, isLeaseSafe, deadline);
+                List<Timeline> placeholders = context.history().reserve(timeline);
+                passage.run(new SqlTarget(session), timeline, placeholders, isLeaseSafe, deadline);
                 isPromoted = true;
             } finally {
                 if (!isPromoted) {
@@ -105,9 +105,9 @@ public final class PromotionRun {
         }
     }
 
-    private record InSession(ServerSession session) implements FencePassage.Leaving {
+    private record SqlTarget(ServerSession session) implements FencePassage.PromotionTarget {
         @Override
-        public void ask() throws SQLException {
+        public void requestPromotion() throws SQLException {
             session.execute("SELECT pg_promote(false)");
         }
 
@@ -129,12 +129,12 @@ public final class PromotionRun {
         /** Returns the replayed LSN, or empty if the server has left recovery in the meantime. */
         @Override
         public Optional<Lsn> replayed() throws SQLException {
-            return SessionLook.of(session).replayLsn();
+            return SessionObservation.of(session).replayLsn();
         }
 
         @Override
-        public SessionLook look() throws SQLException {
-            return SessionLook.of(session);
+        public SessionObservation observe() throws SQLException {
+            return SessionObservation.of(session);
         }
     }
 
@@ -142,34 +142,34 @@ public final class PromotionRun {
      * Restarts the server if an incomplete segment hides the end of its WAL. At the end of recovery PostgreSQL reads
      * the last record again, from the newest timeline's file; see {@link PartialSegment}.
      */
-    private void restartWhereItsEndIsHidden(Deadline deadline)
+    private void restartIfSegmentIncomplete(Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        Optional<Path> begun = begunSegment();
-        if (begun.isEmpty()) {
+        Optional<Path> segment = incompleteSegment();
+        if (segment.isEmpty()) {
             return;
         }
-        try (ServerSession session = on.sessions().open(deadline)) {
-            SessionLook unused = PromotableStandby.promotable(session);
+        try (ServerSession session = context.sessions().open(deadline)) {
+            SessionObservation unused = PromotableStandby.requirePromotable(session);
         }
         LOG.atInfo()
-                .addKeyValue("node", on.settings().node())
-                .addKeyValue("file", begun.get())
+                .addKeyValue("node", context.settings().node())
+                .addKeyValue("file", segment.get())
                 .log(
                         "the WAL receiver was stopped in the first segment of a new timeline; restarting the server without that segment before the promotion");
-        new ServerStop(on).run(deadline);
-        new ServerStart(on).run(Deadline.in(FreshStandby.REPLAY));
+        new ServerStop(context).run(deadline);
+        new ServerStart(context).run(Deadline.in(StandbyRestart.REPLAY_STALL_TIMEOUT));
     }
 
     /**
      * Returns the incomplete first segment of the newest timeline, if any. If that cannot be determined, the promotion
      * proceeds and PostgreSQL decides.
      */
-    private Optional<Path> begunSegment() {
+    private Optional<Path> incompleteSegment() {
         try {
-            return new PartialSegment(on.files().data(), on.history()).unfinished();
+            return new PartialSegment(context.files().data(), context.history()).unfinished();
         } catch (IOException | IllegalArgumentException | DirectoryIteratorException e) {
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .setCause(e)
                     .log("could not determine whether the first WAL segment of the newest timeline is complete");
             return Optional.empty();
@@ -185,7 +185,7 @@ public final class PromotionRun {
             waits.withdraw(session, before, deadline);
         } catch (SQLException | OperationFailed e) {
             LOG.atInfo()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .addKeyValue("reason", e.getMessage())
                     .log("could not reload synchronous_standby_names after a failed promotion; the server may have exited");
         } catch (InterruptedException e) {
@@ -198,21 +198,21 @@ public final class PromotionRun {
      * timeline, and a rewind against this server would not detect the divergence. Rewinds wait for the checkpoint, but
      * writes need not.
      */
-    private void writeOutPages() {
+    private void startCheckpoint() {
         Thread checkpoint = new Thread(this::checkpoint, "checkpoint-after-promotion");
         checkpoint.setDaemon(true);
         checkpoint.start();
     }
 
     private void checkpoint() {
-        LockSupport.parkNanos(BEFORE_CHECKPOINT.toNanos());
+        LockSupport.parkNanos(CHECKPOINT_DELAY.toNanos());
         try {
             checkpoints.runAfterPromotion(Deadline.in(CHECKPOINT_STALL));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (IOException | SQLException | OperationFailed e) {
             LOG.atInfo()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .addKeyValue("reason", e.getMessage())
                     .log("could not run a checkpoint after the promotion; rewinds against this node wait for the next one");
         }

@@ -5,11 +5,11 @@ import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.RequiredMinimums;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.config.SettingsInstallation;
 import io.quorate.agent.postgres.config.SyncList;
 import io.quorate.agent.postgres.datadir.ControlData;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerLog;
@@ -40,20 +40,20 @@ import org.slf4j.LoggerFactory;
 public final class ServerStart {
     private static final Logger LOG = LoggerFactory.getLogger(ServerStart.class);
     private static final Duration POLL = Duration.ofMillis(10);
-    private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
 
     /** How long a rejected login is retried. The cause may be temporary, such as all connections being in use. */
-    private static final Duration REFUSAL = Duration.ofSeconds(3);
+    private static final Duration REJECTION_TIMEOUT = Duration.ofSeconds(3);
 
     private static final Duration BETWEEN_REFUSALS = Duration.ofMillis(200);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final ServerLog serverLog;
     private Optional<PassphraseCommand> passphrase = Optional.empty();
 
-    public ServerStart(ServerContext on) {
-        this.on = on;
-        this.serverLog = new ServerLog(on.files());
+    public ServerStart(ServerContext context) {
+        this.context = context;
+        this.serverLog = new ServerLog(context.files());
     }
 
     /**
@@ -61,23 +61,23 @@ public final class ServerStart {
      * progress.
      */
     public WalPosition run(Deadline stall) throws IOException, OperationFailed, InterruptedException {
-        try (ServerWork work = ServerWork.of(on, "recovery")) {
+        try (ServerWork work = ServerWork.of(context, "recovery")) {
             return startAndReplay(work.extend(stall));
         }
     }
 
     private WalPosition startAndReplay(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        requireWhole();
-        if (on.processes().postmaster().isPresent()) {
+        requireCompleteData();
+        if (context.processes().postmaster().isPresent()) {
             Optional<WalPosition> position =
-                    awaitReplayed(() -> on.processes().postmaster().isPresent(), serverLog.size(), deadline);
+                    awaitReplayed(() -> context.processes().postmaster().isPresent(), serverLog.size(), deadline);
             if (position.isPresent()) {
-                block(deadline);
+                blockCommits(deadline);
                 return position.get();
             }
             // The running server exited in the meantime, so a new one is started.
         }
-        endOrphans(deadline);
+        killOrphans(deadline);
         prepare(deadline);
         long logSize = serverLog.size();
         return launch(
@@ -90,11 +90,11 @@ public final class ServerStart {
      * Blocks commits on a server that is already running. An interrupted promotion may have left a list of synchronous
      * standbys.
      */
-    private void block(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        try (ServerSession session = on.sessions().open(deadline.atMost(ONE_ANSWER))) {
-            if (on.live().writeStandbys(SyncList.blocked())
-                    || !SessionLook.of(session).list().equals(SyncList.blocked())) {
-                on.live().reload(session, deadline);
+    private void blockCommits(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        try (ServerSession session = context.sessions().open(deadline.atMost(QUERY_TIMEOUT))) {
+            if (context.live().writeStandbys(SyncList.blocked())
+                    || !SessionObservation.of(session).list().equals(SyncList.blocked())) {
+                context.live().reload(session, deadline);
             }
         } catch (SQLException e) {
             throw new OperationFailed("could not apply synchronous_standby_names", e);
@@ -107,22 +107,22 @@ public final class ServerStart {
      */
     private <T> T launch(Awaiting<T> awaiting, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        StartSettings settings = new StartSettings(on);
-        UnheardStart unheard = new UnheardStart(on);
+        StartSettings settings = new StartSettings(context);
+        PlainLogRetry plainLogRetry = new PlainLogRetry(context);
         while (true) {
             settings.begin(deadline);
-            Process server = launch(unheard.isRepeated(), settings.libraries());
+            Process server = launch(plainLogRetry.isRepeated(), settings.libraries());
             try {
                 T result = awaiting.of(server);
                 settings.succeeded();
-                unheard.succeeded();
+                plainLogRetry.succeeded();
                 return result;
             } catch (OperationFailed e) {
-                if (!server.isAlive() && unheard.isToBeRepeated(deadline)) {
+                if (!server.isAlive() && plainLogRetry.isToBeRepeated(deadline)) {
                     continue;
                 }
-                boolean hasEnded = !server.isAlive() || endInVain(e, deadline);
-                if (!hasEnded || !settings.remedy(e, deadline)) {
+                boolean hasEnded = !server.isAlive() || stopIfStuck(e, deadline);
+                if (!hasEnded || !settings.adjustAfterFailure(e, deadline)) {
                     settings.failed();
                     throw e;
                 }
@@ -131,20 +131,20 @@ public final class ServerStart {
     }
 
     /** Stops a server that is running but cannot make progress. Returns true if it did so. */
-    private boolean endInVain(OperationFailed failure, Deadline deadline)
+    private boolean stopIfStuck(OperationFailed failure, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         if (failure instanceof SessionsRefused || failure instanceof DataUnusable) {
-            new ServerStop(on).run(deadline);
+            new ServerStop(context).run(deadline);
             return true;
         }
         return false;
     }
 
     private Process launch(boolean isLogPlain, Optional<String> libraries) throws OperationFailed {
-        Process process = on.programs().startServer(isLogPlain, libraries);
-        passphrase = Optional.of(new PassphraseCommand(process.toHandle(), PassphraseCommand.PATIENCE));
+        Process process = context.programs().startServer(isLogPlain, libraries);
+        passphrase = Optional.of(new PassphraseCommand(process.toHandle(), PassphraseCommand.TIMEOUT));
         LOG.atInfo()
-                .addKeyValue("node", on.settings().node())
+                .addKeyValue("node", context.settings().node())
                 .addKeyValue("pid", process.pid())
                 .log("started PostgreSQL behind the fence");
         return process;
@@ -153,7 +153,7 @@ public final class ServerStart {
     /** Checks whether the server that is being awaited is still running. */
     @FunctionalInterface
     private interface Presence {
-        boolean isThere() throws OperationFailed;
+        boolean isRunning() throws OperationFailed;
     }
 
     /** Waits for the desired outcome of a server start. */
@@ -167,13 +167,13 @@ public final class ServerStart {
      * connections. Only then is the data consistent. Clients stay rejected, and nothing is acknowledged to the
      * upstream.
      */
-    public void runTowards(Upstream upstream, RecoveryWatch watch, Deadline deadline)
+    public void runAfterRewind(Upstream upstream, RecoveryWatch watch, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        endOrphans(deadline);
+        killOrphans(deadline);
         prepare(deadline);
-        on.live().writeCopying(upstream);
+        context.live().writeCloneUpstream(upstream);
         long logSize = serverLog.size();
-        try (ServerWork work = ServerWork.of(on, "recovery")) {
+        try (ServerWork work = ServerWork.of(context, "recovery")) {
             Deadline extended = work.extend(deadline);
             launch(process -> awaitConsistent(process, watch, logSize, extended), extended);
         }
@@ -184,82 +184,82 @@ public final class ServerStart {
      * not even the agent's, so PostgreSQL accepts lower values than the previous primary had; see
      * {@link RequiredMinimums}.
      */
-    void runUnseen(Epoch epoch, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        endOrphans(deadline);
+    void runWithoutHotStandby(Epoch epoch, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        killOrphans(deadline);
         prepare(deadline);
-        new RequiredMinimums(on).waive();
-        boolean unused = on.live().writeEpoch(epoch);
+        new RequiredMinimums(context).waive();
+        boolean unused = context.live().writeEpoch(epoch);
         long logSize = serverLog.size();
         Process process = launch(false, Optional.empty());
-        try (ServerWork work = ServerWork.of(on, "recovery")) {
+        try (ServerWork work = ServerWork.of(context, "recovery")) {
             work.extend(deadline)
                     .await(
                             "for the recovery to begin",
                             POLL,
-                            () -> requireAlive(process, logSize) && StartPhase.isUnseenStandby(on.files()));
+                            () -> requireAlive(process, logSize) && StartPhase.isStandbyWithoutHotStandby(context.files()));
         }
     }
 
     private boolean awaitConsistent(Process process, RecoveryWatch watch, long logSize, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        String lastAnswer = "none";
+        String lastResponse = "none";
         while (!deadline.hasPassed()) {
             try (ServerSession session = open(deadline)) {
                 requireRecovery(session);
-                requireOpen(deadline);
+                requireClientSessions(deadline);
                 return true;
             } catch (SQLException e) {
-                lastAnswer = String.valueOf(e.getMessage());
+                lastResponse = String.valueOf(e.getMessage());
             }
             boolean unused = requireAlive(process, logSize);
             watch.check();
             Thread.sleep(POLL.toMillis());
         }
-        throw new OperationFailed("the rewound server did not reach a consistent state before the deadline (last response: " + lastAnswer + "); " + serverLog.toldSince(logSize));
+        throw new OperationFailed("the rewound server did not reach a consistent state before the deadline (last response: " + lastResponse + "); " + serverLog.describeTailSince(logSize));
     }
 
     private ServerSession open(Deadline deadline) throws SQLException {
-        if (StartPhase.isStarting(on.files())) {
+        if (StartPhase.isStarting(context.files())) {
             throw new SQLException("the server is starting");
         }
-        return on.sessions().open(deadline.atMost(ONE_ANSWER));
+        return context.sessions().open(deadline.atMost(QUERY_TIMEOUT));
     }
 
     /**
      * Checks that ordinary sessions can be opened with new settings, because the agent's own sessions may work when
      * others do not. Only settings that the server has not started with before can be rolled back.
      */
-    private void requireOpen(Deadline deadline) throws IOException, SessionsRefused {
-        if (on.shared().current().equals(on.shared().started())) {
+    private void requireClientSessions(Deadline deadline) throws IOException, SessionsRefused {
+        if (context.shared().current().equals(context.shared().started())) {
             return;
         }
-        try (ServerSession anybodys = on.sessions().openAsClient(deadline.atMost(ONE_ANSWER))) {
-            LOG.atDebug().addKeyValue("session", anybodys).log("sessions can be opened with the new settings");
+        try (ServerSession clientSession = context.sessions().openAsClient(deadline.atMost(QUERY_TIMEOUT))) {
+            LOG.atDebug().addKeyValue("session", clientSession).log("sessions can be opened with the new settings");
         } catch (SQLException e) {
-            SessionsRefused.throwIfFor(e, on.shared());
+            SessionsRefused.throwIfCausedBySettings(e, context.shared());
         }
     }
 
     private static void requireRecovery(ServerSession session) throws SQLException, OperationFailed {
-        if (!SessionLook.of(session).isInRecovery()) {
+        if (!SessionObservation.of(session).isInRecovery()) {
             throw new OperationFailed("a server that accepts writes is already running on this node; it is left untouched");
         }
     }
 
     private boolean requireAlive(Process process, long logSize) throws OperationFailed {
-        passphrase.ifPresent(PassphraseCommand::endIfItHangs);
+        passphrase.ifPresent(PassphraseCommand::killIfHung);
         if (!process.isAlive()) {
-            throw DataUnusable.orNot(
-                    "PostgreSQL exited during startup; " + serverLog.toldSince(logSize),
+            throw DataUnusable.classify(
+                    "PostgreSQL exited during startup; " + serverLog.describeTailSince(logSize),
                     serverLog.tailSince(logSize));
         }
         return true;
     }
 
-    private void requireWhole() throws IOException, OperationFailed {
-        DataDirectory state = DataDirectoryLook.state(on.files(), on.rejoin());
+    private void requireCompleteData() throws IOException, OperationFailed {
+        DataDirectory state = DataDirectoryProbe.state(context.files(), context.rejoin());
         if (state != DataDirectory.PRESENT) {
-            throw new OperationFailed("the data directory " + on.files().data() + " is " + state + on.rejoin().operation().map(name -> " (" + name + ")").orElse("") + " and cannot be started; clone it from the primary");
+            throw new OperationFailed("the data directory " + context.files().data() + " is " + state + context.rejoin().operation().map(name -> " (" + name + ")").orElse("") + " and cannot be started; clone it from the primary");
         }
     }
 
@@ -267,32 +267,32 @@ public final class ServerStart {
      * Kills backends that have outlived their postmaster. They may still write, and would prevent a new postmaster from
      * starting.
      */
-    private void endOrphans(Deadline deadline) throws OperationFailed {
-        if (!on.processes().all().isEmpty() && !on.processes().endAll(deadline.remaining())) {
-            throw new OperationFailed("could not kill the processes of a previous server in this data directory: " + on.processes().all());
+    private void killOrphans(Deadline deadline) throws OperationFailed {
+        if (!context.processes().all().isEmpty() && !context.processes().killAll(deadline.remaining())) {
+            throw new OperationFailed("could not kill the processes of a previous server in this data directory: " + context.processes().all());
         }
     }
 
     private void prepare(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        on.fence().restore();
+        context.fence().restore();
         ControlData control = readControl(deadline);
-        on.history().removeOrphans(control.checkpoint().timeline());
+        context.history().removeOrphans(control.checkpoint().timeline());
         removeUnfinishedSegments();
-        new ManagedFiles(on).writeForStart();
-        new RequiredMinimums(on).reset();
-        new SettingsInstallation(on, () -> false).installRecorded(deadline);
-        new SlotCopies(on).place(deadline);
-        serverLog.make();
-        serverLog.keepBounded();
-        new LeftOverLocks(on).remove();
+        new ManagedFiles(context).writeForStart();
+        new RequiredMinimums(context).reset();
+        new SettingsInstallation(context, () -> false).installRecorded(deadline);
+        new SlotCopies(context).install(deadline);
+        serverLog.createIfMissing();
+        serverLog.rotateIfTooLarge();
+        new LeftOverLocks(context).remove();
     }
 
     private ControlData readControl(Deadline deadline) throws OperationFailed, InterruptedException {
         try {
-            return on.programs().controlData(on.files().data(), deadline);
+            return context.programs().controlData(context.files().data(), deadline);
         } catch (OperationFailed e) {
             String reason = String.valueOf(e.getMessage());
-            throw DataUnusable.orNot(reason, reason);
+            throw DataUnusable.classify(reason, reason);
         }
     }
 
@@ -302,17 +302,17 @@ public final class ServerStart {
      */
     private void removeUnfinishedSegments() {
         try {
-            List<Path> removed = new PartialSegment(on.files().data(), on.history()).removeUnfinished();
+            List<Path> removed = new PartialSegment(context.files().data(), context.history()).removeUnfinished();
             if (!removed.isEmpty()) {
                 LOG.atInfo()
-                        .addKeyValue("node", on.settings().node())
+                        .addKeyValue("node", context.settings().node())
                         .addKeyValue("files", removed)
                         .log(
                                 "removed incomplete WAL segments that a WAL receiver had begun on a new timeline; the previous timeline's segment contains the same WAL");
             }
         } catch (IOException | IllegalArgumentException | DirectoryIteratorException e) {
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .setCause(e)
                     .log("could not determine whether the first WAL segment of the newest timeline is complete");
         }
@@ -324,36 +324,36 @@ public final class ServerStart {
      */
     private Optional<WalPosition> awaitReplayed(Presence server, long logSize, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        String lastAnswer = "none";
-        Optional<Deadline> patience = Optional.empty();
-        AwaitedWal awaited = new AwaitedWal(on.processes());
+        String lastResponse = "none";
+        Optional<Deadline> rejectionTimeout = Optional.empty();
+        AwaitedWal awaited = new AwaitedWal(context.processes());
         while (!deadline.hasPassed()) {
             try (ServerSession session = open(deadline)) {
                 Optional<WalPosition> position = replayedWithin(session, deadline);
                 if (position.isPresent()) {
-                    requireOpen(deadline);
+                    requireClientSessions(deadline);
                     return position;
                 }
             } catch (RefusedByServer refusal) {
-                patience = patience.or(() -> Optional.of(deadline.atMost(REFUSAL)));
-                if (patience.get().hasPassed()) {
+                rejectionTimeout = rejectionTimeout.or(() -> Optional.of(deadline.atMost(REJECTION_TIMEOUT)));
+                if (rejectionTimeout.get().hasPassed()) {
                     throw new OperationFailed("PostgreSQL has started, but rejects the agent's connection", refusal);
                 }
-                lastAnswer = String.valueOf(refusal.getMessage());
+                lastResponse = String.valueOf(refusal.getMessage());
                 Thread.sleep(BETWEEN_REFUSALS.toMillis());
             } catch (SQLException e) {
-                lastAnswer = String.valueOf(e.getMessage());
-                Optional<String> segment = awaited.inVain();
+                lastResponse = String.valueOf(e.getMessage());
+                Optional<String> segment = awaited.missingSegment();
                 if (segment.isPresent()) {
-                    throw DataUnusable.lacking(segment.get());
+                    throw DataUnusable.missingSegment(segment.get());
                 }
             }
-            if (!server.isThere()) {
+            if (!server.isRunning()) {
                 return Optional.empty();
             }
             Thread.sleep(POLL.toMillis());
         }
-        throw new OperationFailed("PostgreSQL did not replay all local WAL before the deadline (last response: " + lastAnswer + "); " + serverLog.toldSince(logSize));
+        throw new OperationFailed("PostgreSQL did not replay all local WAL before the deadline (last response: " + lastResponse + "); " + serverLog.describeTailSince(logSize));
     }
 
     /**
@@ -362,34 +362,34 @@ public final class ServerStart {
      */
     private Optional<WalPosition> replayedWithin(ServerSession session, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
-        Deadline sessionEnd = deadline.atMost(ONE_ANSWER.dividedBy(2));
+        Deadline sessionEnd = deadline.atMost(QUERY_TIMEOUT.dividedBy(2));
         Optional<Lsn> before = Optional.empty();
         while (!sessionEnd.hasPassed()) {
-            SessionLook look = SessionLook.of(session);
-            if (!look.isInRecovery()) {
+            SessionObservation observation = SessionObservation.of(session);
+            if (!observation.isInRecovery()) {
                 throw new OperationFailed("a server that accepts writes is already running on this node; it is left untouched");
             }
-            if (look.isReplayPaused()) {
+            if (observation.isReplayPaused()) {
                 throw new OperationFailed("WAL replay is paused; run SELECT pg_wal_replay_resume(), or increase the" + " parameters that the server log names (such as max_connections)");
             }
-            if (look.isLocalReplayFinished()
-                    && look.replayLsn().isPresent()
-                    && look.replayLsn().equals(before)) {
+            if (observation.isLocalReplayFinished()
+                    && observation.replayLsn().isPresent()
+                    && observation.replayLsn().equals(before)) {
                 return Optional.of(position(deadline));
             }
-            if (look.isReplayDelayed()) {
+            if (observation.isReplayDelayed()) {
                 // The server can serve read-only queries in the meantime, and no other node would replay that WAL
                 // sooner.
                 return Optional.of(position(deadline));
             }
-            before = look.isLocalReplayFinished() ? look.replayLsn() : Optional.empty();
+            before = observation.isLocalReplayFinished() ? observation.replayLsn() : Optional.empty();
             Thread.sleep(POLL.toMillis());
         }
         return Optional.empty();
     }
 
     private WalPosition position(Deadline deadline) throws SQLException {
-        try (ServerSession session = on.sessions().openReplication(deadline.atMost(ONE_ANSWER))) {
+        try (ServerSession session = context.sessions().openReplication(deadline.atMost(QUERY_TIMEOUT))) {
             return StandbyPosition.of(session);
         }
     }

@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.lifecycle;
 import io.quorate.agent.postgres.archive.FinalArchiveMark;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ControlData;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.progress.ServerWork;
@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
 public final class ServerStop {
     private static final Logger LOG = LoggerFactory.getLogger(ServerStop.class);
     private static final Duration POLL = Duration.ofMillis(5);
-    private static final Duration END_LIMIT = Duration.ofSeconds(10);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final BooleanSupplier mayContinue;
     private byte[] lastControl = {};
     private Optional<ControlData> shutDownData = Optional.empty();
@@ -36,8 +36,8 @@ public final class ServerStop {
      * Creates a stop that waits for as long as the shutdown makes progress. The deadlines of the methods limit only the
      * time without progress.
      */
-    public ServerStop(ServerContext on) {
-        this(on, () -> true);
+    public ServerStop(ServerContext context) {
+        this(context, () -> true);
     }
 
     /**
@@ -46,8 +46,8 @@ public final class ServerStop {
      * @param mayContinue returns false to end the wait even if the shutdown makes progress, for a time limit that the
      *     operator has set
      */
-    public ServerStop(ServerContext on, BooleanSupplier mayContinue) {
-        this.on = on;
+    public ServerStop(ServerContext context, BooleanSupplier mayContinue) {
+        this.context = context;
         this.mayContinue = mayContinue;
     }
 
@@ -56,24 +56,24 @@ public final class ServerStop {
      * nothing to a server that is already down.
      */
     public void run(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        if (!on.processes().all().isEmpty()) {
+        if (!context.processes().all().isEmpty()) {
             stop(deadline);
         }
-        FinalArchiveMark.record(on);
+        FinalArchiveMark.record(context);
     }
 
     private void stop(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         try {
             awaitShutdown(deadline);
-            new LastArchiving(on).await(mayContinue);
+            new LastArchiving(context).await(mayContinue);
         } catch (OperationFailed e) {
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .addKeyValue("reason", e.getMessage())
                     .log("PostgreSQL did not shut down cleanly and is killed");
         }
-        if (!on.processes().endAll(END_LIMIT)) {
-            throw new OperationFailed("could not kill these server processes: " + on.processes().all());
+        if (!context.processes().killAll(KILL_TIMEOUT)) {
+            throw new OperationFailed("could not kill these server processes: " + context.processes().all());
         }
     }
 
@@ -90,17 +90,17 @@ public final class ServerStop {
     }
 
     private void awaitShutdown(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        if (on.processes().all().isEmpty()) {
+        if (context.processes().all().isEmpty()) {
             return;
         }
-        StoppingSessions sessions = StoppingSessions.of(on, deadline);
-        on.programs()
-                .output("pg_ctl", List.of("stop", "-D", on.files().data().toString(), "-m", "fast", "-W"), deadline);
-        try (ServerWork work = ServerWork.of(on, "shutdown")) {
+        StoppingSessions sessions = StoppingSessions.of(context, deadline);
+        context.programs()
+                .output("pg_ctl", List.of("stop", "-D", context.files().data().toString(), "-m", "fast", "-W"), deadline);
+        try (ServerWork work = ServerWork.of(context, "shutdown")) {
             Deadline stall = work.extend(deadline.extendedBy(sessions.progress()));
             while (!isDown() && !isShutDown(stall)) {
-                if (sessions.areStaying() || stall.hasPassed() || !mayContinue.getAsBoolean()) {
-                    throw new OperationFailed("PostgreSQL did not stop" + sessions.whoStays());
+                if (sessions.areStuck() || stall.hasPassed() || !mayContinue.getAsBoolean()) {
+                    throw new OperationFailed("PostgreSQL did not stop" + sessions.describeRemaining());
                 }
                 Thread.sleep(POLL.toMillis());
             }
@@ -109,7 +109,7 @@ public final class ServerStop {
 
     /** Returns true if no server process is left. The postmaster is checked first, because it is cheap to find. */
     private boolean isDown() {
-        return on.processes().postmaster().isEmpty() && on.processes().all().isEmpty();
+        return context.processes().postmaster().isEmpty() && context.processes().all().isEmpty();
     }
 
     /**
@@ -117,25 +117,25 @@ public final class ServerStop {
      * and is parsed only when it has changed.
      */
     private boolean isShutDown(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        byte[] control = Files.readAllBytes(on.files().control());
+        byte[] control = Files.readAllBytes(context.files().control());
         if (!Arrays.equals(control, lastControl)) {
             lastControl = control;
             shutDownData = Optional.empty();
-            if (DataDirectoryLook.mayBeShutDown(control)) {
-                shutDownData = Optional.of(on.programs().controlData(on.files().data(), deadline))
+            if (DataDirectoryProbe.mayBeShutDown(control)) {
+                shutDownData = Optional.of(context.programs().controlData(context.files().data(), deadline))
                         .filter(ControlData::isCleanlyShutDown);
             }
         }
-        return shutDownData.isPresent() && StartPhase.isStopping(on.files());
+        return shutDownData.isPresent() && StartPhase.isStopping(context.files());
     }
 
     /** Returns the control data, reusing what was read during the stop if the file is unchanged. */
     private ControlData control(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         boolean isKnown = shutDownData.isPresent()
-                && Arrays.equals(Files.readAllBytes(on.files().control()), lastControl);
+                && Arrays.equals(Files.readAllBytes(context.files().control()), lastControl);
         return isKnown
                 ? shutDownData.get()
-                : on.programs().controlData(on.files().data(), deadline);
+                : context.programs().controlData(context.files().data(), deadline);
     }
 
     /**

@@ -31,7 +31,7 @@ public final class StartPhase {
      * Returns true if the server is in recovery with hot_standby off, and so accepts no connections until it is
      * promoted.
      */
-    static boolean isUnseenStandby(ServerFiles files) {
+    static boolean isStandbyWithoutHotStandby(ServerFiles files) {
         return status(files).filter("standby"::equals).isPresent();
     }
 
@@ -49,11 +49,11 @@ public final class StartPhase {
     }
 
     /** Returns true if the error means that the server is not accepting connections yet. */
-    public static boolean isRefusalOfStart(SQLException answer) {
-        return CANNOT_CONNECT_NOW.equals(answer.getSQLState());
+    public static boolean isNotReadyError(SQLException error) {
+        return CANNOT_CONNECT_NOW.equals(error.getSQLState());
     }
 
-    public boolean isGoingOn(long seenPostmaster, SQLException answer) {
+    public boolean isInProgress(long seenPostmaster, SQLException error) {
         if (seenPostmaster != postmaster) {
             postmaster = seenPostmaster;
             silentStart = Deadline.in(SILENT_START);
@@ -61,7 +61,7 @@ public final class StartPhase {
         if (isUp()) {
             return false;
         }
-        return isRefusalOfStart(answer) || RefusedByServer.in(answer).isPresent() || !silentStart.hasPassed();
+        return isNotReadyError(error) || RefusedByServer.in(error).isPresent() || !silentStart.hasPassed();
     }
 
     /** Returns true if the server has finished starting, including if it is now shutting down. */

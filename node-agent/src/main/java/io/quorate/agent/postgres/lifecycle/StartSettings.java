@@ -28,19 +28,19 @@ import org.slf4j.LoggerFactory;
 final class StartSettings {
     private static final Logger LOG = LoggerFactory.getLogger(StartSettings.class);
 
-    /** Matches the English message for a missing library. See {@link UnheardStart}. */
+    /** Matches the English message for a missing library. See {@link PlainLogRetry}. */
     private static final Pattern MISSING =
             Pattern.compile("could not access file \"(?:[^\"]*/)?([^\"/]+)\": No such file");
 
-    private final ServerContext on;
+    private final ServerContext context;
     private Optional<String> libraries = Optional.empty();
     private String used = "";
-    private Optional<String> givenUp = Optional.empty();
+    private Optional<String> abandoned = Optional.empty();
     private String reason = "";
     private boolean isRaised;
 
-    StartSettings(ServerContext on) {
-        this.on = on;
+    StartSettings(ServerContext context) {
+        this.context = context;
     }
 
     /**
@@ -48,8 +48,8 @@ final class StartSettings {
      * clients the wait for a start that must fail.
      */
     void begin(Deadline deadline) throws IOException, InterruptedException {
-        used = on.shared().current();
-        if (!isRaised && !used.equals(on.shared().started())) {
+        used = context.shared().current();
+        if (!isRaised && !used.equals(context.shared().started())) {
             isRaised = hasRaised(deadline);
         }
     }
@@ -60,11 +60,11 @@ final class StartSettings {
     }
 
     /** Adjusts the settings after a failed attempt. Returns true if another attempt is worthwhile. */
-    boolean remedy(OperationFailed failure, Deadline deadline) throws IOException, InterruptedException {
-        if (new SlotCopies(on).withdraw(String.valueOf(failure.getMessage()))) {
+    boolean adjustAfterFailure(OperationFailed failure, Deadline deadline) throws IOException, InterruptedException {
+        if (new SlotCopies(context).removeUnusableSlots(String.valueOf(failure.getMessage()))) {
             return true;
         }
-        if (passesOverLibrary(String.valueOf(failure.getMessage()), deadline) || new ServedTls(on).passOver(deadline)) {
+        if (skipMissingLibrary(String.valueOf(failure.getMessage()), deadline) || new ServedTls(context).overrideInvalidSettings(deadline)) {
             return true;
         }
         // Raise only once, because a value set with ALTER SYSTEM stays lower however often it is raised.
@@ -72,16 +72,16 @@ final class StartSettings {
             isRaised = true;
             return true;
         }
-        String last = on.shared().started();
-        if (givenUp.isPresent() || used.equals(last)) {
+        String last = context.shared().started();
+        if (abandoned.isPresent() || used.equals(last)) {
             return false;
         }
-        givenUp = Optional.of(used);
+        abandoned = Optional.of(used);
         libraries = Optional.empty();
         reason = "PostgreSQL did not start: " + failure.getMessage();
-        new RequiredMinimums(on).reset();
+        new RequiredMinimums(context).reset();
         isRaised = false;
-        on.shared().put(last);
+        context.shared().put(last);
         return true;
     }
 
@@ -90,25 +90,25 @@ final class StartSettings {
      * Otherwise each of them was once installed, and must be installed again before this node may take over. While a
      * library is omitted, the settings do not count as started with, so each start checks for it again.
      */
-    private boolean passesOverLibrary(String words, Deadline deadline) throws IOException, InterruptedException {
-        Matcher missing = MISSING.matcher(words);
-        String started = on.shared().started();
+    private boolean skipMissingLibrary(String message, Deadline deadline) throws IOException, InterruptedException {
+        Matcher missing = MISSING.matcher(message);
+        String started = context.shared().started();
         boolean haveChanged =
                 !used.equals(started) && (started.isEmpty() || !preloaded(used).equals(preloaded(started)));
         if (!missing.find() || !haveChanged) {
             return false;
         }
         try {
-            String asked = libraries.isPresent()
+            String configured = libraries.isPresent()
                     ? libraries.get()
-                    : on.programs().configured(PreloadedLibraries.AT_START, deadline);
-            String kept = Stream.of(asked.split(","))
+                    : context.programs().configured(PreloadedLibraries.AT_START, deadline);
+            String kept = Stream.of(configured.split(","))
                     .filter(library -> !library.replaceAll("[\\s\"]|.*/", "").equals(missing.group(1)))
                     .collect(Collectors.joining(","));
             // The missing file may be something else, such as a dependency of a library.
-            boolean isPassedOver = !kept.equals(asked);
-            libraries = isPassedOver ? Optional.of(kept) : libraries;
-            return isPassedOver;
+            boolean isSkipped = !kept.equals(configured);
+            libraries = isSkipped ? Optional.of(kept) : libraries;
+            return isSkipped;
         } catch (OperationFailed unreadable) {
             return false;
         }
@@ -125,8 +125,8 @@ final class StartSettings {
 
     private boolean hasRaised(Deadline deadline) throws IOException, InterruptedException {
         try {
-            boolean hasFloors = new ForeignSettings(on).raiseForStart(deadline);
-            return new RequiredMinimums(on).raise(deadline) || hasFloors;
+            boolean hasFloors = new ForeignSettings(context).enforceMinimumsForStart(deadline);
+            return new RequiredMinimums(context).raise(deadline) || hasFloors;
         } catch (OperationFailed unreadable) {
             // In that case the server could not read its configuration either.
             return false;
@@ -134,18 +134,18 @@ final class StartSettings {
     }
 
     void succeeded() throws IOException {
-        if (libraries.isEmpty() && !used.equals(on.shared().started())) {
-            on.shared().startedWith(used);
+        if (libraries.isEmpty() && !used.equals(context.shared().started())) {
+            context.shared().startedWith(used);
         }
-        if (givenUp.isPresent()) {
-            on.shared().refuse(givenUp.get(), reason);
+        if (abandoned.isPresent()) {
+            context.shared().refuse(abandoned.get(), reason);
             LOG.atError()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .addKeyValue("reason", reason)
                     .log(
                             "started PostgreSQL with version {} of the cluster-wide settings, because it did not start with version {}",
                             SettingsText.versionIn(used),
-                            SettingsText.versionIn(givenUp.get()));
+                            SettingsText.versionIn(abandoned.get()));
         }
     }
 
@@ -154,8 +154,8 @@ final class StartSettings {
      * start without them either.
      */
     void failed() throws IOException {
-        if (givenUp.isPresent()) {
-            on.shared().put(givenUp.get());
+        if (abandoned.isPresent()) {
+            context.shared().put(abandoned.get());
         }
     }
 }

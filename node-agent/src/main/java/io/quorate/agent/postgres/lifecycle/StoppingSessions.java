@@ -23,23 +23,23 @@ final class StoppingSessions {
     private static final Duration EXIT_STALL_LIMIT = Duration.ofSeconds(3);
 
     private static final int MOST_MEASURED = 50;
-    private static final Duration LOOK = Duration.ofMillis(100);
-    private static final Duration ONE_ANSWER = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
 
     /** Matches the processes that keep running until the shutdown checkpoint or longer. */
     private static final Pattern OTHERS =
             Pattern.compile(": (checkpointer|archiver|walsender|io worker|logger|stats collector)( .*)?$");
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Map<Long, String> known;
     private Set<Long> left = Set.of();
-    private boolean hasLooked;
+    private boolean hasPolled;
     private long changes;
-    private final Deadline patience = Deadline.afterStall(EXIT_STALL_LIMIT, exitsOr(new ProcessWork(this::remaining)));
-    private Deadline nextLook = Deadline.in(LOOK);
+    private final Deadline stallTimeout = Deadline.afterStall(EXIT_STALL_LIMIT, exitsOr(new ProcessWork(this::remaining)));
+    private Deadline nextPoll = Deadline.in(POLL_INTERVAL);
 
-    private StoppingSessions(ServerContext on, Map<Long, String> known) {
-        this.on = on;
+    private StoppingSessions(ServerContext context, Map<Long, String> known) {
+        this.context = context;
         this.known = known;
     }
 
@@ -47,9 +47,9 @@ final class StoppingSessions {
      * Records the current sessions. Must be called before the stop, because pg_stat_activity cannot be queried
      * afterwards.
      */
-    static StoppingSessions of(ServerContext on, Deadline deadline) {
+    static StoppingSessions of(ServerContext context, Deadline deadline) {
         Map<Long, String> known = new HashMap<>();
-        try (ServerSession session = on.sessions().open(deadline.atMost(ONE_ANSWER))) {
+        try (ServerSession session = context.sessions().open(deadline.atMost(QUERY_TIMEOUT))) {
             for (List<Optional<String>> row :
                     session.rows("SELECT " + SessionText.COLUMNS + " FROM pg_stat_activity")) {
                 row.get(0).ifPresent(pid -> known.put(Long.valueOf(pid), SessionText.of(row)));
@@ -58,7 +58,7 @@ final class StoppingSessions {
             // The process titles are used as descriptions instead.
             known.clear();
         }
-        return new StoppingSessions(on, known);
+        return new StoppingSessions(context, known);
     }
 
     /**
@@ -83,27 +83,27 @@ final class StoppingSessions {
     }
 
     /** Returns whether processes remain that have neither exited nor worked for a while. */
-    boolean areStaying() {
-        if (nextLook.hasPassed()) {
-            nextLook = Deadline.in(LOOK);
-            Set<Long> now = new HashSet<>(on.processes().all());
-            on.processes().postmaster().ifPresent(now::remove);
+    boolean areStuck() {
+        if (nextPoll.hasPassed()) {
+            nextPoll = Deadline.in(POLL_INTERVAL);
+            Set<Long> now = new HashSet<>(context.processes().all());
+            context.processes().postmaster().ifPresent(now::remove);
             // The postmaster still forks a child to refuse each connection. Those must not count as progress.
-            if (hasLooked) {
+            if (hasPolled) {
                 now.retainAll(left);
             }
-            hasLooked = true;
+            hasPolled = true;
             now.removeIf(pid -> OTHERS.matcher(title(pid)).find());
             if (now.isEmpty() || !now.equals(left)) {
                 changes++;
             }
             left = now;
         }
-        return patience.hasPassed();
+        return stallTimeout.hasPassed();
     }
 
     /** Returns a clause that names the remaining sessions, or an empty string if all have exited. */
-    String whoStays() {
+    String describeRemaining() {
         return left.isEmpty()
                 ? ""
                 : ", because of "

@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.lifecycle;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.config.SyncList;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -16,15 +16,15 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Points a running standby at an upstream. {@link ReceiverCut} disconnects it from one. */
+/** Points a running standby at an upstream. {@link WalReceiverStop} disconnects it from one. */
 public final class UpstreamSwitch {
-    private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration AFTER_RESTART = Duration.ofSeconds(10);
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    public UpstreamSwitch(ServerContext on) {
-        this.on = on;
+    public UpstreamSwitch(ServerContext context) {
+        this.context = context;
     }
 
     /**
@@ -42,7 +42,7 @@ public final class UpstreamSwitch {
                 }
             }
         } catch (RefusedByServer refusal) {
-            new UnseenFollow(on).run(upstream, deadline);
+            new FollowWithoutSession(context).run(upstream, deadline);
         }
     }
 
@@ -52,33 +52,33 @@ public final class UpstreamSwitch {
      */
     private CrossingRecord followUnlessBlocked(Upstream upstream, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        try (ServerSession session = on.sessions().openQuickly(deadline)) {
-            SessionLook look = requireStandby(session);
-            if (isPointedAt(look, upstream)) {
+        try (ServerSession session = context.sessions().openQuickly(deadline)) {
+            SessionObservation observation = requireStandby(session);
+            if (isPointedAt(observation, upstream)) {
                 // A promise is reported only after the upstream was removed, and no upstream is configured in violation
                 // of one. So every reported promise allows this upstream.
-                on.live().promise().replaceGarbled(upstream.epoch());
+                context.live().promise().replaceIfCorrupt(upstream.epoch());
             }
-            on.live().promise().requireAllowed(upstream);
+            context.live().promise().requireAllowed(upstream);
             WalPosition end = position(deadline);
-            CrossingRecord record = CrossingRecord.find(on, session, upstream, end, deadline);
+            CrossingRecord record = CrossingRecord.find(context, session, upstream, end, deadline);
             if (record.exists()) {
                 return record;
             }
-            on.history().removeOrphans(end.timeline());
-            ManagedFiles managed = new ManagedFiles(on);
+            context.history().removeOrphans(end.timeline());
+            ManagedFiles managed = new ManagedFiles(context);
             managed.writePassFile();
-            managed.cleanAutoConfig(on.files().data());
-            boolean hasChanged = on.live().writeUpstream(upstream);
-            hasChanged |= on.live().writeStandbys(SyncList.blocked());
-            ClientAdmission admission = new ClientAdmission(on);
+            managed.cleanAutoConfig(context.files().data());
+            boolean hasChanged = context.live().writeUpstream(upstream);
+            hasChanged |= context.live().writeStandbys(SyncList.blocked());
+            ClientAdmission admission = new ClientAdmission(context);
             try {
                 // Use the same reload, so that a client that sees the standby streaming can also connect.
-                hasChanged |= admission.write(look);
+                hasChanged |= admission.write(observation);
             } finally {
                 // Reload even if the pg_hba.conf rules cannot be read, because writes may be waiting for this standby.
-                if (hasChanged || !isInForce(look, upstream)) {
-                    on.live().reload(session, deadline);
+                if (hasChanged || !isInEffect(observation, upstream)) {
+                    context.live().reload(session, deadline);
                 }
                 StandbySlots.dropIdle(session);
             }
@@ -87,24 +87,24 @@ public final class UpstreamSwitch {
         }
     }
 
-    private static boolean isInForce(SessionLook look, Upstream upstream) {
-        return isPointedAt(look, upstream) && look.list().equals(SyncList.blocked());
+    private static boolean isInEffect(SessionObservation observation, Upstream upstream) {
+        return isPointedAt(observation, upstream) && observation.list().equals(SyncList.blocked());
     }
 
-    private static boolean isPointedAt(SessionLook look, Upstream upstream) {
-        return look.receiver().upstream().equals(Optional.of(upstream.node()))
-                && look.epoch().equals(upstream.epoch());
+    private static boolean isPointedAt(SessionObservation observation, Upstream upstream) {
+        return observation.receiver().upstream().equals(Optional.of(upstream.node()))
+                && observation.epoch().equals(upstream.epoch());
     }
 
-    static SessionLook requireStandby(ServerSession session) throws SQLException, OperationFailed {
-        SessionLook look = SessionLook.of(session);
-        if (!look.isInRecovery()) {
+    static SessionObservation requireStandby(ServerSession session) throws SQLException, OperationFailed {
+        SessionObservation observation = SessionObservation.of(session);
+        if (!observation.isInRecovery()) {
             throw new OperationFailed("the server is not in recovery, so it has no upstream to change");
         }
-        return look;
+        return observation;
     }
 
     private WalPosition position(Deadline deadline) throws SQLException {
-        return on.sessions().endOfStandby(deadline.atMost(ONE_ANSWER));
+        return context.sessions().standbyWalEnd(deadline.atMost(QUERY_TIMEOUT));
     }
 }

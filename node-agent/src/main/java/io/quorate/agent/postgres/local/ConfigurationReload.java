@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.local;
 
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.config.ServedTls;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SessionLook;
-import io.quorate.agent.postgres.config.SettingMistakes;
+import io.quorate.agent.postgres.config.SessionObservation;
+import io.quorate.agent.postgres.config.ConfigFileErrors;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.monitor.PendingRestarts;
@@ -15,27 +15,27 @@ import java.util.List;
 
 /** Makes a running server reload the user's configuration files. */
 final class ConfigurationReload {
-    private final ServerContext on;
+    private final ServerContext context;
 
-    ConfigurationReload(ServerContext on) {
-        this.on = on;
+    ConfigurationReload(ServerContext context) {
+        this.context = context;
     }
 
     List<PendingRestart> run(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        on.userFiles().makeMissing();
-        on.userFiles().requireReadable();
-        boolean isOpen = SessionLook.of(session).admitsClients();
+        context.userFiles().createIfMissing();
+        context.userFiles().requireReadable();
+        boolean isOpen = SessionObservation.of(session).admitsClients();
         if (isOpen) {
-            on.live().renewAdmission(session);
+            context.live().renewAdmission(session);
         }
-        on.live().reload(session, deadline);
-        new ServedTls(on).noticeOff(session);
-        List<String> mistakes = SettingMistakes.of(session);
-        if (!mistakes.isEmpty()) {
+        context.live().reload(session, deadline);
+        new ServedTls(context).recordIfDisabled(session);
+        List<String> errors = ConfigFileErrors.of(session);
+        if (!errors.isEmpty()) {
             throw new OperationFailed(
-                    "PostgreSQL ignored invalid settings during the reload: " + String.join("; ", mistakes));
+                    "PostgreSQL ignored invalid settings during the reload: " + String.join("; ", errors));
         }
-        return new PendingRestarts(on.programs(), on.files()).of(session, deadline);
+        return new PendingRestarts(context.programs(), context.files()).of(session, deadline);
     }
 }

@@ -5,35 +5,35 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.DoubtSteps;
+import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.RejoinSteps;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
-import io.quorate.agent.postgres.ServerFigures;
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.archive.FinalArchiveMark;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
 import io.quorate.agent.postgres.lifecycle.Attempts;
 import io.quorate.agent.postgres.lifecycle.ClientAdmission;
 import io.quorate.agent.postgres.lifecycle.CommitWaits;
-import io.quorate.agent.postgres.lifecycle.LocalDoubtSteps;
+import io.quorate.agent.postgres.lifecycle.LocalSuspicionSteps;
 import io.quorate.agent.postgres.lifecycle.PromotionRun;
-import io.quorate.agent.postgres.lifecycle.ReceiverCut;
+import io.quorate.agent.postgres.lifecycle.WalReceiverStop;
 import io.quorate.agent.postgres.lifecycle.ServerStart;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
-import io.quorate.agent.postgres.lifecycle.UnendingSessions;
-import io.quorate.agent.postgres.lifecycle.UpstreamQuestion;
+import io.quorate.agent.postgres.lifecycle.UninterruptibleSessions;
+import io.quorate.agent.postgres.lifecycle.UpstreamProbe;
 import io.quorate.agent.postgres.lifecycle.UpstreamSwitch;
-import io.quorate.agent.postgres.monitor.OwnData;
-import io.quorate.agent.postgres.monitor.ServerCheckup;
+import io.quorate.agent.postgres.monitor.DataDirectoryOwnership;
+import io.quorate.agent.postgres.monitor.ServerStatisticsQuery;
 import io.quorate.agent.postgres.monitor.ServerObserver;
 import io.quorate.agent.postgres.progress.Checkpoints;
 import io.quorate.agent.postgres.rejoin.CloneRun;
@@ -44,7 +44,7 @@ import io.quorate.agent.postgres.rejoin.RewindRun;
 import io.quorate.agent.postgres.repair.ClusterRoles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.StandbySlots;
-import io.quorate.agent.upgrade.staging.UpgradePlaces;
+import io.quorate.agent.upgrade.staging.ReplacementDirectories;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
@@ -67,8 +67,8 @@ import org.slf4j.LoggerFactory;
 public final class LocalPostgresServer implements PostgresServer, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LocalPostgresServer.class);
 
-    private final ServerContext on;
-    private final OwnData own;
+    private final ServerContext context;
+    private final DataDirectoryOwnership own;
     private final ServerObserver observer;
     private final CommitWaits waits;
     private final Checkpoints checkpoints;
@@ -83,7 +83,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
      *
      * @param own the ownership of the data directory; {@code processes} must use the same instance
      */
-    public LocalPostgresServer(ServerConfig settings, ServerAccount account, ServerProcesses processes, OwnData own) {
+    public LocalPostgresServer(ServerConfig settings, ServerAccount account, ServerProcesses processes, DataDirectoryOwnership own) {
         this(settings, account, processes, own, UnfinishedRejoin.Hook.NONE);
     }
 
@@ -91,22 +91,22 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
             ServerConfig settings,
             ServerAccount account,
             ServerProcesses processes,
-            OwnData own,
+            DataDirectoryOwnership own,
             UnfinishedRejoin.Hook hook) {
-        this.on = ServerContext.of(settings, account, processes, hook);
+        this.context = ServerContext.of(settings, account, processes, hook);
         this.own = own;
-        this.observer = new ServerObserver(on, own);
-        this.waits = new CommitWaits(on);
-        this.checkpoints = new Checkpoints(on);
+        this.observer = new ServerObserver(context, own);
+        this.waits = new CommitWaits(context);
+        this.checkpoints = new Checkpoints(context);
     }
 
     /** Returns the parts that the features of this server, such as backups and settings, are built from. */
     public ServerContext context() {
-        return on;
+        return context;
     }
 
     /** Returns the check of whether the data directory belongs to the cluster. */
-    public OwnData ownData() {
+    public DataDirectoryOwnership ownData() {
         return own;
     }
 
@@ -116,27 +116,27 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
      *
      * @throws IOException if the server does not respond; the message is meant for the operator
      */
-    public ServerFigures figures(Duration limit) throws IOException {
-        return new ServerCheckup(on).ask(limit);
+    public ServerStatistics statistics(Duration limit) throws IOException {
+        return new ServerStatisticsQuery(context).query(limit);
     }
 
     @Override
-    public void belongTo(ClusterState state) {
-        state.systemIdentifier().ifPresent(own::belongTo);
-        own.belongedTo(state.formerSystems());
+    public void updateClusterState(ClusterState state) {
+        state.systemIdentifier().ifPresent(own::setClusterSystem);
+        own.setPreviousSystems(state.previousSystemIdentifiers());
         isHolder = state.lease()
-                .filter(lease -> lease.holder().equals(on.settings().node()))
+                .filter(lease -> lease.holder().equals(context.settings().node()))
                 .isPresent();
     }
 
     @Override
-    public Optional<DoubtSteps> doubtSteps() {
-        return Optional.of(new LocalDoubtSteps(on));
+    public Optional<SuspicionSteps> suspicionSteps() {
+        return Optional.of(new LocalSuspicionSteps(context));
     }
 
     @Override
     public Optional<RejoinSteps> rejoinSteps() {
-        return Optional.of(new LocalRejoinSteps(on, this::beginChange));
+        return Optional.of(new LocalRejoinSteps(context, this::beginChange));
     }
 
     @Override
@@ -156,12 +156,12 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public List<String> problems() {
-        return on.problems().all();
+        return context.problems().all();
     }
 
     @Override
     public Remarks remarks() {
-        return on.problems().remarks();
+        return context.problems().remarks();
     }
 
     @Override
@@ -169,50 +169,50 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         return attemptVoid("initialise", deadline, limit -> {
             beginChange(limit);
             own.forgetSystem();
-            new Initialisation(on).run(limit);
+            new Initialisation(context).run(limit);
         });
     }
 
     @Override
     public ActionResult<WalPosition> startFenced(Duration deadline) {
         return attempt("start", deadline, limit -> {
-            own.take();
-            endLeftOverOnce(limit);
+            own.acquire();
+            killLeftoverProgramsOnce(limit);
             boolean mayBeRecorded = isHolder; // Read this before the system identifier, because belongTo writes them in the opposite order.
-            UpgradePlaces.settleAll(on, own.clusters(), mayBeRecorded);
-            FinalArchiveMark.record(on);
-            return new ServerStart(on).run(limit);
+            ReplacementDirectories.settleAll(context, own.clusterSystem(), mayBeRecorded);
+            FinalArchiveMark.record(context);
+            return new ServerStart(context).run(limit);
         });
     }
 
     @Override
     public ActionResult<Void> restoreFence(Duration deadline) {
         return attemptVoid("restore the fence", deadline, limit -> {
-            own.require();
-            on.fence().restore();
+            own.requireOwned();
+            context.fence().restore();
         });
     }
 
     @Override
-    public ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline) {
+    public ActionResult<WalPosition> stopReceiver(Epoch promised, Duration deadline) {
         return attempt("stop the WAL receiver", deadline, limit -> {
-            endLeftOverOnce(limit);
-            return new ReceiverCut(on).run(promised, limit);
+            killLeftoverProgramsOnce(limit);
+            return new WalReceiverStop(context).run(promised, limit);
         });
     }
 
     @Override
     public ActionResult<Void> follow(Upstream upstream, Duration deadline) {
         return attemptVoid("follow", deadline, limit -> {
-            new UpstreamSwitch(on).follow(upstream, limit);
-            new IncompleteClone(on).removeIfGivenUp();
+            new UpstreamSwitch(context).follow(upstream, limit);
+            new IncompleteClone(context).removeIfAbandoned();
         });
     }
 
     @Override
     public ActionResult<Promoted> promote(
             Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Duration deadline) {
-        PromotionRun promotion = new PromotionRun(on, waits, checkpoints);
+        PromotionRun promotion = new PromotionRun(context, waits, checkpoints);
         return attempt("promote", deadline, unused -> promotion.run(timeline, epoch, set, isLeaseSafe, deadline));
     }
 
@@ -220,7 +220,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     public ActionResult<Lsn> applySync(Epoch epoch, SyncSet set, Duration deadline) {
         return attempt("apply " + set, deadline, limit -> {
             // Open a new session, because the spare session may have read the files later than the postmaster.
-            try (ServerSession session = on.sessions().open(limit)) {
+            try (ServerSession session = context.sessions().open(limit)) {
                 return waits.apply(session, epoch, set, limit);
             }
         });
@@ -228,25 +228,25 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ActionResult<Void> prepareForClients(Duration deadline) {
-        ClusterRoles roles = new ClusterRoles(on.settings(), on.secrets());
-        return inSession("prepare for clients", deadline, (session, limit) -> roles.make(session));
+        ClusterRoles roles = new ClusterRoles(context.settings(), context.secrets());
+        return inSession("prepare for clients", deadline, (session, limit) -> roles.create(session));
     }
 
     @Override
     public ActionResult<Void> admitClients(Duration deadline) {
-        return inSession("accept client connections", deadline, new ClientAdmission(on)::admit);
+        return inSession("accept client connections", deadline, new ClientAdmission(context)::admit);
     }
 
     @Override
-    public ActionResult<Void> keepSlots(Set<NodeId> standbys, Duration deadline) {
-        return inSession("synchronize replication slots", deadline, (session, limit) -> StandbySlots.keep(session, standbys, limit));
+    public ActionResult<Void> reconcileSlots(Set<NodeId> standbys, Duration deadline) {
+        return inSession("synchronize replication slots", deadline, (session, limit) -> StandbySlots.reconcile(session, standbys, limit));
     }
 
     @Override
     public ActionResult<List<PendingRestart>> reload(Duration deadline) {
         return attempt("reload", deadline, limit -> {
-            try (ServerSession session = on.sessions().open(limit)) {
-                return new ConfigurationReload(on).run(session, limit);
+            try (ServerSession session = context.sessions().open(limit)) {
+                return new ConfigurationReload(context).run(session, limit);
             }
         });
     }
@@ -262,8 +262,8 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     }
 
     @Override
-    public ActionResult<List<String>> unendingSessions(Duration deadline) {
-        return attempt("find uninterruptible sessions", deadline, new UnendingSessions(on)::find);
+    public ActionResult<List<String>> uninterruptibleSessions(Duration deadline) {
+        return attempt("find uninterruptible sessions", deadline, new UninterruptibleSessions(context)::find);
     }
 
     @Override
@@ -273,7 +273,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ActionResult<WalPosition> shutDown(Duration deadline, BooleanSupplier mayContinue) {
-        return attempt("stop", deadline, new ServerStop(on, mayContinue)::shutDown);
+        return attempt("stop", deadline, new ServerStop(context, mayContinue)::shutDown);
     }
 
     @Override
@@ -283,7 +283,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ActionResult<WalPosition> stopFast(Duration deadline, BooleanSupplier mayContinue) {
-        ServerStop stop = new ServerStop(on, mayContinue);
+        ServerStop stop = new ServerStop(context, mayContinue);
         return attempt("stop", deadline, limit -> {
             stop.run(limit);
             return stop.endOfWal(limit);
@@ -291,24 +291,24 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     }
 
     @Override
-    public ActionResult<UpstreamAnswer> askUpstream(Upstream upstream, Duration deadline) {
-        return attempt("ask", deadline, limit -> new UpstreamQuestion(on, upstream, limit).ask());
+    public ActionResult<UpstreamAnswer> queryUpstream(Upstream upstream, Duration deadline) {
+        return attempt("ask", deadline, limit -> new UpstreamProbe(context, upstream, limit).probe());
     }
 
     @Override
     public ActionResult<Void> cloneFrom(Upstream upstream, Duration deadline, Runnable begins) {
         return attemptVoid("clone", deadline, limit -> {
             beginChange(limit);
-            new CloneRun(on, own.claim()).run(upstream, begins, deadline);
+            new CloneRun(context, own.claim()).run(upstream, begins, deadline);
         });
     }
 
     @Override
     public ActionResult<Void> rewindTo(Upstream upstream, Duration deadline) {
         return attemptVoid("rewind", deadline, limit -> {
-            on.live().promise().requireAllowed(upstream);
+            context.live().promise().requireAllowed(upstream);
             beginChange(limit);
-            new RewindRun(on, upstream, deadline).run();
+            new RewindRun(context, upstream, deadline).run();
         });
     }
 
@@ -316,17 +316,17 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
      * Kills leftover programs at most once, for frequent or urgent operations. One scan of all processes is enough
      * until another program is started.
      */
-    private void endLeftOverOnce(Deadline deadline) throws IOException, InterruptedException {
+    private void killLeftoverProgramsOnce(Deadline deadline) throws IOException, InterruptedException {
         if (!isNoProgramLeft) {
-            endLeftOverPrograms(deadline);
+            killLeftoverPrograms(deadline);
             isNoProgramLeft = true;
         }
     }
 
-    private void beginChange(Deadline deadline) throws IOException, NotBegun, InterruptedException {
-        own.take();
+    private void beginChange(Deadline deadline) throws IOException, OperationNotStarted, InterruptedException {
+        own.acquire();
         isNoProgramLeft = false;
-        endLeftOverPrograms(deadline);
+        killLeftoverPrograms(deadline);
     }
 
     /**
@@ -334,28 +334,28 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
      * be gone before the directory is touched and before a WAL position is reported. Must not be called during an
      * operation, whose own programs would be killed too.
      */
-    private void endLeftOverPrograms(Deadline deadline) throws IOException, InterruptedException {
-        List<Long> ended = on.programs().endLeftOver(deadline);
-        if (!ended.isEmpty()) {
-            Path data = on.files().data();
+    private void killLeftoverPrograms(Deadline deadline) throws IOException, InterruptedException {
+        List<Long> killed = context.programs().killLeftOver(deadline);
+        if (!killed.isEmpty()) {
+            Path data = context.files().data();
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
-                    .log("killed programs that an earlier agent had left running on {}: processes {}", data, ended);
+                    .addKeyValue("node", context.settings().node())
+                    .log("killed programs that an earlier agent had left running on {}: processes {}", data, killed);
         }
     }
 
     @Override
-    public boolean endAtOnce(Duration deadline) {
-        boolean isLeftAlone = own.areOthers();
-        boolean isNoneLeft = on.processes().endAll(deadline);
-        Path data = on.files().data();
+    public boolean kill(Duration deadline) {
+        boolean isLeftAlone = own.isForeign();
+        boolean isNoneLeft = context.processes().killAll(deadline);
+        Path data = context.files().data();
         try {
-            if (!isLeftAlone && !DataDirectoryLook.isEmpty(data)) {
-                on.fence().restore();
+            if (!isLeftAlone && !DataDirectoryProbe.isEmpty(data)) {
+                context.fence().restore();
             }
         } catch (IOException e) {
             LOG.atError()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .setCause(e)
                     .log("could not restore the standing fence in {}", data);
         }
@@ -370,21 +370,21 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     private ActionResult<Void> inSession(String operation, Duration deadline, SessionStep step) {
         return attemptVoid(operation, deadline, limit -> {
-            try (ServerSession session = on.sessions().openQuickly(limit)) {
+            try (ServerSession session = context.sessions().openQuickly(limit)) {
                 step.run(session, limit);
             }
         });
     }
 
     private ActionResult<Void> attemptVoid(String operation, Duration deadline, VoidStep step) {
-        return Attempts.settle(operation, deadline, limit -> {
+        return Attempts.runAndCatch(operation, deadline, limit -> {
             step.run(limit);
             return ActionResult.done();
         });
     }
 
     private <T> ActionResult<T> attempt(String operation, Duration deadline, Attempts.Step<T> step) {
-        return Attempts.settle(operation, deadline, limit -> ActionResult.done(step.run(limit)));
+        return Attempts.runAndCatch(operation, deadline, limit -> ActionResult.done(step.run(limit)));
     }
 
     /** An operation that returns no value. */

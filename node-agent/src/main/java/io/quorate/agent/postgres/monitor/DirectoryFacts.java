@@ -24,14 +24,14 @@ record DirectoryFacts(
                 known.dataDirectory(),
                 known.systemIdentifier(),
                 known.incarnation(),
-                known.fenceStands(),
+                known.isFenceRaised(),
                 known.version());
     }
 
-    /** Returns an observation that repeats the last known server state. See {@link ServerObservation#repeating}. */
+    /** Returns an observation that repeats the last known server state. See {@link ServerObservation#withEarlierResponse}. */
     ServerObservation stale(ServerObservation known, boolean admitsClients) {
         return with(known.process(), known.postmaster(), known.position(), known.receiver())
-                .repeating(known, admitsClients);
+                .withEarlierResponse(known, admitsClients);
     }
 
     /** Returns an observation with these values only, and defaults for everything else. */

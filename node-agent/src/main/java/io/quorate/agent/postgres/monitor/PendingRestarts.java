@@ -1,13 +1,13 @@
 package io.quorate.agent.postgres.monitor;
 
-import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.config.RequiredMinimums;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
-import io.quorate.agent.postgres.datadir.TextOfFile;
+import io.quorate.agent.postgres.datadir.ConfigFileBytes;
 import io.quorate.agent.postgres.repair.PreloadedLibraries;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.SlotCopies;
@@ -29,13 +29,13 @@ import java.util.Set;
  */
 public final class PendingRestarts {
     private static final String QUERY = "SELECT s.name, "
-            + TextOfFile.bytes("current_setting(s.name)") + ", "
-            + TextOfFile.bytes(
+            + ConfigFileBytes.bytes("current_setting(s.name)") + ", "
+            + ConfigFileBytes.bytes(
                     "COALESCE((SELECT f.setting FROM pg_file_settings f WHERE lower(f.name) = lower(s.name) AND NOT f."
-                            + RequiredMinimums.FROM_HERE + " ORDER BY f.seqno DESC LIMIT 1),"
+                            + RequiredMinimums.SOURCE_FILE_CONDITION + " ORDER BY f.seqno DESC LIMIT 1),"
                             + " CASE WHEN s.setting = s.boot_val THEN current_setting(s.name) WHEN s.unit IS NULL THEN s.boot_val"
                             + " ELSE 'PostgreSQL''s default' END)")
-            + " FROM pg_settings s WHERE (s.pending_restart OR s." + RequiredMinimums.FROM_HERE
+            + " FROM pg_settings s WHERE (s.pending_restart OR s." + RequiredMinimums.SOURCE_FILE_CONDITION
             + " OR (s.source = 'command line' AND s.name = '" + PreloadedLibraries.AT_START
             + "')) AND s.name <> 'hot_standby' ORDER BY s.name";
 
@@ -77,28 +77,28 @@ public final class PendingRestarts {
      * Reports the pending restarts in the status, whether the change was made in the cluster-wide settings, in the
      * node's own file, or with ALTER SYSTEM.
      */
-    public void tell(ServerSession session, Problems problems, Deadline deadline)
+    public void report(ServerSession session, Problems problems, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         List<PendingRestart> pending = of(session, deadline);
-        problems.restartWaits(!pending.isEmpty());
-        List<Remark> sentences = new ArrayList<>();
+        problems.setRestartPending(!pending.isEmpty());
+        List<Remark> messages = new ArrayList<>();
         for (PendingRestart setting : pending) {
             // A library that prevents the server from starting is reported elsewhere, and a restart would not fix it.
             if (!setting.parameter().equals(PreloadedLibraries.AT_START)
                     || (PreloadedLibraries.obstaclesToStart(session).isEmpty()
-                            && PreloadedLibraries.passedOver(session).isEmpty())) {
-                sentences.add(
+                            && PreloadedLibraries.skippedAtStart(session).isEmpty())) {
+                messages.add(
                         ProblemCode.RESTART_PENDING.remark(setting.toString()).withPublicValue(setting.parameter()));
             }
         }
-        problems.report(TOPIC, sentences);
+        problems.report(TOPIC, messages);
     }
 
     private static PendingRestart read(List<Optional<String>> row) {
         return new PendingRestart(
                 row.get(0).orElse(""),
-                TextOfFile.read(row.get(1)).orElse(""),
-                TextOfFile.read(row.get(2)).orElse(""),
+                ConfigFileBytes.read(row.get(1)).orElse(""),
+                ConfigFileBytes.read(row.get(2)).orElse(""),
                 false);
     }
 }

@@ -29,7 +29,7 @@ public final class ServerHealth implements AutoCloseable {
     private static final Duration STALE = Duration.ofSeconds(20);
     private static final String NO_ANSWER = "the server or one of its disks does not respond";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final LongSupplier nanoTime;
     private Optional<String> serverRun = Optional.empty();
     private HealthProbe probe;
@@ -40,10 +40,10 @@ public final class ServerHealth implements AutoCloseable {
 
     private record Result(HealthReport report, long at, String failure) {}
 
-    public ServerHealth(ServerContext on, LongSupplier nanoTime) {
-        this.on = on;
+    public ServerHealth(ServerContext context, LongSupplier nanoTime) {
+        this.context = context;
         this.nanoTime = nanoTime;
-        this.probe = new HealthProbe(on, nanoTime);
+        this.probe = new HealthProbe(context, nanoTime);
         long now = nanoTime.getAsLong();
         this.nextProbe = now;
         this.nextSpaceCheck = now;
@@ -77,7 +77,7 @@ public final class ServerHealth implements AutoCloseable {
      * connections.
      */
     private Optional<String> runningServer() throws IOException {
-        return LockFile.read(on.files().data())
+        return LockFile.read(context.files().data())
                 .filter(file -> file.status()
                         .filter(status -> !status.equals("starting") && !status.equals("stopping"))
                         .isPresent())
@@ -87,7 +87,7 @@ public final class ServerHealth implements AutoCloseable {
 
     private void forgetServer() {
         probe.close();
-        probe = new HealthProbe(on, nanoTime);
+        probe = new HealthProbe(context, nanoTime);
         nextProbe = nanoTime.getAsLong();
         latest = new Result(HealthReport.UNCHECKED, nextProbe, NO_ANSWER);
     }
@@ -106,7 +106,7 @@ public final class ServerHealth implements AutoCloseable {
         }
         nextSpaceCheck = nanoTime.getAsLong() + INTERVAL.toNanos();
         try {
-            lowSpace = HealthProbe.lowSpace(on);
+            lowSpace = HealthProbe.lowSpace(context);
         } catch (IOException | RuntimeException e) {
             lowSpace = List.of(HealthCondition.CHECK_FAILED.issue("could not measure disk space: " + e.getMessage()));
         }
@@ -120,7 +120,7 @@ public final class ServerHealth implements AutoCloseable {
         Result result = latest;
         HealthReport report = result.report()
                 .and(lowSpace)
-                .and(on.problems().reported(FileMistakes.TOPIC).stream()
+                .and(context.problems().reported(ConfigFileCheck.TOPIC).stream()
                         .map(HealthCondition.CONFIGURATION_INVALID::issue)
                         .toList());
         return nanoTime.getAsLong() - result.at() < STALE.toNanos()

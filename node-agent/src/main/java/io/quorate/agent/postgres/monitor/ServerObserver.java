@@ -7,7 +7,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.ServerLog;
 import io.quorate.agent.postgres.progress.RecoveryWatch;
-import io.quorate.agent.postgres.rejoin.KeptReport;
+import io.quorate.agent.postgres.rejoin.RetainedDataReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -37,25 +37,25 @@ public final class ServerObserver implements AutoCloseable {
     private static final Duration FIRST_LIMIT = Duration.ofSeconds(5);
 
     private static final Duration LOG_CHECK = Duration.ofMinutes(1);
-    private static final Duration KEPT_CHECK = Duration.ofSeconds(10);
+    private static final Duration RETAINED_DATA_CHECK = Duration.ofSeconds(10);
 
-    private final ServerLook look;
+    private final ServerObservationReader look;
     private final RecoveryWatch recovery;
     private final ServerLog serverLog;
-    private final KeptReport kept;
-    private final StreamingComplaint complaint;
+    private final RetainedDataReport retainedData;
+    private final StreamingErrorReporter streamingError;
     private Deadline nextLogCheck = Deadline.in(LOG_CHECK);
-    private Deadline nextKeptCheck = Deadline.in(Duration.ZERO);
+    private Deadline nextRetainedDataCheck = Deadline.in(Duration.ZERO);
     private final ExecutorService worker;
     private final AtomicLong generation = new AtomicLong();
     private volatile Optional<ServerObservation> last = Optional.empty();
 
-    public ServerObserver(ServerContext on, OwnData own) {
-        this.look = new ServerLook(on, own);
-        this.recovery = new RecoveryWatch(on);
-        this.serverLog = new ServerLog(on.files());
-        this.kept = KeptReport.of(on);
-        this.complaint = new StreamingComplaint(serverLog, on.problems(), StreamingComplaint.INTERVAL);
+    public ServerObserver(ServerContext context, DataDirectoryOwnership own) {
+        this.look = new ServerObservationReader(context, own);
+        this.recovery = new RecoveryWatch(context);
+        this.serverLog = new ServerLog(context.files());
+        this.retainedData = RetainedDataReport.of(context);
+        this.streamingError = new StreamingErrorReporter(serverLog, context.problems(), StreamingErrorReporter.INTERVAL);
         this.worker = Executors.newSingleThreadExecutor(DaemonThreads.named("postgres-observer"));
     }
 
@@ -67,7 +67,7 @@ public final class ServerObserver implements AutoCloseable {
 
     /** See {@link io.quorate.agent.postgres.PostgresServer#poll}. */
     public ServerObservation poll() {
-        ServerObservation seen = awaitLook();
+        ServerObservation seen = awaitObservation();
         recovery.observe(seen.process() == ServerProcess.STARTING);
         return seen;
     }
@@ -76,12 +76,12 @@ public final class ServerObserver implements AutoCloseable {
         return recovery.isAdvancing();
     }
 
-    private ServerObservation awaitLook() {
+    private ServerObservation awaitObservation() {
         Future<ServerObservation> answer;
         try {
-            answer = worker.submit(this::look);
+            answer = worker.submit(this::takeObservation);
         } catch (RejectedExecutionException closed) {
-            return look.silent(last);
+            return look.unresponsiveFallback(last);
         }
         Duration limit = last.isPresent() ? LIMIT : FIRST_LIMIT;
         try {
@@ -92,27 +92,27 @@ public final class ServerObserver implements AutoCloseable {
             return look.late(last, generation.get());
         } catch (ExecutionException e) {
             LOG.atError().setCause(e.getCause()).log("could not observe the server");
-            return look.silent(last);
+            return look.unresponsiveFallback(last);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return look.silent(last);
+            return look.unresponsiveFallback(last);
         } finally {
             // An observation that has not begun yet is no longer needed. One that hangs ends through its own timeouts.
             answer.cancel(false);
         }
     }
 
-    private ServerObservation look() throws IOException, InterruptedException {
+    private ServerObservation takeObservation() throws IOException, InterruptedException {
         if (nextLogCheck.hasPassed()) {
             nextLogCheck = Deadline.in(LOG_CHECK);
-            serverLog.keepBounded();
+            serverLog.rotateIfTooLarge();
         }
-        if (nextKeptCheck.hasPassed()) {
-            nextKeptCheck = Deadline.in(KEPT_CHECK);
-            kept.refresh();
+        if (nextRetainedDataCheck.hasPassed()) {
+            nextRetainedDataCheck = Deadline.in(RETAINED_DATA_CHECK);
+            retainedData.refresh();
         }
-        ServerObservation seen = look.take(generation.get());
-        complaint.look(seen);
+        ServerObservation seen = look.observe(generation.get());
+        streamingError.update(seen);
         return seen;
     }
 

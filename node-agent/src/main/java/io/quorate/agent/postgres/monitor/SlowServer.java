@@ -29,7 +29,7 @@ final class SlowServer {
      */
     private static final Duration LONGEST_REPORT = Duration.ofSeconds(10);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private volatile Optional<Watched> watched = Optional.empty();
     private Optional<ServerObservation> known = Optional.empty();
     private OptionalLong lateSince = OptionalLong.empty();
@@ -37,8 +37,8 @@ final class SlowServer {
 
     private record Watched(long postmaster, ServerProgress progress) {}
 
-    SlowServer(ServerContext on) {
-        this.on = on;
+    SlowServer(ServerContext context) {
+        this.context = context;
     }
 
     /** Starts watching the given postmaster, and discards the state of any other one. */
@@ -46,7 +46,7 @@ final class SlowServer {
         if (watched.filter(server -> server.postmaster() == postmaster).isEmpty()) {
             forget();
             ServerProgress progress =
-                    new ServerProgress(postmaster, on.files(), on.settings().timeouts());
+                    new ServerProgress(postmaster, context.files(), context.settings().timeouts());
             watched = Optional.of(new Watched(postmaster, progress));
         }
     }
@@ -70,7 +70,7 @@ final class SlowServer {
         known = Optional.of(seen);
         lateSince = OptionalLong.empty();
         if (endOfReport.filter(Deadline::hasPassed).isPresent()) {
-            LOG.atInfo().addKeyValue("node", on.settings().node()).log("PostgreSQL responds in time again");
+            LOG.atInfo().addKeyValue("node", context.settings().node()).log("PostgreSQL responds in time again");
             endReport();
         }
     }
@@ -99,7 +99,7 @@ final class SlowServer {
         boolean isSlow = watched.filter(server -> server.progress().excusesLateAnswer(waited, isWalWaiting))
                 .isPresent();
         if (isSlow) {
-            on.sessions().overloaded();
+            context.sessions().overloaded();
         } else {
             // The session is abandoned now. The wait for its replacement continues this wait, and gets no time limit of
             // its own.
@@ -125,8 +125,8 @@ final class SlowServer {
             return false;
         }
         if (endOfReport.isEmpty()) {
-            LOG.atInfo().addKeyValue("node", on.settings().node()).log(text);
-            on.problems().note(TOPIC, ProblemCode.POSTGRES_SLOW, List.of(text));
+            LOG.atInfo().addKeyValue("node", context.settings().node()).log(text);
+            context.problems().note(TOPIC, ProblemCode.POSTGRES_SLOW, List.of(text));
         }
         Deadline end = Deadline.in(waited.multipliedBy(2)).atMost(LONGEST_REPORT);
         endOfReport = endOfReport
@@ -137,6 +137,6 @@ final class SlowServer {
 
     private void endReport() {
         endOfReport = Optional.empty();
-        on.problems().note(TOPIC, List.of());
+        context.problems().note(TOPIC, List.of());
     }
 }

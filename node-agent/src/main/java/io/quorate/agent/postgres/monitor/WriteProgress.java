@@ -27,7 +27,7 @@ final class WriteProgress {
     private OptionalLong lastProbe = OptionalLong.empty();
 
     /** Records one observation: the end of the WAL, and how much of it has been flushed. */
-    void saw(Lsn inserted, Lsn flushed, long now) {
+    void observe(Lsn inserted, Lsn flushed, long now) {
         boolean isWaiting = inserted.isAfter(flushed);
         boolean hasMoved = !lastFlushed.equals(Optional.of(flushed));
         lastFlushed = Optional.of(flushed);

@@ -40,7 +40,7 @@ final class WriteWatch {
     private static final Lsn START = new Lsn(0);
     private static final Lsn LATER = new Lsn(1);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final SlowServer slow;
     private WriteProgress progress = new WriteProgress();
     private Optional<WriteProgress> probed = Optional.empty();
@@ -48,25 +48,25 @@ final class WriteWatch {
     private boolean isStuck;
     private volatile boolean isWalWaiting;
 
-    WriteWatch(ServerContext on, SlowServer slow) {
-        this.on = on;
+    WriteWatch(ServerContext context, SlowServer slow) {
+        this.context = context;
         this.slow = slow;
     }
 
     /** Records an observation of a primary. Returns true if its writes hang. */
-    synchronized boolean saw(long postmaster, Lsn inserted, Lsn flushed) {
+    synchronized boolean observe(long postmaster, Lsn inserted, Lsn flushed) {
         if (postmaster != watched) {
             forget();
             watched = postmaster;
         }
         long now = System.nanoTime();
-        progress.saw(inserted, flushed, now);
+        progress.observe(inserted, flushed, now);
         if (progress.isProbeDue(now)) {
             progress.probing(now);
             startProbe();
         }
         isWalWaiting = progress.waitingFor(now).isPresent();
-        tell(hangs(now), flushed);
+        updateState(hangs(now), flushed);
         return isStuck;
     }
 
@@ -92,8 +92,8 @@ final class WriteWatch {
      * Returns true if the writes hang on a primary that cannot be queried. It is treated as if it always had unflushed
      * WAL.
      */
-    boolean isStuckUnseen(long postmaster) {
-        return saw(postmaster, LATER, START);
+    boolean isStuckWithoutSession(long postmaster) {
+        return observe(postmaster, LATER, START);
     }
 
     /** Resets the state because the server is not a primary or has exited. A probe that is still running is ignored. */
@@ -104,7 +104,7 @@ final class WriteWatch {
         isWalWaiting = false;
     }
 
-    private void tell(boolean stuck, Lsn flushed) {
+    private void updateState(boolean stuck, Lsn flushed) {
         if (stuck && !isStuck) {
             LOG.atWarn().addKeyValue("lsn", flushed).log("the primary cannot flush WAL");
         } else if (isStuck && !stuck) {
@@ -118,15 +118,15 @@ final class WriteWatch {
         if (probed.isPresent()) {
             return;
         }
-        WriteProgress of = progress;
-        probed = Optional.of(of);
-        Thread thread = DaemonThreads.create("write-probe", () -> run(of));
+        WriteProgress target = progress;
+        probed = Optional.of(target);
+        Thread thread = DaemonThreads.create("write-probe", () -> run(target));
         thread.start();
     }
 
-    private void run(WriteProgress of) {
+    private void run(WriteProgress target) {
         boolean isAnswered = false;
-        try (ServerSession session = on.sessions().open(Deadline.in(LONGEST_PROBE))) {
+        try (ServerSession session = context.sessions().open(Deadline.in(LONGEST_PROBE))) {
             if (session.tryWithTransactionId(PROBE)) {
                 isAnswered = true;
             } else {
@@ -138,15 +138,15 @@ final class WriteWatch {
         } catch (SQLException e) {
             LOG.atDebug().setCause(e).log("a write probe failed");
         } finally {
-            ended(of, isAnswered);
+            ended(target, isAnswered);
         }
     }
 
     /** Writes a file to the WAL directory. If the disk hangs, this method does not return. */
     private boolean writesToDisk() {
-        Path file = on.files().wal().resolve(PROBE_FILE);
+        Path file = context.files().wal().resolve(PROBE_FILE);
         try {
-            on.writer().write(file, "");
+            context.writer().write(file, "");
             Files.delete(file);
             return true;
         } catch (IOException e) {
@@ -155,13 +155,13 @@ final class WriteWatch {
         }
     }
 
-    private synchronized void ended(WriteProgress of, boolean isAnswered) {
+    private synchronized void ended(WriteProgress target, boolean isAnswered) {
         if (isAnswered) {
-            of.answered();
+            target.answered();
         } else {
-            of.failed(System.nanoTime());
+            target.failed(System.nanoTime());
         }
         // If the state was reset in the meantime, the current probe is a different one and is kept.
-        probed = probed.filter(current -> current != of);
+        probed = probed.filter(current -> current != target);
     }
 }

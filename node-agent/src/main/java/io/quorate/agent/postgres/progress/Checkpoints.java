@@ -31,12 +31,12 @@ public final class Checkpoints {
             + "pg_current_wal_insert_lsn() - redo_lsn, pg_size_bytes(current_setting('shared_buffers')))::bigint END"
             + " FROM pg_control_checkpoint()";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final AtomicLong stops = new AtomicLong();
     private final ReentrantLock running = new ReentrantLock();
 
-    public Checkpoints(ServerContext on) {
-        this.on = on;
+    public Checkpoints(ServerContext context) {
+        this.context = context;
     }
 
     /**
@@ -49,14 +49,14 @@ public final class Checkpoints {
      */
     public void runBeforeStop(Deadline stall, BooleanSupplier isWanted)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        try (ServerSession session = on.sessions().openQuickly(stall)) {
+        try (ServerSession session = context.sessions().openQuickly(stall)) {
             List<String> obstacles = PreloadedLibraries.obstaclesToStart(session);
             if (!obstacles.isEmpty()) {
                 throw new OperationFailed(String.join("; ", obstacles));
             }
         }
         stops.incrementAndGet();
-        run(stall, isWanted, new ClientWatch(on)::requireClientsCanWrite);
+        run(stall, isWanted, new ClientWatch(context)::requireClientsCanWrite);
     }
 
     /** Runs the first checkpoint on a new timeline, unless the checkpoint before a stop takes its place. */
@@ -75,8 +75,8 @@ public final class Checkpoints {
             check.run();
         };
         running.lockInterruptibly();
-        try (ServerWork work = ServerWork.of(on, "checkpoint");
-                ServerSession session = on.sessions().open(stall.restarted())) {
+        try (ServerWork work = ServerWork.of(context, "checkpoint");
+                ServerSession session = context.sessions().open(stall.restarted())) {
             Deadline deadline = work.extend(stall);
             writeMostBuffers(session, deadline, requireWanted);
             session.executeLong("CHECKPOINT", deadline, requireWanted);
@@ -91,7 +91,7 @@ public final class Checkpoints {
         if (dirty <= SMALL_BYTES || !PacedCheckpoint.isPossible(session)) {
             return;
         }
-        try (PacedCheckpoint paced = new PacedCheckpoint(on, session, deadline, requireWanted)) {
+        try (PacedCheckpoint paced = new PacedCheckpoint(context, session, deadline, requireWanted)) {
             paced.finishRunning(dirty);
             double limit = Double.POSITIVE_INFINITY;
             dirty = Long.parseLong(session.text(DIRTY_BYTES));
@@ -104,9 +104,9 @@ public final class Checkpoints {
     }
 
     /** Runs an immediate checkpoint for as long as it makes progress. */
-    public static void runImmediate(ServerContext on, ServerSession session, Deadline stall)
+    public static void runImmediate(ServerContext context, ServerSession session, Deadline stall)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        try (ServerWork work = ServerWork.of(on, "checkpoint")) {
+        try (ServerWork work = ServerWork.of(context, "checkpoint")) {
             session.executeLong("CHECKPOINT", work.extend(stall), () -> {});
         }
     }

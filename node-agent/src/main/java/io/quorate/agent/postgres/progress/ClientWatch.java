@@ -26,13 +26,13 @@ final class ClientWatch {
     private static final String WAITING_COMMITS =
             "SELECT concat(pid, ' ', backend_xid, ' ', query_start) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private Deadline nextCheck = Deadline.in(INTERVAL);
     private Deadline stoppedPostmaster = Deadline.in(LONGEST_OUTAGE);
     private Map<String, Deadline> waitingCommits = Map.of();
 
-    ClientWatch(ServerContext on) {
-        this.on = on;
+    ClientWatch(ServerContext context) {
+        this.context = context;
     }
 
     /** Fails if clients have been unable to write for too long. The check runs at most once a second. */
@@ -40,7 +40,7 @@ final class ClientWatch {
         if (!nextCheck.hasPassed()) {
             return;
         }
-        if (on.processes()
+        if (context.processes()
                 .postmaster()
                 .flatMap(ProcessStatus::of)
                 .filter(ProcessStatus::isStopped)
@@ -55,7 +55,7 @@ final class ClientWatch {
 
     private void checkCommits() throws OperationFailed {
         Map<String, Deadline> current = new HashMap<>();
-        try (ServerSession session = on.sessions().openQuickly(Deadline.in(LONGEST_OUTAGE))) {
+        try (ServerSession session = context.sessions().openQuickly(Deadline.in(LONGEST_OUTAGE))) {
             session.rows(WAITING_COMMITS).stream()
                     .flatMap(row -> row.get(0).stream())
                     .forEach(commit ->

@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.progress;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigText;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
@@ -39,7 +39,7 @@ final class PacedCheckpoint implements AutoCloseable {
     private static final int BASELINE_FLUSHES = 3;
     private static final int VERSION_WITH_BACKUP_START = 15;
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final ServerSession session;
     private final Deadline deadline;
     private final ServerSession.Poll requireWanted;
@@ -47,9 +47,9 @@ final class PacedCheckpoint implements AutoCloseable {
     private final double configuredTarget;
     private final Duration latencyLimit;
 
-    PacedCheckpoint(ServerContext on, ServerSession session, Deadline deadline, ServerSession.Poll requireWanted)
+    PacedCheckpoint(ServerContext context, ServerSession session, Deadline deadline, ServerSession.Poll requireWanted)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        this.on = on;
+        this.context = context;
         this.session = session;
         this.deadline = deadline;
         this.requireWanted = requireWanted;
@@ -103,14 +103,14 @@ final class PacedCheckpoint implements AutoCloseable {
      * session is closed.
      */
     void run(long dirtyBytes) throws IOException, SQLException, OperationFailed, InterruptedException {
-        boolean hasNewName = DataDirectoryLook.majorVersion(on.files().data()).orElse(0) >= VERSION_WITH_BACKUP_START;
+        boolean hasNewName = DataDirectoryProbe.majorVersion(context.files().data()).orElse(0) >= VERSION_WITH_BACKUP_START;
         String start = hasNewName
                 ? "SELECT pg_backup_start('quorate checkpoint', false)"
                 : "SELECT pg_start_backup('quorate checkpoint', false, false)";
         CheckpointPace pace = new CheckpointPace(configuredTarget, dirtyBytes, latencyLimit);
         long began = System.nanoTime();
         setTarget(configuredTarget);
-        try (ServerSession backup = on.sessions().openNew(deadline)) {
+        try (ServerSession backup = context.sessions().openNew(deadline)) {
             backup.executeLong(start, deadline, () -> adjust(pace, began));
         }
     }
@@ -149,10 +149,10 @@ final class PacedCheckpoint implements AutoCloseable {
      * kernel would collect the writes and send them to the disk all at once.
      */
     private void setTarget(double target) throws IOException, OperationFailed, InterruptedException {
-        on.live()
+        context.live()
                 .writeTemporary(ConfigText.setting(TARGET, String.format(Locale.ROOT, "%.9f", target))
                         + ConfigText.setting("checkpoint_flush_after", "256kB"));
-        ProgramRun run = on.programs().signal("HUP", checkpointer);
+        ProgramRun run = context.programs().signal("HUP", checkpointer);
         if (!run.isSuccess()) {
             throw new OperationFailed("could not signal the checkpointer: sh " + run.summary());
         }
@@ -161,9 +161,9 @@ final class PacedCheckpoint implements AutoCloseable {
     /** Reloads the whole server, because another reload may have passed the temporary values to every process. */
     @Override
     public void close() throws IOException, OperationFailed {
-        on.live().writeTemporary("");
+        context.live().writeTemporary("");
         try {
-            on.programs().reload(Deadline.in(RESTORE_LIMIT));
+            context.programs().reload(Deadline.in(RESTORE_LIMIT));
         } catch (InterruptedException e) {
             // The next reload restores the configured values.
             Thread.currentThread().interrupt();

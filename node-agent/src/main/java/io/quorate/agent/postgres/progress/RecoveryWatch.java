@@ -9,14 +9,14 @@ import java.util.Optional;
 public final class RecoveryWatch {
     private static final Duration RECENT = Duration.ofSeconds(5);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private Optional<Watched> watched = Optional.empty();
     private volatile boolean isAdvancing;
 
     private record Watched(ServerWork work, Deadline deadline) {}
 
-    public RecoveryWatch(ServerContext on) {
-        this.on = on;
+    public RecoveryWatch(ServerContext context) {
+        this.context = context;
     }
 
     /** Records the result of a health check. */
@@ -25,7 +25,7 @@ public final class RecoveryWatch {
             watched.ifPresent(ended -> ended.work().close());
             watched = Optional.empty();
         } else if (watched.isEmpty()) {
-            ServerWork work = ServerWork.of(on, "recovery");
+            ServerWork work = ServerWork.of(context, "recovery");
             watched = Optional.of(new Watched(work, work.extend(Deadline.in(RECENT))));
         }
         isAdvancing =

@@ -34,7 +34,7 @@ public final class ServerWork implements AutoCloseable {
 
     private static final Duration BETWEEN_SCANS = Duration.ofSeconds(2);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Pattern titles;
     private final Problems.ProgressNote note;
     private final ProcessWork work = new ProcessWork(this::processes);
@@ -43,20 +43,20 @@ public final class ServerWork implements AutoCloseable {
     private List<Long> processes = List.of();
     private Optional<String> segment = Optional.empty();
 
-    private ServerWork(ServerContext on, String operation, Pattern titles) {
-        this.on = on;
+    private ServerWork(ServerContext context, String operation, Pattern titles) {
+        this.context = context;
         this.titles = titles;
-        this.note = on.problems().progressOf(operation);
+        this.note = context.problems().progressOf(operation);
     }
 
     /** Watches the startup process and the checkpointer, which perform recovery, promotion, checkpoints and the shutdown checkpoint. */
-    public static ServerWork of(ServerContext on, String operation) {
-        return new ServerWork(on, operation, STARTUP_OR_CHECKPOINTER);
+    public static ServerWork of(ServerContext context, String operation) {
+        return new ServerWork(context, operation, STARTUP_OR_CHECKPOINTER);
     }
 
     /** Watches the processes that send the remaining WAL to the standbys at the end of a shutdown. */
-    public static ServerWork ofWalSenders(ServerContext on) {
-        return new ServerWork(on, "sending WAL", WAL_SENDER);
+    public static ServerWork ofWalSenders(ServerContext context) {
+        return new ServerWork(context, "sending WAL", WAL_SENDER);
     }
 
     /** Returns a deadline of the same length that is extended by the work. The given deadline is extended with it. */
@@ -93,7 +93,7 @@ public final class ServerWork implements AutoCloseable {
      */
     private List<Long> processes() {
         if (nextScan.hasPassed()) {
-            List<Long> all = on.processes().all();
+            List<Long> all = context.processes().all();
             processes = all.size() == 1
                     ? all
                     : all.stream()

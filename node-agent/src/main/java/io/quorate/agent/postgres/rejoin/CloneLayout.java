@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.os.DurableFiles;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,16 +30,16 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
     /**
      * Chooses the locations for a clone.
      *
-     * @param places the paths of the primary's tablespaces
-     * @throws NotBegun if one of the paths is not usable on this node
+     * @param paths the paths of the primary's tablespaces
+     * @throws OperationNotStarted if one of the paths is not usable on this node
      */
-    public static CloneLayout of(ServerFiles files, String node, Collection<String> places) throws IOException, NotBegun {
-        String suffix = CLONED + DirectoryPlaces.timeOfDay();
+    public static CloneLayout of(ServerFiles files, String node, Collection<String> paths) throws IOException, OperationNotStarted {
+        String suffix = CLONED + DataDirectorySwap.timestamp();
         Optional<Path> link = walLink(files);
-        Optional<Path> wal = link.isPresent() ? Optional.of(besideWal(link.get(), suffix)) : Optional.empty();
+        Optional<Path> wal = link.isPresent() ? Optional.of(newWalDirectory(link.get(), suffix)) : Optional.empty();
         Map<String, Path> tablespaces = new TreeMap<>();
-        for (String place : places) {
-            tablespaces.put(place, usable(original(Path.of(place))).resolve(node + suffix));
+        for (String location : paths) {
+            tablespaces.put(location, usable(original(Path.of(location))).resolve(node + suffix));
         }
         return new CloneLayout(wal, tablespaces);
     }
@@ -62,38 +62,38 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
      * Returns a new WAL directory next to the existing one. It is placed inside the existing one if that is the root of
      * its volume, or if the parent is not writable.
      */
-    private static Path besideWal(Path target, String suffix) throws IOException, NotBegun {
+    private static Path newWalDirectory(Path target, String suffix) throws IOException, OperationNotStarted {
         if (!Files.isDirectory(target)) {
-            throw new NotBegun(
+            throw new OperationNotStarted(
                     "pg_wal is a symbolic link to " + target + ", which is not a directory; mount its volume, or remove the link to keep the WAL in the data directory");
         }
         Path parent = target.getParent();
-        boolean hasRoomBeside = parent != null
+        boolean canUseSibling = parent != null
                 && Files.isWritable(parent)
                 && Files.getAttribute(parent, "unix:dev").equals(Files.getAttribute(target, "unix:dev"));
         Matcher cloned = NAME.matcher(String.valueOf(target.getFileName()));
         String name = (cloned.matches() ? cloned.group(1) : target.getFileName()) + suffix;
-        return hasRoomBeside ? target.resolveSibling(name) : target.resolve(name);
+        return canUseSibling ? target.resolveSibling(name) : target.resolve(name);
     }
 
     /**
      * Returns the path without the subdirectory that an earlier clone has added, because the primary may itself have
      * been a clone.
      */
-    private static Path original(Path place) {
-        Path parent = place.getParent();
-        boolean isOfClone = NAME.matcher(String.valueOf(place.getFileName())).matches();
-        return isOfClone && parent != null ? parent : place;
+    private static Path original(Path location) {
+        Path parent = location.getParent();
+        boolean isOfClone = NAME.matcher(String.valueOf(location.getFileName())).matches();
+        return isOfClone && parent != null ? parent : location;
     }
 
-    private static Path usable(Path place) throws NotBegun {
-        Path parent = place.getParent();
-        boolean canBeMade = Files.notExists(place) && parent != null && Files.isWritable(parent);
-        boolean isThere = Files.isDirectory(place) && Files.isWritable(place);
-        if (!canBeMade && !isThere) {
-            throw new NotBegun("the primary has a tablespace in " + place + ", which on this node is not a directory that the PostgreSQL user can write to; mount or create it");
+    private static Path usable(Path location) throws OperationNotStarted {
+        Path parent = location.getParent();
+        boolean canBeMade = Files.notExists(location) && parent != null && Files.isWritable(parent);
+        boolean isWritableDirectory = Files.isDirectory(location) && Files.isWritable(location);
+        if (!canBeMade && !isWritableDirectory) {
+            throw new OperationNotStarted("the primary has a tablespace in " + location + ", which on this node is not a directory that the PostgreSQL user can write to; mount or create it");
         }
-        return place;
+        return location;
     }
 
     /** Returns true if the directory has a name that only a clone assigns. */
@@ -111,8 +111,8 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
     List<String> arguments() {
         List<String> arguments = new ArrayList<>();
         wal.ifPresent(directory -> arguments.add("--waldir=" + directory));
-        tablespaces.forEach((place, directory) ->
-                arguments.add("--tablespace-mapping=" + escaped(place) + "=" + escaped(directory.toString())));
+        tablespaces.forEach((location, directory) ->
+                arguments.add("--tablespace-mapping=" + escaped(location) + "=" + escaped(directory.toString())));
         return arguments;
     }
 
@@ -124,7 +124,7 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
      * Creates the directories with the correct owner. pg_basebackup runs as the PostgreSQL user, who may not be able to
      * write to their parents.
      */
-    public void make(DurableFiles writer) throws IOException {
+    public void createDirectories(DurableFiles writer) throws IOException {
         for (Path directory : directories()) {
             writer.makeDirectory(directory);
         }

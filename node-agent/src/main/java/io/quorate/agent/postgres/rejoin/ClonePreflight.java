@@ -4,10 +4,10 @@ import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SessionLook;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.config.SessionObservation;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -30,7 +30,7 @@ final class ClonePreflight {
      * The time limit for measuring the primary's size, which is enough for several million files. The operator who
      * requested the clone waits for it.
      */
-    private static final Duration COUNTING = Duration.ofSeconds(20);
+    private static final Duration SIZE_QUERY_TIMEOUT = Duration.ofSeconds(20);
 
     /**
      * The number of connections that pg_basebackup needs: one for the files, and one for the WAL that is written in the
@@ -41,10 +41,10 @@ final class ClonePreflight {
     /** The minimum number of WAL segments that come with a clone. */
     private static final int SEGMENTS = 2;
 
-    private static final String PLACES = "SELECT place FROM pg_tablespace, pg_tablespace_location(oid) AS place"
+    private static final String TABLESPACE_PATHS = "SELECT place FROM pg_tablespace, pg_tablespace_location(oid) AS place"
             + " WHERE place LIKE '/%' ORDER BY 1";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Upstream upstream;
     private final Optional<Long> system;
     private final Deadline deadline;
@@ -54,8 +54,8 @@ final class ClonePreflight {
      *
      * @param system the system identifier that the clone must have; empty while it is unknown
      */
-    ClonePreflight(ServerContext on, Upstream upstream, Optional<Long> system, Deadline deadline) {
-        this.on = on;
+    ClonePreflight(ServerContext context, Upstream upstream, Optional<Long> system, Deadline deadline) {
+        this.context = context;
         this.upstream = upstream;
         this.system = system;
         this.deadline = deadline;
@@ -64,30 +64,30 @@ final class ClonePreflight {
     /**
      * Runs the checks, and returns the layout for the clone.
      *
-     * @throws NotBegun if a requirement is not met; nothing has been changed in that case
+     * @throws OperationNotStarted if a requirement is not met; nothing has been changed in that case
      */
     CloneLayout run() throws OperationFailed {
         try {
-            new DirectoryPlaces(on).requireRenamable();
+            new DataDirectorySwap(context).requireRenamable();
             boolean isReceiving = isReceiving();
-            new ManagedFiles(on).writePassFile();
-            RejoinSource source = new RejoinSource(on, upstream, deadline);
+            new ManagedFiles(context).writePassFile();
+            RejoinSource source = new RejoinSource(context, upstream, deadline);
             // The connection of this node's own WAL receiver becomes free when the server is stopped.
             source.requireReady(CONNECTIONS - (isReceiving ? 1 : 0));
-            if (DataDirectoryLook.state(on.files(), on.rejoin()) == DataDirectory.PRESENT) {
+            if (DataDirectoryProbe.state(context.files(), context.rejoin()) == DataDirectory.PRESENT) {
                 source.requireNoOtherSystem(system);
             }
-            List<String> places = source.ask(session -> session.rows(PLACES).stream()
+            List<String> tablespacePaths = source.run(session -> session.rows(TABLESPACE_PATHS).stream()
                     .map(row -> row.get(0).orElseThrow())
                     .toList());
-            CloneLayout layout = CloneLayout.of(on.files(), on.settings().node().name(), places);
-            new IncompleteClone(on).remove();
-            requireRoom(layout);
+            CloneLayout layout = CloneLayout.of(context.files(), context.settings().node().name(), tablespacePaths);
+            new IncompleteClone(context).remove();
+            requireDiskSpace(layout);
             return layout;
-        } catch (NotBegun e) {
+        } catch (OperationNotStarted e) {
             throw e;
         } catch (OperationFailed | IOException e) {
-            throw new NotBegun(String.valueOf(e.getMessage()));
+            throw new OperationNotStarted(String.valueOf(e.getMessage()));
         }
     }
 
@@ -96,14 +96,14 @@ final class ClonePreflight {
      * server must never be replaced. A server in an unfinished directory is not queried, because one that an agent was
      * starting when it crashed may never respond.
      */
-    private boolean isReceiving() throws NotBegun {
-        if (on.processes().all().isEmpty() || on.rejoin().isUnderWay()) {
+    private boolean isReceiving() throws OperationNotStarted {
+        if (context.processes().all().isEmpty() || context.rejoin().isUnderWay()) {
             return false;
         }
-        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
-            SessionLook look = SessionLook.of(session);
+        try (ServerSession session = context.sessions().open(deadline.atMost(CONNECT))) {
+            SessionObservation look = SessionObservation.of(session);
             if (!look.isInRecovery()) {
-                throw new NotBegun("a server that accepts writes is running in the data directory; it is left untouched");
+                throw new OperationNotStarted("a server that accepts writes is running in the data directory; it is left untouched");
             }
             return look.receiver().isConnected();
         } catch (SQLException e) {
@@ -112,32 +112,32 @@ final class ClonePreflight {
         }
     }
 
-    private void requireRoom(CloneLayout layout) throws IOException, NotBegun {
+    private void requireDiskSpace(CloneLayout layout) throws IOException, OperationNotStarted {
         Map<String, Long> sizes;
         long wal;
-        Deadline counting = deadline.atMost(COUNTING);
+        Deadline counting = deadline.atMost(SIZE_QUERY_TIMEOUT);
         try (ServerSession session =
-                on.sessions().openUpstream(upstream, on.secrets().replicationPassword(), counting)) {
+                context.sessions().openUpstream(upstream, context.secrets().replicationPassword(), counting)) {
             sizes = SourceSize.of(session);
-            wal = SEGMENTS * WalSegments.bytes(session);
+            wal = SEGMENTS * WalSegments.segmentSize(session);
         } catch (SQLException | OperationFailed e) {
             // The copy itself fails if space runs out, and leaves the old data unchanged.
             LOG.atInfo()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .addKeyValue("upstream", upstream.node())
                     .log("could not determine how much disk space the clone needs: {}", e.getMessage());
             return;
         }
-        CloneRoom room = new CloneRoom();
-        room.add(on.files().cloning(), sizes.getOrDefault(SourceSize.MAIN, 0L));
-        room.add(layout.wal().orElse(on.files().cloning().resolve(ServerFiles.WAL)), wal);
+        DiskSpaceCheck space = new DiskSpaceCheck();
+        space.add(context.files().cloning(), sizes.getOrDefault(SourceSize.MAIN, 0L));
+        space.add(layout.wal().orElse(context.files().cloning().resolve(ServerFiles.WAL)), wal);
         for (Map.Entry<String, Path> tablespace : layout.tablespaces().entrySet()) {
-            room.add(tablespace.getValue(), sizes.getOrDefault(tablespace.getKey(), 0L));
+            space.add(tablespace.getValue(), sizes.getOrDefault(tablespace.getKey(), 0L));
         }
-        room.add(on.settings().reserved());
-        Optional<String> shortage = room.shortage();
+        space.add(context.settings().reserved());
+        Optional<String> shortage = space.shortage();
         if (shortage.isPresent()) {
-            throw new NotBegun("not enough disk space for a clone in addition to the current data: " + shortage.get());
+            throw new OperationNotStarted("not enough disk space for a clone in addition to the current data: " + shortage.get());
         }
     }
 }

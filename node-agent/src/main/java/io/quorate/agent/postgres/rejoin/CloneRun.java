@@ -5,8 +5,8 @@ import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SessionLook;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.config.SessionObservation;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
@@ -31,21 +31,21 @@ import java.util.Optional;
 /** Clones the upstream's data directory into a new directory, which replaces the old one once it is complete. */
 public final class CloneRun {
     private static final Duration CONNECT = Duration.ofSeconds(5);
-    private static final Duration STOP = Duration.ofMinutes(1);
+    private static final Duration STOP_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration SLOT_RELEASE = Duration.ofSeconds(5);
     private static final Duration POLL = Duration.ofMillis(50);
     /**
      * The time limit for copying the primary's logical slots, and the WAL that their consumers have yet to read. Slots
      * that do not come with the clone arrive late.
      */
-    private static final Duration SLOTS = Duration.ofMinutes(5);
+    private static final Duration SLOT_COPY_TIMEOUT = Duration.ofMinutes(5);
 
-    private final ServerContext on;
-    private final Claim claim;
+    private final ServerContext context;
+    private final OwnershipCheck ownership;
 
     /** Checks that this node may replace the contents of the data directory. */
     @FunctionalInterface
-    public interface Claim {
+    public interface OwnershipCheck {
         /**
          * Checks the ownership of the data directory.
          *
@@ -62,59 +62,59 @@ public final class CloneRun {
         }
     }
 
-    public CloneRun(ServerContext on, Claim claim) {
-        this.on = on;
-        this.claim = claim;
+    public CloneRun(ServerContext context, OwnershipCheck ownership) {
+        this.context = context;
+        this.ownership = ownership;
     }
 
     /**
      * Runs the clone. The existing data directory is not changed until the copy is complete, so it can be started again
      * after any earlier failure.
      *
-     * @param begins called once all checks have passed, before the server is stopped
+     * @param onStart called once all checks have passed, before the server is stopped
      * @param stallLimit how long pg_basebackup may copy nothing, which includes the wait for the checkpoint of the
      *     upstream
      */
-    public void run(Upstream upstream, Runnable begins, Duration stallLimit)
+    public void run(Upstream upstream, Runnable onStart, Duration stallLimit)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         Deadline deadline = Deadline.in(stallLimit);
-        CloneLayout layout = new ClonePreflight(on, upstream, claim.system(), deadline).run();
-        int release = new RejoinSource(on, upstream, deadline).release();
-        PostgresPrograms programs = on.programs().ofRelease(release, deadline);
-        RewindRun.abandon(on);
-        begins.run();
+        CloneLayout layout = new ClonePreflight(context, upstream, ownership.system(), deadline).run();
+        int release = new RejoinSource(context, upstream, deadline).majorVersion();
+        PostgresPrograms programs = context.programs().forMajorVersion(release, deadline);
+        RewindRun.abandon(context);
+        onStart.run();
         ServerSnapshot before = stopStandby(deadline);
-        ReplacedDirectory replaced = new ReplacedDirectory(on);
-        if (isOfOneSystem()) {
+        ReplacedDirectory replaced = new ReplacedDirectory(context);
+        if (isSameSystem()) {
             replaced.describe(upstream, before, Deadline.in(stallLimit));
         } else {
             replaced.forget();
         }
-        IncompleteClone incomplete = new IncompleteClone(on);
+        IncompleteClone incomplete = new IncompleteClone(context);
         copy(programs, upstream, layout, incomplete, stallLimit);
-        on.rejoin().reached(Boundary.BEFORE_MARKER);
-        on.rejoin().begin("clone from " + upstream.node());
-        DirectoryPlaces places = new DirectoryPlaces(on);
-        Optional<Path> aside = places.moveAside();
-        replaced.settle(aside);
-        on.rejoin().reached(Boundary.MOVED_ASIDE);
-        places.moveIntoPlace(on.files().cloning());
-        on.rejoin().reached(Boundary.MOVED_INTO_PLACE);
-        on.incarnation().renew();
-        on.rejoin().reached(Boundary.INCARNATION_WRITTEN);
-        on.rejoin().end();
+        context.rejoin().reached(Boundary.BEFORE_MARKER);
+        context.rejoin().begin("clone from " + upstream.node());
+        DataDirectorySwap swap = new DataDirectorySwap(context);
+        Optional<Path> retained = swap.retainCurrent();
+        replaced.storeSummary(retained);
+        context.rejoin().reached(Boundary.MOVED_ASIDE);
+        swap.moveIntoPlace(context.files().cloning());
+        context.rejoin().reached(Boundary.MOVED_INTO_PLACE);
+        context.incarnation().renew();
+        context.rejoin().reached(Boundary.INCARNATION_WRITTEN);
+        context.rejoin().end();
         incomplete.end();
-        new SlotCopies(on).stage(upstream, Deadline.in(SLOTS));
-        replaced.tell(upstream, aside);
+        new SlotCopies(context).stage(upstream, Deadline.in(SLOT_COPY_TIMEOUT));
+        replaced.report(upstream, retained);
     }
 
     /**
      * Returns true if the existing data belongs to the same database system as the clone. After a major upgrade, the
      * WAL of the old data says nothing about the new data.
      */
-    private boolean isOfOneSystem() {
-        Optional<Long> present = DataDirectoryLook.systemIdentifier(on.files());
-        return claim.system().isEmpty() || present.isEmpty() || present.equals(claim.system());
+    private boolean isSameSystem() {
+        Optional<Long> present = DataDirectoryProbe.systemIdentifier(context.files());
+        return ownership.system().isEmpty() || present.isEmpty() || present.equals(ownership.system());
     }
 
     private void copy(
@@ -124,9 +124,9 @@ public final class CloneRun {
             IncompleteClone incomplete,
             Duration stallLimit)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        Path fresh = on.files().cloning();
+        Path fresh = context.files().cloning();
         incomplete.begin(layout);
-        try (ProgressNote note = on.problems().progressOf("clone")) {
+        try (ProgressNote note = context.problems().progressOf("clone")) {
             List<String> arguments = arguments(upstream, fresh, layout, Deadline.in(stallLimit));
             // Measure the copied bytes, not the activity of the processes: the one that streams WAL keeps writing when
             // the copy hangs.
@@ -142,10 +142,10 @@ public final class CloneRun {
                 throw new OperationFailed("pg_basebackup " + TransferProgress.summary(run));
             }
             new StandingFence(fresh).restore();
-            new WalSegments(fresh.resolve(ServerFiles.WAL)).markArchived(on.writer());
-            new ManagedFiles(on).cleanAutoConfig(fresh);
+            new WalSegments(fresh.resolve(ServerFiles.WAL)).markArchived(context.writer());
+            new ManagedFiles(context).cleanAutoConfig(fresh);
             // The copy may have taken hours, and an operator may have detached the node's data in the meantime.
-            claim.check();
+            ownership.check();
         } catch (IOException | SQLException | OperationFailed e) {
             incomplete.removeAbandoned();
             throw e;
@@ -159,12 +159,12 @@ public final class CloneRun {
      */
     private ServerSnapshot stopStandby(Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        if (on.processes().all().isEmpty()) {
+        if (context.processes().all().isEmpty()) {
             return ServerSnapshot.NOTHING;
         }
-        boolean isUnfinished = on.rejoin().isUnderWay();
-        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
-            if (!SessionLook.of(session).isInRecovery()) {
+        boolean isUnfinished = context.rejoin().isUnderWay();
+        try (ServerSession session = context.sessions().open(deadline.atMost(CONNECT))) {
+            if (!SessionObservation.of(session).isInRecovery()) {
                 throw new OperationFailed(
                         "a server that accepts writes is running in the data directory; it is left untouched");
             }
@@ -174,28 +174,28 @@ public final class CloneRun {
             }
         }
         if (isUnfinished) {
-            endUnfinished(deadline);
+            killUnfinished(deadline);
             return ServerSnapshot.NOTHING;
         }
-        ServerSnapshot before = ServerSnapshot.of(on, deadline);
-        new ServerStop(on).run(deadline.atMost(STOP));
+        ServerSnapshot before = ServerSnapshot.of(context, deadline);
+        new ServerStop(context).run(deadline.atMost(STOP_TIMEOUT));
         return before;
     }
 
-    private void endUnfinished(Deadline deadline) throws OperationFailed {
-        if (!on.processes().endAll(deadline.atMost(STOP).remaining())) {
-            throw new OperationFailed("could not kill the server in the unfinished data directory: processes " + on.processes().all());
+    private void killUnfinished(Deadline deadline) throws OperationFailed {
+        if (!context.processes().killAll(deadline.atMost(STOP_TIMEOUT).remaining())) {
+            throw new OperationFailed("could not kill the server in the unfinished data directory: processes " + context.processes().all());
         }
     }
 
     private List<String> arguments(Upstream upstream, Path fresh, CloneLayout layout, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
-        String name = StandbyName.ofCopy(on.settings().node());
+        String name = StandbyName.forClone(context.settings().node());
         List<String> arguments = new ArrayList<>(List.of(
                 "-D",
                 fresh.toString(),
                 "-d",
-                UpstreamConfig.conninfoOfProgram(name, upstream, on.files().passwords()),
+                UpstreamConfig.programConninfo(name, upstream, context.files().passwords()),
                 "--wal-method=stream",
                 "--checkpoint=fast",
                 "--progress",
@@ -204,7 +204,7 @@ public final class CloneRun {
                 "--no-password"));
         arguments.addAll(layout.arguments());
         if (hasFreeSlot(upstream, deadline)) {
-            arguments.add("--slot=" + UpstreamConfig.slotOf(on.settings().node()));
+            arguments.add("--slot=" + UpstreamConfig.slotOf(context.settings().node()));
         }
         return arguments;
     }
@@ -216,13 +216,13 @@ public final class CloneRun {
      */
     private boolean hasFreeSlot(Upstream upstream, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
-        String password = on.secrets().replicationPassword();
+        String password = context.secrets().replicationPassword();
         Deadline release = deadline.atMost(SLOT_RELEASE);
-        try (ServerSession session = on.sessions().openUpstream(upstream, password, deadline.atMost(CONNECT))) {
+        try (ServerSession session = context.sessions().openUpstream(upstream, password, deadline.atMost(CONNECT))) {
             while (true) {
                 List<List<Optional<String>>> slot = session.rows(
                         "SELECT active, wal_status FROM pg_replication_slots WHERE slot_name = ?",
-                        UpstreamConfig.slotOf(on.settings().node()));
+                        UpstreamConfig.slotOf(context.settings().node()));
                 boolean isTaken = !slot.isEmpty() && slot.get(0).get(0).equals(Optional.of("t"));
                 if (!isTaken || release.hasPassed()) {
                     return !isTaken && !slot.isEmpty() && !slot.get(0).get(1).equals(Optional.of("lost"));

@@ -32,9 +32,9 @@ record DivergenceSummary(
     static final String FILE = "summary.txt";
 
     /** The key of the line that gives the location of the WAL, if it is not next to the summary file. */
-    static final String PLACE = "place";
+    static final String LOCATION_KEY = "place";
 
-    private static final String WHOLE = "whole";
+    private static final String COMPLETE = "whole";
     private static final String HEAD =
             "# WAL that only this node had, and that is no longer part of the cluster. Complete records run from fork to end:\n# ";
     private static final String ADVICE =
@@ -51,8 +51,8 @@ record DivergenceSummary(
     }
 
     String text() {
-        Divergence.Stretch last =
-                divergence.stretches().get(divergence.stretches().size() - 1);
+        Divergence.WalRange last =
+                divergence.ranges().get(divergence.ranges().size() - 1);
         String example = "pg_waldump " + String.join(" ", WalDump.arguments(last, Path.of(".")));
         StringBuilder text = new StringBuilder(HEAD + example + ADVICE);
         line(text, "format", 1);
@@ -64,11 +64,11 @@ record DivergenceSummary(
         line(text, "fork", position(divergence.fork()));
         line(text, "end", position(divergence.end()));
         divergence
-                .stretches()
+                .ranges()
                 .forEach(stretch ->
                         line(text, "stretch", stretch.timeline().number() + " " + stretch.from() + " " + stretch.to()));
         line(text, "missing_segments", missingSegments);
-        line(text, "details", gap.map(why -> "incomplete: " + why).orElse(WHOLE));
+        line(text, "details", gap.map(why -> "incomplete: " + why).orElse(COMPLETE));
         line(text, "records", contents.records());
         line(text, "commits", contents.commits());
         line(text, "aborts", contents.aborts());
@@ -86,7 +86,7 @@ record DivergenceSummary(
     static Optional<DivergenceSummary> parse(String text) {
         Map<String, List<String>> values = values(text);
         try {
-            List<Divergence.Stretch> stretches = values.getOrDefault("stretch", List.of()).stream()
+            List<Divergence.WalRange> stretches = values.getOrDefault("stretch", List.of()).stream()
                     .map(DivergenceSummary::stretch)
                     .toList();
             String details = only(values, "details");
@@ -98,7 +98,7 @@ record DivergenceSummary(
                     new Divergence(position(only(values, "fork")), position(only(values, "end")), stretches),
                     number(values, "missing_segments"),
                     contents(values),
-                    details.equals(WHOLE) ? Optional.empty() : Optional.of(details.replaceFirst("^incomplete: ", ""))));
+                    details.equals(COMPLETE) ? Optional.empty() : Optional.of(details.replaceFirst("^incomplete: ", ""))));
         } catch (IllegalArgumentException notOfThisForm) {
             return Optional.empty();
         }
@@ -149,12 +149,12 @@ record DivergenceSummary(
         return Long.parseLong(only(values, name));
     }
 
-    private static Divergence.Stretch stretch(String text) {
+    private static Divergence.WalRange stretch(String text) {
         String[] parts = text.split(" ", -1);
         if (parts.length != 3) {
             throw new IllegalArgumentException(text);
         }
-        return new Divergence.Stretch(new Timeline(Long.parseLong(parts[0])), Lsn.parse(parts[1]), Lsn.parse(parts[2]));
+        return new Divergence.WalRange(new Timeline(Long.parseLong(parts[0])), Lsn.parse(parts[1]), Lsn.parse(parts[2]));
     }
 
     private static String position(WalPosition position) {

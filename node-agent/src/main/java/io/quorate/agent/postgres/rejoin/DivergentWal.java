@@ -30,12 +30,12 @@ import org.slf4j.LoggerFactory;
 final class DivergentWal {
     private static final Logger LOG = LoggerFactory.getLogger(DivergentWal.class);
 
-    private final ServerContext on;
-    private final KeptAside kept;
+    private final ServerContext context;
+    private final RetainedRejoinData retained;
 
-    DivergentWal(ServerContext on) {
-        this.on = on;
-        this.kept = KeptAside.of(on);
+    DivergentWal(ServerContext context) {
+        this.context = context;
+        this.retained = RetainedRejoinData.of(context);
     }
 
     /**
@@ -45,10 +45,10 @@ final class DivergentWal {
      *
      * @return the divergence; empty if this node has no WAL of its own
      */
-    Optional<Divergence> keepAside(Upstream upstream, ServerSession session, ServerSnapshot before, Deadline deadline)
+    Optional<Divergence> retain(Upstream upstream, ServerSession session, ServerSnapshot before, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        kept.removeUnfinishedCopies();
-        ControlData control = on.programs().controlData(on.files().data(), deadline);
+        retained.removeUnfinishedCopies();
+        ControlData control = context.programs().controlData(context.files().data(), deadline);
         Optional<Divergence> found = divergence(session, before, deadline);
         if (found.isEmpty()) {
             return found;
@@ -57,20 +57,20 @@ final class DivergentWal {
         long segmentBytes = control.walSegmentBytes();
         List<Path> segments = segments(divergence, segmentBytes);
         DivergenceSummary first = undescribed("rewind to " + upstream.node(), control, divergence, segments.size());
-        if (isKept(first, segments)) {
+        if (isRetained(first, segments)) {
             LOG.atInfo()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .log("the WAL that the rewind discards has already been retained");
             return found;
         }
         long needed = segments.size() * segmentBytes;
-        boolean isFirstRemoved = requireRoom(needed, divergence);
-        if (isFirstRemoved) {
-            kept.removeBeyondQuota(needed, Optional.empty());
+        boolean mustRemoveOlder = requireDiskSpace(needed, divergence);
+        if (mustRemoveOlder) {
+            retained.removeBeyondQuota(needed, Optional.empty());
         }
-        Path place = copy(segments, divergence, first, before.names(), deadline);
-        kept.removeBeyondQuota(0, Optional.of(place));
-        tell(place, needed);
+        Path directory = copy(segments, divergence, first, before.names(), deadline);
+        retained.removeBeyondQuota(0, Optional.of(directory));
+        report(directory, needed);
         return found;
     }
 
@@ -81,35 +81,35 @@ final class DivergentWal {
     Optional<DivergenceSummary> describe(
             Upstream upstream, ServerSession session, ServerSnapshot before, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        ControlData control = on.programs().controlData(on.files().data(), deadline);
+        ControlData control = context.programs().controlData(context.files().data(), deadline);
         Optional<Divergence> found = divergence(session, before, deadline);
         if (found.isEmpty()) {
             return Optional.empty();
         }
-        int there = segments(found.get(), control.walSegmentBytes()).size();
-        DivergenceSummary first = undescribed("clone from " + upstream.node(), control, found.get(), there);
-        return Optional.of(described(first, on.files().wal(), before.names(), deadline));
+        int segmentsPresent = segments(found.get(), control.walSegmentBytes()).size();
+        DivergenceSummary first = undescribed("clone from " + upstream.node(), control, found.get(), segmentsPresent);
+        return Optional.of(described(first, context.files().wal(), before.names(), deadline));
     }
 
     private Optional<Divergence> divergence(ServerSession upstream, ServerSnapshot before, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        WalPosition end = before.endOr(new ServerStop(on).endOfWal(deadline));
-        TimelineHistory theirs = SourceWal.historyOf(upstream);
-        Lsn theirEnd = Lsn.parse(upstream.text("SELECT pg_current_wal_insert_lsn()::text"));
-        return Divergence.between(historyOf(end.timeline()), end, theirs, theirEnd);
+        WalPosition end = before.endOr(new ServerStop(context).endOfWal(deadline));
+        TimelineHistory upstreamHistory = SourceWal.historyOf(upstream);
+        Lsn upstreamEnd = Lsn.parse(upstream.text("SELECT pg_current_wal_insert_lsn()::text"));
+        return Divergence.between(historyOf(end.timeline()), end, upstreamHistory, upstreamEnd);
     }
 
     /** Fails if the copies exceed the quota or the free space. Returns true if older copies must be removed first. */
-    private boolean requireRoom(long needed, Divergence divergence) throws IOException, OperationFailed {
+    private boolean requireDiskSpace(long needed, Divergence divergence) throws IOException, OperationFailed {
         String what = "the WAL that only this node has, from " + divergence.fork() + " to " + divergence.end() + ", takes " + needed + " bytes in whole segments";
-        if (needed > kept.quota()) {
+        if (needed > retained.quota()) {
             throw new CloneRequired(
-                    what + ", but postgres.divergent_wal_quota allows retaining only " + kept.quota() + " bytes. Nothing was discarded; raise the quota, or let the node be cloned, which retains the whole data directory");
+                    what + ", but postgres.divergent_wal_quota allows retaining only " + retained.quota() + " bytes. Nothing was discarded; raise the quota, or let the node be cloned, which retains the whole data directory");
         }
-        long free = CloneRoom.free(on.files().state(), on.settings().reserved());
-        if (free < needed && free + kept.removable(needed) < needed) {
+        long free = DiskSpaceCheck.free(context.files().state(), context.settings().reserved());
+        if (free < needed && free + retained.removable(needed) < needed) {
             throw new OperationFailed(
-                    what + ", but there is not enough disk space to retain it in " + on.files().divergent() + " (" + free + " bytes are free). Nothing was discarded; remove older copies or other files there");
+                    what + ", but there is not enough disk space to retain it in " + context.files().divergent() + " (" + free + " bytes are free). Nothing was discarded; remove older copies or other files there");
         }
         return free < needed;
     }
@@ -117,38 +117,38 @@ final class DivergentWal {
     private Path copy(
             List<Path> segments, Divergence divergence, DivergenceSummary first, RelationNames names, Deadline deadline)
             throws IOException, InterruptedException {
-        Path copying = kept.beginCopies();
+        Path copying = retained.beginCopies();
         List<Path> originals = new ArrayList<>(segments);
         divergence.timelines().stream()
-                .map(timeline -> on.files().wal().resolve(TimelineHistory.fileName(timeline)))
+                .map(timeline -> context.files().wal().resolve(TimelineHistory.fileName(timeline)))
                 .filter(Files::exists)
                 .forEach(originals::add);
         for (Path original : originals) {
-            on.writer().copy(original, copying.resolve(String.valueOf(original.getFileName())));
+            context.writer().copy(original, copying.resolve(String.valueOf(original.getFileName())));
         }
         DivergenceSummary summary = described(first, copying, names, deadline);
-        on.writer().write(copying.resolve(DivergenceSummary.FILE), summary.text());
-        Path place = kept.settle(copying);
-        kept.index().kept(String.valueOf(place.getFileName()), KeptAside.bytesBelow(place), summary);
-        return place;
+        context.writer().write(copying.resolve(DivergenceSummary.FILE), summary.text());
+        Path directory = retained.finishCopies(copying);
+        retained.index().recordRetained(String.valueOf(directory.getFileName()), RetainedRejoinData.bytesBelow(directory), summary);
+        return directory;
     }
 
-    private void tell(Path place, long bytes) throws IOException {
-        KeptReport.of(on).refresh();
-        String words = DivergenceSummary.parse(Files.readString(place.resolve(DivergenceSummary.FILE)))
-                .map(WalWords::of)
+    private void report(Path directory, long bytes) throws IOException {
+        RetainedDataReport.of(context).refresh();
+        String description = DivergenceSummary.parse(Files.readString(directory.resolve(DivergenceSummary.FILE)))
+                .map(WalDescriptions::of)
                 .orElse("WAL that only this node had");
         LOG.atWarn()
-                .addKeyValue("node", on.settings().node())
+                .addKeyValue("node", context.settings().node())
                 .addKeyValue("operation", "rewind")
                 .addKeyValue("bytes", bytes)
-                .log("a rewind is about to discard {}; copies are in {}", words, place);
+                .log("a rewind is about to discard {}; copies are in {}", description, directory);
     }
 
-    private DivergenceSummary undescribed(String cause, ControlData control, Divergence divergence, int segmentsThere) {
-        long missing = Math.max(0, divergence.segmentCount(control.walSegmentBytes()) - segmentsThere);
+    private DivergenceSummary undescribed(String cause, ControlData control, Divergence divergence, int segmentsPresent) {
+        long missing = Math.max(0, divergence.segmentCount(control.walSegmentBytes()) - segmentsPresent);
         return new DivergenceSummary(
-                on.settings().node().name(),
+                context.settings().node().name(),
                 Instant.now().toString(),
                 cause,
                 Long.toUnsignedString(control.systemIdentifier()),
@@ -160,7 +160,7 @@ final class DivergentWal {
 
     private DivergenceSummary described(DivergenceSummary first, Path segments, RelationNames names, Deadline deadline)
             throws InterruptedException {
-        WalDump.Description description = new WalDump(on).describe(first.divergence(), segments, names, deadline);
+        WalDump.Description description = new WalDump(context).describe(first.divergence(), segments, names, deadline);
         return new DivergenceSummary(
                 first.node(),
                 first.keptAt(),
@@ -176,20 +176,20 @@ final class DivergentWal {
      * Returns true if an existing copy has every segment with its full size. A directory gets its final name only after
      * its copies are durable.
      */
-    private boolean isKept(DivergenceSummary wanted, List<Path> segments) throws IOException {
-        for (KeptAside.Kept copy : kept.copies()) {
+    private boolean isRetained(DivergenceSummary wanted, List<Path> segments) throws IOException {
+        for (RetainedRejoinData.RetainedCopy copy : retained.copies()) {
             boolean isSame =
                     copy.summary().filter(summary -> summary.covers(wanted)).isPresent();
-            if (isSame && holdsAll(copy.place(), segments)) {
+            if (isSame && holdsAll(copy.path(), segments)) {
                 return true;
             }
         }
         return false;
     }
 
-    private static boolean holdsAll(Path place, List<Path> segments) throws IOException {
+    private static boolean holdsAll(Path directory, List<Path> segments) throws IOException {
         for (Path segment : segments) {
-            Path copy = place.resolve(String.valueOf(segment.getFileName()));
+            Path copy = directory.resolve(String.valueOf(segment.getFileName()));
             if (Files.notExists(copy) || Files.size(copy) != Files.size(segment)) {
                 return false;
             }
@@ -199,7 +199,7 @@ final class DivergentWal {
 
     private List<Path> segments(Divergence divergence, long segmentBytes) throws IOException {
         List<Path> segments = new ArrayList<>();
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(on.files().wal())) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(context.files().wal())) {
             for (Path file : files) {
                 if (divergence.touches(String.valueOf(file.getFileName()), segmentBytes)) {
                     segments.add(file);
@@ -211,6 +211,6 @@ final class DivergentWal {
 
     TimelineHistory historyOf(Timeline timeline) throws IOException {
         boolean isFirst = timeline.number() == 1;
-        return isFirst ? new TimelineHistory(timeline, List.of()) : on.history().read(timeline);
+        return isFirst ? new TimelineHistory(timeline, List.of()) : context.history().read(timeline);
     }
 }

@@ -18,13 +18,13 @@ import org.slf4j.LoggerFactory;
 public final class IncompleteClone {
     private static final Logger LOG = LoggerFactory.getLogger(IncompleteClone.class);
 
-    private final ServerContext on;
+    private final ServerContext context;
     /** The file that lists the clone's external directories. */
     private final Path list;
 
-    public IncompleteClone(ServerContext on) {
-        this.on = on;
-        this.list = on.files().state().resolve("cloning.txt");
+    public IncompleteClone(ServerContext context) {
+        this.context = context;
+        this.list = context.files().state().resolve("cloning.txt");
     }
 
     /** Records the clone's directories and then creates them, so that they can be found after a crash. */
@@ -32,41 +32,41 @@ public final class IncompleteClone {
         remove();
         String lines = layout.directories().stream().map(path -> path + "\n").collect(Collectors.joining());
         if (!lines.isEmpty()) {
-            on.writer().write(list, lines);
+            context.writer().write(list, lines);
         }
-        layout.make(on.writer());
+        layout.createDirectories(context.writer());
     }
 
     /** Deletes the list of directories once the clone has become the data directory. */
     void end() throws IOException {
-        on.writer().delete(list);
+        context.writer().delete(list);
     }
 
     void remove() throws IOException {
         if (Files.exists(list)) {
-            List<Path> inUse = LinkedDirectories.targets(on.files().data());
+            List<Path> inUse = LinkedDirectories.targets(context.files().data());
             for (String line : new String(Files.readAllBytes(list), StandardCharsets.UTF_8)
                     .lines()
                     .toList()) {
                 Path directory = Path.of(line);
                 if (CloneLayout.isNameOfClone(directory) && !inUse.contains(directory) && Files.exists(directory)) {
-                    new RetainedDirectories(on.files()).removeUnlessOwned(directory);
+                    new RetainedDirectories(context.files()).removeUnlessOwned(directory);
                 }
             }
-            on.writer().delete(list);
+            context.writer().delete(list);
         }
-        if (Files.exists(on.files().cloning())) {
-            KeptAside.remove(on.files().cloning());
+        if (Files.exists(context.files().cloning())) {
+            RetainedRejoinData.remove(context.files().cloning());
         }
     }
 
     /** Removes the files that an abandoned rewind has saved. A failure only costs disk space, and the next rewind tries again. */
     private void removeSavedFiles() {
         try {
-            new SavedFiles(on).discard();
+            new SavedFiles(context).discard();
         } catch (IOException e) {
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .setCause(e)
                     .log("could not remove the files that an abandoned rewind has saved");
         }
@@ -76,8 +76,8 @@ public final class IncompleteClone {
      * Removes an abandoned clone when the data that it was to replace is in use again. A failure is only logged,
      * because the next clone also tries to remove it.
      */
-    public void removeIfGivenUp() {
-        if (!on.rejoin().isUnderWay()) {
+    public void removeIfAbandoned() {
+        if (!context.rejoin().isUnderWay()) {
             removeSavedFiles();
             removeAbandoned();
         }
@@ -85,18 +85,18 @@ public final class IncompleteClone {
 
     /** Removes a copy that will not become the data directory. A failure is only logged, because the next clone tries again. */
     void removeAbandoned() {
-        boolean isThere = Files.exists(on.files().cloning()) || Files.exists(list);
-        if (!isThere) {
+        boolean exists = Files.exists(context.files().cloning()) || Files.exists(list);
+        if (!exists) {
             return;
         }
         try {
             remove();
             LOG.atInfo()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .log("removed the remains of an aborted clone");
         } catch (IOException e) {
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .setCause(e)
                     .log("could not remove the remains of an aborted clone");
         }

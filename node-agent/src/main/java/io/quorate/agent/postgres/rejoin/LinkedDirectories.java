@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -58,7 +58,7 @@ public final class LinkedDirectories {
      */
     public static List<Path> inTablespace(Path data, Path link) throws IOException {
         String version =
-                DataDirectoryLook.majorVersion(data).map(number -> number + "_").orElse("");
+                DataDirectoryProbe.majorVersion(data).map(number -> number + "_").orElse("");
         return entries(destination(link), "PG_" + version + "*");
     }
 
@@ -71,16 +71,16 @@ public final class LinkedDirectories {
      * Returns the entries in the tablespace locations that belong to other data, such as data that an upgrade has
      * retained.
      *
-     * @param release the major version of this data
+     * @param majorVersion the major version of this data
      */
-    static List<Path> ofOthers(Path data, int release) throws IOException {
+    static List<Path> foreignEntries(Path data, int majorVersion) throws IOException {
         List<Path> all = new ArrayList<>();
         for (Path link : entries(data.resolve(TABLESPACES), "*")) {
             if (Files.isSymbolicLink(link)) {
                 all.addAll(entries(target(link), "*"));
             }
         }
-        all.removeIf(path -> String.valueOf(path.getFileName()).matches("PG_" + release + "_.*|lost\\+found"));
+        all.removeIf(path -> String.valueOf(path.getFileName()).matches("PG_" + majorVersion + "_.*|lost\\+found"));
         return all;
     }
 

@@ -9,7 +9,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.lifecycle.Attempts;
 import io.quorate.agent.postgres.lifecycle.CrossingRecord;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
-import io.quorate.agent.postgres.lifecycle.UpstreamQuestion;
+import io.quorate.agent.postgres.lifecycle.UpstreamProbe;
 import io.quorate.agent.postgres.rewind.WalFiles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.StandbySlots;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 /** Implements {@link RejoinSteps} for the PostgreSQL server on this machine. */
 public final class LocalRejoinSteps implements RejoinSteps {
     private static final Logger LOG = LoggerFactory.getLogger(LocalRejoinSteps.class);
-    private static final Duration QUESTION = Duration.ofSeconds(3);
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration POLL = Duration.ofMillis(200);
 
     /**
@@ -35,7 +35,7 @@ public final class LocalRejoinSteps implements RejoinSteps {
      */
     private static final Duration BEFORE_RESTART = Duration.ofMillis(1500);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Takeover takeover;
 
     /**
@@ -47,15 +47,15 @@ public final class LocalRejoinSteps implements RejoinSteps {
         void run(Deadline deadline) throws IOException, OperationFailed, InterruptedException;
     }
 
-    public LocalRejoinSteps(ServerContext on, Takeover takeover) {
-        this.on = on;
+    public LocalRejoinSteps(ServerContext context, Takeover takeover) {
+        this.context = context;
         this.takeover = takeover;
     }
 
     @Override
     public ActionResult<Void> reserveWal(Set<NodeId> standbys, Duration deadline) {
-        return Attempts.settle("create replication slots", deadline, limit -> {
-            try (ServerSession session = on.sessions().openQuickly(limit)) {
+        return Attempts.runAndCatch("create replication slots", deadline, limit -> {
+            try (ServerSession session = context.sessions().openQuickly(limit)) {
                 StandbySlots.createMissing(session, standbys);
             }
             return ActionResult.done();
@@ -64,47 +64,47 @@ public final class LocalRejoinSteps implements RejoinSteps {
 
     @Override
     public ActionResult<Void> requireSafeTimelineSwitch(BooleanSupplier isLeaseSafe, Duration stallLimit) {
-        return Attempts.settle("promote", stallLimit, limit -> {
-            CrossingRecord.requireNone(on, isLeaseSafe, limit);
+        return Attempts.runAndCatch("promote", stallLimit, limit -> {
+            CrossingRecord.requireNone(context, isLeaseSafe, limit);
             return ActionResult.done();
         });
     }
 
     @Override
     public boolean canResumeRewind() {
-        return on.rejoin().resumeState().isPresent();
+        return context.rejoin().resumeState().isPresent();
     }
 
     @Override
     public ActionResult<Void> resumeRewind(Upstream upstream, Duration stallLimit) {
-        return Attempts.settle("rewind", stallLimit, limit -> {
-            on.live().promise().requireAllowed(upstream);
+        return Attempts.runAndCatch("rewind", stallLimit, limit -> {
+            context.live().promise().requireAllowed(upstream);
             takeover.run(limit);
-            new RewindRun(on, upstream, stallLimit).resume();
+            new RewindRun(context, upstream, stallLimit).resume();
             return ActionResult.done();
         });
     }
 
     @Override
     public ActionResult<Void> discardIncompleteRecord(Upstream upstream, Duration stallLimit) {
-        return Attempts.settle("discard an incomplete WAL record", stallLimit, limit -> {
+        return Attempts.runAndCatch("discard an incomplete WAL record", stallLimit, limit -> {
             Deadline grace = Deadline.in(BEFORE_RESTART);
-            UpstreamQuestion question = question(upstream);
-            Optional<WalPosition> record = question.blockingRecord();
-            while (record.isPresent() && !question.crossesSegments() && !grace.hasPassed()) {
+            UpstreamProbe probe = probe(upstream);
+            Optional<WalPosition> record = probe.blockingRecord();
+            while (record.isPresent() && !probe.crossesSegments() && !grace.hasPassed()) {
                 Thread.sleep(POLL.toMillis());
-                question = question(upstream);
-                record = question.blockingRecord();
+                probe = probe(upstream);
+                record = probe.blockingRecord();
             }
             if (record.isPresent()) {
                 takeover.run(limit);
-                new ServerStop(on).run(limit);
-                long segmentBytes = on.programs()
-                        .controlData(on.files().data(), Deadline.in(stallLimit))
+                new ServerStop(context).run(limit);
+                long segmentBytes = context.programs()
+                        .controlData(context.files().data(), Deadline.in(stallLimit))
                         .walSegmentBytes();
-                new WalFiles(on.files().wal(), segmentBytes).discardFrom(record.get());
+                new WalFiles(context.files().wal(), segmentBytes).discardFrom(record.get());
                 LOG.atInfo()
-                        .addKeyValue("node", on.settings().node())
+                        .addKeyValue("node", context.settings().node())
                         .addKeyValue("lsn", record.get().lsn())
                         .log(
                                 "stopped the standby and discarded an incomplete WAL record that the primary does not have");
@@ -113,7 +113,7 @@ public final class LocalRejoinSteps implements RejoinSteps {
         });
     }
 
-    private UpstreamQuestion question(Upstream upstream) {
-        return new UpstreamQuestion(on, upstream, Deadline.in(QUESTION));
+    private UpstreamProbe probe(Upstream upstream) {
+        return new UpstreamProbe(context, upstream, Deadline.in(PROBE_TIMEOUT));
     }
 }

@@ -2,9 +2,9 @@ package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamRefusal;
@@ -18,51 +18,51 @@ import java.util.Optional;
 final class RejoinSource {
     private static final Duration CONNECT = Duration.ofSeconds(5);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Upstream upstream;
     private final Deadline deadline;
 
-    RejoinSource(ServerContext on, Upstream upstream, Deadline deadline) {
-        this.on = on;
+    RejoinSource(ServerContext context, Upstream upstream, Deadline deadline) {
+        this.context = context;
         this.upstream = upstream;
         this.deadline = deadline;
     }
 
     /** A query that runs in one session on the source. */
     @FunctionalInterface
-    interface Question<T> {
-        T ask(ServerSession session) throws SQLException, OperationFailed;
+    interface Query<T> {
+        T run(ServerSession session) throws SQLException, OperationFailed;
     }
 
     /**
      * Checks that the source is a primary, and accepts the connections that the copy needs.
      *
      * @param connections the number of simultaneous replication connections
-     * @throws NotBegun if a requirement is not met
+     * @throws OperationNotStarted if a requirement is not met
      */
     void requireReady(int connections) throws OperationFailed {
-        boolean isStandby = ask(session -> session.isTrue("SELECT pg_is_in_recovery()"));
+        boolean isStandby = run(session -> session.isTrue("SELECT pg_is_in_recovery()"));
         if (isStandby) {
-            throw new NotBegun("node " + upstream.node() + " is not a primary");
+            throw new OperationNotStarted("node " + upstream.node() + " is not a primary");
         }
-        List<ServerSession> taken = new ArrayList<>();
+        List<ServerSession> opened = new ArrayList<>();
         try {
-            while (taken.size() < connections) {
-                taken.add(on.sessions()
+            while (opened.size() < connections) {
+                opened.add(context.sessions()
                         .openUpstreamReplication(
-                                upstream, on.secrets().replicationPassword(), deadline.atMost(CONNECT)));
+                                upstream, context.secrets().replicationPassword(), deadline.atMost(CONNECT)));
             }
         } catch (SQLException e) {
-            throw new NotBegun("could not open a replication connection: " + UpstreamRefusal.words(upstream, e));
+            throw new OperationNotStarted("could not open a replication connection: " + UpstreamRefusal.describe(upstream, e));
         } finally {
-            taken.forEach(ServerSession::close);
+            opened.forEach(ServerSession::close);
         }
     }
 
     /**
      * Checks that the source has the same system identifier as this node's data.
      *
-     * @throws NotBegun if it does not, which means that the address leads to another cluster
+     * @throws OperationNotStarted if it does not, which means that the address leads to another cluster
      */
     void requireSameSystem() throws OperationFailed {
         requireSameSystem(ownSystem());
@@ -82,32 +82,32 @@ final class RejoinSource {
     }
 
     /** Returns the source's PostgreSQL major version. */
-    int release() throws OperationFailed {
-        return Integer.parseInt(ask(session -> session.text("SHOW server_version_num"))) / 10_000;
+    int majorVersion() throws OperationFailed {
+        return Integer.parseInt(run(session -> session.text("SHOW server_version_num"))) / 10_000;
     }
 
     private Optional<String> ownSystem() {
-        return DataDirectoryLook.systemIdentifier(on.files()).map(Long::toUnsignedString);
+        return DataDirectoryProbe.systemIdentifier(context.files()).map(Long::toUnsignedString);
     }
 
     private void requireSameSystem(Optional<String> ours) throws OperationFailed {
-        String theirs = ask(session -> session.text("SELECT system_identifier FROM pg_control_system()"));
+        String theirs = run(session -> session.text("SELECT system_identifier FROM pg_control_system()"));
         if (!ours.equals(Optional.of(theirs))) {
-            throw new NotBegun("the data directory has system identifier " + ours.orElse("unknown") + ", but node " + upstream.node() + " has " + theirs + ": they do not belong to the same database system");
+            throw new OperationNotStarted("the data directory has system identifier " + ours.orElse("unknown") + ", but node " + upstream.node() + " has " + theirs + ": they do not belong to the same database system");
         }
     }
 
     /**
      * Runs a query on the source.
      *
-     * @throws NotBegun with the source's error, if the connection or the query fails
+     * @throws OperationNotStarted with the source's error, if the connection or the query fails
      */
-    <T> T ask(Question<T> question) throws OperationFailed {
+    <T> T run(Query<T> query) throws OperationFailed {
         try (ServerSession session =
-                on.sessions().openUpstream(upstream, on.secrets().replicationPassword(), deadline.atMost(CONNECT))) {
-            return question.ask(session);
+                context.sessions().openUpstream(upstream, context.secrets().replicationPassword(), deadline.atMost(CONNECT))) {
+            return query.run(session);
         } catch (SQLException e) {
-            throw new NotBegun(UpstreamRefusal.words(upstream, e));
+            throw new OperationNotStarted(UpstreamRefusal.describe(upstream, e));
         }
     }
 }

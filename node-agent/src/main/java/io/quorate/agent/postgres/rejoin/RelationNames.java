@@ -56,19 +56,19 @@ record RelationNames(Map<RelationFile, String> names) {
     }
 
     /** Queries the names while the server is still running. Names that cannot be queried are omitted. */
-    static RelationNames of(ServerContext on, Deadline deadline) {
+    static RelationNames of(ServerContext context, Deadline deadline) {
         Map<RelationFile, String> names = new HashMap<>();
         Deadline end = deadline.atMost(LIMIT);
         try {
             List<List<Optional<String>>> databases;
-            try (ServerSession session = on.sessions().open(end)) {
+            try (ServerSession session = context.sessions().open(end)) {
                 databases = session.rows(DATABASES);
             }
             for (List<Optional<String>> database : databases) {
                 if (end.hasPassed() || names.size() >= MOST_NAMES) {
                     break;
                 }
-                try (ServerSession session = on.sessions().open(database.get(0).orElse(""), end)) {
+                try (ServerSession session = context.sessions().open(database.get(0).orElse(""), end)) {
                     int limit = Math.min(MOST_PER_DATABASE, MOST_NAMES - names.size());
                     session.rows(RELATIONS, Integer.toString(limit))
                             .forEach(row -> names.put(
@@ -78,7 +78,7 @@ record RelationNames(Map<RelationFile, String> names) {
             }
         } catch (SQLException e) {
             LOG.atInfo()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .log("could not query all table names: {}", e.getMessage());
         }
         return new RelationNames(names);
@@ -93,7 +93,7 @@ record RelationNames(Map<RelationFile, String> names) {
     }
 
     boolean isCatalog(RelationFile file) {
-        return of(file).map(name -> name.contains(CATALOG)).orElse(file.isOfInitdb());
+        return of(file).map(name -> name.contains(CATALOG)).orElse(file.isCreatedByInitdb());
     }
 
     /**
@@ -106,15 +106,15 @@ record RelationNames(Map<RelationFile, String> names) {
          * The first file number of user objects. Lower numbers belong to the system catalogs that initdb created,
          * unless they have been rewritten.
          */
-        private static final long FIRST_OF_USERS = 16384;
+        private static final long FIRST_NORMAL_OID = 16384;
 
         static RelationFile parse(String text) {
             String[] parts = text.split("/", -1);
             return new RelationFile(Long.parseLong(parts[0]), Long.parseLong(parts[1]), Long.parseLong(parts[2]));
         }
 
-        boolean isOfInitdb() {
-            return file < FIRST_OF_USERS;
+        boolean isCreatedByInitdb() {
+            return file < FIRST_NORMAL_OID;
         }
 
         @Override

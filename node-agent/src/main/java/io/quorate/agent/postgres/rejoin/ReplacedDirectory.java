@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.rejoin;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -26,14 +26,14 @@ final class ReplacedDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(ReplacedDirectory.class);
     private static final Duration CONNECT = Duration.ofSeconds(5);
 
-    private final ServerContext on;
-    private final KeptAside kept;
+    private final ServerContext context;
+    private final RetainedRejoinData retainedData;
     private final Path pending;
 
-    ReplacedDirectory(ServerContext on) {
-        this.on = on;
-        this.kept = KeptAside.of(on);
-        this.pending = on.files().divergent().resolve("pending.txt");
+    ReplacedDirectory(ServerContext context) {
+        this.context = context;
+        this.retainedData = RetainedRejoinData.of(context);
+        this.pending = context.files().divergent().resolve("pending.txt");
     }
 
     /**
@@ -43,21 +43,21 @@ final class ReplacedDirectory {
      */
     void describe(Upstream upstream, ServerSnapshot before, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        kept.removeUnfinishedCopies();
-        if (DataDirectoryLook.state(on.files(), on.rejoin()) != DataDirectory.PRESENT) {
+        retainedData.removeUnfinishedCopies();
+        if (DataDirectoryProbe.state(context.files(), context.rejoin()) != DataDirectory.PRESENT) {
             return;
         }
-        on.writer().delete(pending);
-        String password = on.secrets().replicationPassword();
-        try (ServerSession session = on.sessions().openUpstream(upstream, password, deadline.atMost(CONNECT))) {
-            Optional<DivergenceSummary> summary = new DivergentWal(on).describe(upstream, session, before, deadline);
+        context.writer().delete(pending);
+        String password = context.secrets().replicationPassword();
+        try (ServerSession session = context.sessions().openUpstream(upstream, password, deadline.atMost(CONNECT))) {
+            Optional<DivergenceSummary> summary = new DivergentWal(context).describe(upstream, session, before, deadline);
             if (summary.isPresent()) {
-                on.writer().makeDirectory(on.files().divergent());
-                on.writer().write(pending, summary.get().text());
+                context.writer().makeDirectory(context.files().divergent());
+                context.writer().write(pending, summary.get().text());
             }
         } catch (SQLException | OperationFailed | IOException e) {
             LOG.atInfo()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .log(
                             "could not determine whether the data directory to be replaced contains WAL that no other node has: {}",
                             e.toString());
@@ -66,29 +66,29 @@ final class ReplacedDirectory {
 
     /** Deletes the summary of an earlier attempt, which does not describe this data. */
     void forget() throws IOException {
-        on.writer().delete(pending);
+        context.writer().delete(pending);
     }
 
     /** Stores the summary together with the new path of the retained directory. */
-    void settle(Optional<Path> aside) throws IOException {
-        if (aside.isEmpty() || Files.notExists(pending)) {
+    void storeSummary(Optional<Path> retained) throws IOException {
+        if (retained.isEmpty() || Files.notExists(pending)) {
             return;
         }
         String text = Files.readString(pending);
-        Path copying = kept.beginCopies();
-        on.writer()
+        Path copying = retainedData.beginCopies();
+        context.writer()
                 .write(
                         copying.resolve(DivergenceSummary.FILE),
-                        text + DivergenceSummary.PLACE + ": " + aside.get().resolve("pg_wal") + "\n");
-        Path place = kept.settle(copying);
-        on.writer().delete(pending);
+                        text + DivergenceSummary.LOCATION_KEY + ": " + retained.get().resolve("pg_wal") + "\n");
+        Path directory = retainedData.finishCopies(copying);
+        context.writer().delete(pending);
         Optional<DivergenceSummary> summary = DivergenceSummary.parse(text);
         if (summary.isPresent()) {
-            kept.index().kept(String.valueOf(place.getFileName()), KeptAside.bytesBelow(place), summary.get());
+            retainedData.index().recordRetained(String.valueOf(directory.getFileName()), RetainedRejoinData.bytesBelow(directory), summary.get());
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .addKeyValue("operation", "clone")
-                    .log("the clone discards {}; it is retained in {}", WalWords.of(summary.get()), aside.get());
+                    .log("the clone discards {}; it is retained in {}", WalDescriptions.of(summary.get()), retained.get());
         }
     }
 
@@ -96,28 +96,28 @@ final class ReplacedDirectory {
      * Reports the size and location of the retained directory. The clone has already succeeded, so a failure here is
      * only logged.
      */
-    void tell(Upstream upstream, Optional<Path> aside) {
+    void report(Upstream upstream, Optional<Path> retained) {
         LOG.atInfo()
-                .addKeyValue("node", on.settings().node())
+                .addKeyValue("node", context.settings().node())
                 .addKeyValue("upstream", upstream.node())
                 .log(
                         "clone completed; previous data directory: {}",
-                        aside.map(Path::toString).orElse("none"));
+                        retained.map(Path::toString).orElse("none"));
         try {
-            if (aside.isPresent()) {
-                long bytes = KeptAside.bytesBelow(aside.get());
-                List<Path> inUse = LinkedDirectories.of(on.files().data());
-                for (Path elsewhere : LinkedDirectories.of(aside.get())) {
-                    bytes += KeptAside.bytesBelow(elsewhere, inUse);
+            if (retained.isPresent()) {
+                long bytes = RetainedRejoinData.bytesBelow(retained.get());
+                List<Path> inUse = LinkedDirectories.of(context.files().data());
+                for (Path external : LinkedDirectories.of(retained.get())) {
+                    bytes += RetainedRejoinData.bytesBelow(external, inUse);
                 }
-                kept.index().moved(aside.get(), bytes);
+                retainedData.index().moved(retained.get(), bytes);
             }
         } catch (IOException e) {
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .setCause(e)
                     .log("could not measure the size of the retained data directory");
         }
-        KeptReport.of(on).refresh();
+        RetainedDataReport.of(context).refresh();
     }
 }

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.Staging;
 import java.io.IOException;
@@ -51,7 +51,7 @@ public final class RetainedDirectories {
         }
         Path real = directory.toRealPath();
         if (ownedBy(includingCopies()).stream().noneMatch(owned -> owned.path().startsWith(real))) {
-            KeptAside.remove(directory);
+            RetainedRejoinData.remove(directory);
         }
     }
 
@@ -88,14 +88,14 @@ public final class RetainedDirectories {
 
     /** Returns the retained data directories, oldest first. */
     public List<Path> moved() throws IOException {
-        String prefix = String.valueOf(files.beside(".moved-").getFileName());
+        String prefix = String.valueOf(files.sibling(".moved-").getFileName());
         return siblings(sibling -> String.valueOf(sibling.getFileName()).startsWith(prefix));
     }
 
     /** Returns the newest retained data directory of a database system. */
     public Optional<Path> copyOf(long system) throws IOException {
         return moved().stream()
-                .filter(copy -> DataDirectoryLook.systemIdentifier(new ServerFiles(copy, files.state()))
+                .filter(copy -> DataDirectoryProbe.systemIdentifier(new ServerFiles(copy, files.state()))
                         .equals(Optional.of(system)))
                 .reduce((earlier, later) -> later);
     }
@@ -114,7 +114,7 @@ public final class RetainedDirectories {
     private List<Path> includingCopies() throws IOException {
         List<Path> known = all();
         List<Path> working =
-                new ArrayList<>(List.of(files.cloning(), files.beside(".proving"), files.beside(".restoring")));
+                new ArrayList<>(List.of(files.cloning(), files.sibling(".proving"), files.sibling(".restoring")));
         Stream.of(Staging.values()).forEach(staging -> working.add(staging.incoming(files)));
         String name = String.valueOf(files.data().getFileName());
         List<Path> copies =

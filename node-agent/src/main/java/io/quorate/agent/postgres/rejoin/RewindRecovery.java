@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 /** Starts PostgreSQL after pg_rewind, with the source as its upstream, and waits until it is a usable standby. */
 final class RewindRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(RewindRecovery.class);
-    private static final Duration END_LIMIT = Duration.ofSeconds(10);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final Duration POLL = Duration.ofMillis(100);
 
@@ -39,15 +39,15 @@ final class RewindRecovery {
     /**
      * The time limit for copying the logical slots. It is short because the WAL that they need came with the rewind.
      */
-    private static final Duration SLOTS = Duration.ofSeconds(10);
+    private static final Duration SLOT_COPY_TIMEOUT = Duration.ofSeconds(10);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Upstream upstream;
     private final Duration stallLimit;
     private final ProgressNote note;
 
-    RewindRecovery(ServerContext on, Upstream upstream, Duration stallLimit, ProgressNote note) {
-        this.on = on;
+    RewindRecovery(ServerContext context, Upstream upstream, Duration stallLimit, ProgressNote note) {
+        this.context = context;
         this.upstream = upstream;
         this.stallLimit = stallLimit;
         this.note = note;
@@ -60,13 +60,13 @@ final class RewindRecovery {
     void complete() throws IOException, OperationFailed, InterruptedException {
         boolean isComplete = false;
         try {
-            new SavedFiles(on).discard();
-            new SlotCopies(on).stage(upstream, Deadline.in(SLOTS));
+            new SavedFiles(context).discard();
+            new SlotCopies(context).stage(upstream, Deadline.in(SLOT_COPY_TIMEOUT));
             start();
-            on.rejoin().reached(Boundary.CONSISTENT);
-            on.incarnation().renew();
-            on.rejoin().reached(Boundary.INCARNATION_WRITTEN);
-            on.rejoin().end();
+            context.rejoin().reached(Boundary.CONSISTENT);
+            context.incarnation().renew();
+            context.rejoin().reached(Boundary.INCARNATION_WRITTEN);
+            context.rejoin().end();
             isComplete = true;
         } finally {
             killUnless(isComplete);
@@ -74,10 +74,10 @@ final class RewindRecovery {
     }
 
     /** Brings a data directory in which pg_rewind found nothing to rewind onto the source's timeline, or a later one. */
-    void join(Optional<Divergence> divergence, Timeline theirs)
+    void join(Optional<Divergence> divergence, Timeline sourceTimeline)
             throws IOException, OperationFailed, InterruptedException {
         if (divergence.isPresent()) {
-            discardUnreplayed(divergence.get(), theirs);
+            discardUnreplayed(divergence.get(), sourceTimeline);
         }
         boolean isConsistent = false;
         try {
@@ -88,10 +88,10 @@ final class RewindRecovery {
         }
         Deadline.afterStall(JOIN_STALL, this::position)
                 .await(
-                        "for WAL of timeline " + theirs,
+                        "for WAL of timeline " + sourceTimeline,
                         POLL,
                         () -> position()
-                                .filter(at -> !theirs.isAfter(at.timeline()))
+                                .filter(at -> !sourceTimeline.isAfter(at.timeline()))
                                 .isPresent());
     }
 
@@ -99,28 +99,28 @@ final class RewindRecovery {
      * Discards WAL that the standby has received but not replayed, which pg_rewind ignores. The next start would replay
      * it, and the standby would then have diverged. Copies of that WAL have already been retained.
      */
-    private void discardUnreplayed(Divergence divergence, Timeline theirs)
+    private void discardUnreplayed(Divergence divergence, Timeline sourceTimeline)
             throws IOException, OperationFailed, InterruptedException {
         WalPosition fork = divergence.fork();
-        WalPosition replayed = new ServerStop(on).endOfWal(Deadline.in(stallLimit));
+        WalPosition replayed = new ServerStop(context).endOfWal(Deadline.in(stallLimit));
         // Only unreplayed WAL of a common timeline can be discarded without pg_rewind.
         if (divergence.hasOwnTimeline()
-                || fork.timeline().equals(theirs)
+                || fork.timeline().equals(sourceTimeline)
                 || replayed.lsn().isAfter(fork.lsn())) {
             throw new CloneRequired("pg_rewind reported that no rewind is required, although this node's WAL ends at "
                     + divergence.end() + ", which node " + upstream.node() + " never had. This node will be cloned");
         }
-        String unused = on.incarnation().renew();
-        new WalFiles(on.files().wal(), control().walSegmentBytes()).discardFrom(fork);
+        String unused = context.incarnation().renew();
+        new WalFiles(context.files().wal(), control().walSegmentBytes()).discardFrom(fork);
     }
 
     private void start() throws IOException, OperationFailed, InterruptedException {
-        RecoveryWatch watch = new RecoveryWatch(on, upstream, control(), note);
-        new ServerStart(on).runTowards(upstream, watch, Deadline.in(stallLimit));
+        RecoveryWatch watch = new RecoveryWatch(context, upstream, control(), note);
+        new ServerStart(context).runAfterRewind(upstream, watch, Deadline.in(stallLimit));
     }
 
     private ControlData control() throws OperationFailed, InterruptedException {
-        return on.programs().controlData(on.files().data(), Deadline.in(stallLimit));
+        return context.programs().controlData(context.files().data(), Deadline.in(stallLimit));
     }
 
     /**
@@ -128,15 +128,15 @@ final class RewindRecovery {
      * upstream.
      */
     private void killUnless(boolean isConsistent) {
-        if (!isConsistent && !on.processes().endAll(END_LIMIT)) {
+        if (!isConsistent && !context.processes().killAll(KILL_TIMEOUT)) {
             LOG.atError()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .log("could not kill PostgreSQL after its recovery from a rewind failed");
         }
     }
 
     private Optional<WalPosition> position() {
-        try (ServerSession session = on.sessions().openReplication(Deadline.in(CONNECT))) {
+        try (ServerSession session = context.sessions().openReplication(Deadline.in(CONNECT))) {
             return Optional.of(StandbyPosition.of(session));
         } catch (SQLException e) {
             LOG.atDebug().setCause(e).log("could not read the WAL position of the standby");

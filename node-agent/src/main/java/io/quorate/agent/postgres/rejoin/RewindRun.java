@@ -5,9 +5,9 @@ import io.quorate.agent.postgres.archive.RescuedWal;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ControlData;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.Problems.ProgressNote;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
@@ -41,13 +41,13 @@ import java.util.Optional;
  * interrupted leaves the data directory marked as unfinished, with the {@link RewindState} from which it can be resumed.
  */
 public final class RewindRun {
-    private static final Duration END_LIMIT = Duration.ofSeconds(10);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final Duration POLL = Duration.ofMillis(100);
     private static final String START_TIME = "SELECT extract(epoch FROM pg_postmaster_start_time())::text";
 
     /** A query that fails if the role may not execute one of the functions that pg_rewind calls. */
-    private static final String RIGHTS = "SELECT (SELECT count(*) FROM pg_ls_dir('.', true, false))::text,"
+    private static final String PRIVILEGE_CHECK = "SELECT (SELECT count(*) FROM pg_ls_dir('.', true, false))::text,"
             + " (SELECT size FROM pg_stat_file('PG_VERSION', true))::text,"
             + " length(pg_read_binary_file('PG_VERSION'))::text,"
             + " length(pg_read_binary_file('PG_VERSION', 0, 1, true))::text";
@@ -55,7 +55,7 @@ public final class RewindRun {
     private static final String HAS_CHECKPOINT = "SELECT upper(lpad(to_hex(timeline_id), 8, '0'))"
             + " = left(pg_walfile_name(pg_current_wal_insert_lsn()), 8) FROM pg_control_checkpoint()";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Upstream upstream;
     private final Duration stallLimit;
     private final SavedFiles saved;
@@ -65,18 +65,18 @@ public final class RewindRun {
      *
      * @param stallLimit how long any step may go without progress
      */
-    public RewindRun(ServerContext on, Upstream upstream, Duration stallLimit) {
-        this.on = on;
+    public RewindRun(ServerContext context, Upstream upstream, Duration stallLimit) {
+        this.context = context;
         this.upstream = upstream;
         this.stallLimit = stallLimit;
-        this.saved = new SavedFiles(on);
+        this.saved = new SavedFiles(context);
     }
 
     /** Rewinds a complete data directory. */
     public void run() throws IOException, SQLException, OperationFailed, InterruptedException {
-        if (on.rejoin().isUnderWay()) {
+        if (context.rejoin().isUnderWay()) {
             throw new CloneRequired("the data directory is unfinished ("
-                    + on.rejoin().operation().orElse("?") + ") and cannot be rewound. This node will be cloned");
+                    + context.rejoin().operation().orElse("?") + ") and cannot be rewound. This node will be cloned");
         }
         requireCorrectProgram();
         attempt(this::begin);
@@ -87,7 +87,7 @@ public final class RewindRun {
      * so they would report success and leave its later changes in place.
      */
     private void requireCorrectProgram() throws OperationFailed, InterruptedException {
-        String version = on.programs().version(step());
+        String version = context.programs().version(step());
         if (version.equals("13.0") || version.equals("13.1")) {
             throw new CloneRequired("cannot rewind: pg_rewind of PostgreSQL " + version + " misses changes after the"
                     + " last checkpoint. This node will be cloned. Install PostgreSQL 13.2 or later");
@@ -96,34 +96,34 @@ public final class RewindRun {
 
     /** Continues from the state that an interrupted rewind has recorded. */
     void resume() throws IOException, SQLException, OperationFailed, InterruptedException {
-        RewindState state = on.rejoin()
+        RewindState state = context.rejoin()
                 .resumeState()
                 .flatMap(RewindState::parse)
                 .orElseThrow(
                         () -> new CloneRequired("there is no rewind that can be resumed. This node will be cloned"));
-        if (!on.processes().endAll(END_LIMIT)) {
+        if (!context.processes().killAll(KILL_TIMEOUT)) {
             throw new OperationFailed("could not kill the processes of the interrupted rewind: "
-                    + on.processes().all());
+                    + context.processes().all());
         }
-        keepUnarchivedWal(on);
+        keepUnarchivedWal(context);
         attempt(note -> resume(state, note));
     }
 
     /** Abandons an interrupted rewind in favor of a clone, so that it is not resumed if the clone fails. */
-    static void abandon(ServerContext on) throws IOException {
-        if (on.rejoin().resumeState().isPresent()) {
-            keepUnarchivedWal(on);
-            on.rejoin().record(on.rejoin().operation().orElse("rewind"), Optional.empty());
+    static void abandon(ServerContext context) throws IOException {
+        if (context.rejoin().resumeState().isPresent()) {
+            keepUnarchivedWal(context);
+            context.rejoin().record(context.rejoin().operation().orElse("rewind"), Optional.empty());
         }
-        new SavedFiles(on).discard();
+        new SavedFiles(context).discard();
     }
 
     /** Keeps the unarchived WAL that an interrupted pg_rewind has removed. In this stage no server has run that could have recycled it. */
-    private static void keepUnarchivedWal(ServerContext on) {
+    private static void keepUnarchivedWal(ServerContext context) {
         Optional<Stage> stage =
-                on.rejoin().resumeState().flatMap(RewindState::parse).map(RewindState::stage);
+                context.rejoin().resumeState().flatMap(RewindState::parse).map(RewindState::stage);
         if (stage.equals(Optional.of(Stage.COPYING))) {
-            new RescuedWal(on).keepRemoved();
+            new RescuedWal(context).keepRemoved();
         }
     }
 
@@ -135,31 +135,31 @@ public final class RewindRun {
     /** Runs the steps, and classifies a failure: only one that is not the source's fault counts towards a clone. */
     private void attempt(Steps steps) throws IOException, SQLException, OperationFailed, InterruptedException {
         Optional<String> sourceStart = Optional.empty();
-        try (ProgressNote note = on.problems().progressOf("rewind")) {
+        try (ProgressNote note = context.problems().progressOf("rewind")) {
             requireOwnTablespaces();
             sourceStart = Optional.of(requireSource(note));
             steps.run(note);
         } catch (CloneRequired | DataUnusable e) {
-            if (on.rejoin().isUnderWay()) {
-                on.rejoin().record(operation(), Optional.empty());
+            if (context.rejoin().isUnderWay()) {
+                context.rejoin().record(operation(), Optional.empty());
             }
             saved.discard();
             throw e;
         } catch (IOException | SQLException | OperationFailed e) {
-            if (!on.rejoin().isUnderWay()) {
+            if (!context.rejoin().isUnderWay()) {
                 saved.discard();
             }
             if (sourceStart.isEmpty() || isSourceUpSince(sourceStart.get())) {
                 throw e;
             }
             String reason = "the primary " + upstream.node() + " restarted or became unreachable: " + e.getMessage();
-            throw on.rejoin().isUnderWay() ? new SourceLost(reason) : new NotBegun(reason);
+            throw context.rejoin().isUnderWay() ? new SourceLost(reason) : new OperationNotStarted(reason);
         }
     }
 
     private boolean isSourceUpSince(String startTime) {
         try {
-            return source().ask(session -> session.text(START_TIME)).equals(startTime);
+            return source().run(session -> session.text(START_TIME)).equals(startTime);
         } catch (OperationFailed unreachable) {
             return false;
         }
@@ -170,10 +170,10 @@ public final class RewindRun {
      * everything else that it finds there.
      */
     private void requireOwnTablespaces() throws IOException, OperationFailed {
-        int release = DataDirectoryLook.majorVersion(on.files().data()).orElse(0);
+        int majorVersion = DataDirectoryProbe.majorVersion(context.files().data()).orElse(0);
         List<Path> others =
-                new ArrayList<>(LinkedDirectories.ofOthers(on.files().data(), release));
-        new RetainedDirectories(on.files()).belowLinksOfPresent().ifPresent(owned -> others.add(owned.path()));
+                new ArrayList<>(LinkedDirectories.foreignEntries(context.files().data(), majorVersion));
+        new RetainedDirectories(context.files()).belowLinksOfPresent().ifPresent(owned -> others.add(owned.path()));
         if (!others.isEmpty()) {
             throw new CloneRequired("pg_rewind would remove " + others.get(0) + ", which belongs to retained data. This node will be cloned");
         }
@@ -184,20 +184,20 @@ public final class RewindRun {
      * previous timeline.
      *
      * @return the time at which the source was started
-     * @throws NotBegun if a requirement is not met
+     * @throws OperationNotStarted if a requirement is not met
      */
     private String requireSource(ProgressNote note) throws IOException, OperationFailed, InterruptedException {
-        new ManagedFiles(on).writePassFile();
-        String startTime = source().ask(session -> session.text(START_TIME));
+        new ManagedFiles(context).writePassFile();
+        String startTime = source().run(session -> session.text(START_TIME));
         // The rewound server streams the WAL that makes it consistent.
         source().requireReady(1);
         source().requireSameSystem();
-        List<Optional<String>> unused = source().ask(session -> session.row(RIGHTS));
+        List<Optional<String>> unused = source().run(session -> session.row(PRIVILEGE_CHECK));
         Deadline deadline = Deadline.in(stallLimit);
         String awaited = "the first checkpoint of " + upstream.node() + " after its promotion";
-        while (!source().ask(session -> session.isTrue(HAS_CHECKPOINT))) {
+        while (!source().run(session -> session.isTrue(HAS_CHECKPOINT))) {
             if (deadline.hasPassed()) {
-                throw new NotBegun(awaited + " has not finished yet");
+                throw new OperationNotStarted(awaited + " has not finished yet");
             }
             note.show("waiting for " + awaited);
             Thread.sleep(POLL.toMillis());
@@ -207,41 +207,41 @@ public final class RewindRun {
 
     private void begin(ProgressNote note) throws IOException, SQLException, OperationFailed, InterruptedException {
         // Records the identity of the data directory if that has not happened yet. A resumed rewind checks it.
-        Optional<String> unused = on.incarnation().read();
+        Optional<String> unused = context.incarnation().read();
         ServerSnapshot before = stopCleanly();
-        WalPosition end = before.endOr(new ServerStop(on).endOfWal(step()));
+        WalPosition end = before.endOr(new ServerStop(context).endOfWal(step()));
         Optional<Divergence> divergence;
         Optional<RewindState> state;
-        TimelineHistory theirs;
+        TimelineHistory sourceHistory;
         try (ServerSession session = openSource()) {
-            SourceWal source = new SourceWal(on, session);
-            theirs = source.history();
+            SourceWal source = new SourceWal(context, session);
+            sourceHistory = source.history();
             state = fork(end, source).map(fork -> new RewindState(Stage.COPYING, fork, end));
             if (state.isPresent()) {
                 source.requireFrom(state.get().fork().lsn());
             }
             note.show("saving the WAL that only this node has");
-            divergence = new DivergentWal(on).keepAside(upstream, session, before, step());
+            divergence = new DivergentWal(context).retain(upstream, session, before, step());
         }
         prepare(state, note);
-        on.rejoin().reached(Boundary.BEFORE_MARKER);
-        on.rejoin().begin(operation(), state.map(RewindState::text));
+        context.rejoin().reached(Boundary.BEFORE_MARKER);
+        context.rejoin().begin(operation(), state.map(RewindState::text));
         RewindProgram.Outcome outcome = runProgram(state, note);
         if (!outcome.mayHaveChanged()) {
-            on.rejoin().end();
+            context.rejoin().end();
             saved.discard();
         }
         outcome.requireSuccess();
         if (outcome.mayHaveChanged()) {
             recover(state, note);
         } else {
-            recovery(note).join(divergence, theirs.timeline());
+            recovery(note).join(divergence, sourceHistory.timeline());
         }
     }
 
     private void resume(RewindState state, ProgressNote note)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        if (!on.incarnation().isOfThisDirectory()) {
+        if (!context.incarnation().isOfThisDirectory()) {
             throw new CloneRequired(
                     "cannot resume the rewind: the data directory has been replaced. This node will be cloned");
         }
@@ -255,7 +255,7 @@ public final class RewindRun {
             record(state.at(Stage.UNDONE));
         }
         try (ServerSession session = openSource()) {
-            SourceWal source = new SourceWal(on, session);
+            SourceWal source = new SourceWal(context, session);
             // Only with the same fork does pg_rewind copy all the blocks again that the interrupted run has
             // overwritten.
             if (!fork(state.end(), source).equals(Optional.of(state.fork()))) {
@@ -278,11 +278,11 @@ public final class RewindRun {
     /** Without a state, the control file has not been saved and must not be changed. */
     private RewindProgram.Outcome runProgram(Optional<RewindState> state, ProgressNote note)
             throws IOException, OperationFailed, InterruptedException {
-        RewindProgram program = new RewindProgram(on, note);
+        RewindProgram program = new RewindProgram(context, note);
         if (state.isEmpty()) {
             return program.run(upstream, stallLimit);
         }
-        TargetTimeline timeline = TargetTimeline.expose(on.files(), control());
+        TargetTimeline timeline = TargetTimeline.expose(context.files(), control());
         try {
             return program.run(upstream, stallLimit);
         } finally {
@@ -295,7 +295,7 @@ public final class RewindRun {
      * cleanly, and its own crash recovery would be blocked by the fence.
      */
     private ServerSnapshot stopCleanly() throws IOException, OperationFailed, InterruptedException {
-        return new TargetShutdown(on, stallLimit).run();
+        return new TargetShutdown(context, stallLimit).run();
     }
 
     /**
@@ -308,18 +308,18 @@ public final class RewindRun {
             throws IOException, SQLException, OperationFailed, InterruptedException {
         note.show("saving the WAL since the last common checkpoint");
         try (ServerSession session = openSource()) {
-            SourceWal source = new SourceWal(on, session);
+            SourceWal source = new SourceWal(context, session);
             source.reportFetches(name -> note.show("fetching WAL segment " + name + " from " + upstream.node()));
-            RewindRoom.require(on, session);
+            RewindSpaceCheck.require(context, session);
             if (state.isPresent()) {
                 WalPosition end = state.get().end();
                 Lsn fork = state.get().fork().lsn();
-                TimelineHistory ours = new DivergentWal(on).historyOf(end.timeline());
-                Lsn from = new CommonCheckpoint(on.files().wal(), source, ours, fork).earliestRedo(control());
+                TimelineHistory localHistory = new DivergentWal(context).historyOf(end.timeline());
+                Lsn from = new CommonCheckpoint(context.files().wal(), source, localHistory, fork).earliestRedo(control());
                 source.fetchMissing(from, fork);
-                saved.save(source, ours, from, end.lsn());
+                saved.save(source, localHistory, from, end.lsn());
             }
-            new RescuedWal(on).hold(source.history(), source.segmentBytes(), step());
+            new RescuedWal(context).hold(source.history(), source.segmentBytes(), step());
         }
     }
 
@@ -328,7 +328,7 @@ public final class RewindRun {
         if (state.isPresent()) {
             ControlData control = control();
             try (ServerSession session = openSource()) {
-                SourceWal source = new SourceWal(on, session);
+                SourceWal source = new SourceWal(context, session);
                 source.awaitFlushed(control.recoveryEnd().orElse(control.checkpoint()), step());
                 saved.supplyRecovery(source, state.get().fork().lsn());
             }
@@ -338,11 +338,11 @@ public final class RewindRun {
     }
 
     private Optional<WalPosition> fork(WalPosition end, SourceWal source) throws IOException {
-        return Fork.between(new DivergentWal(on).historyOf(end.timeline()), end, source.history());
+        return Fork.between(new DivergentWal(context).historyOf(end.timeline()), end, source.history());
     }
 
     private void record(RewindState state) throws IOException {
-        on.rejoin().record(operation(), Optional.of(state.text()));
+        context.rejoin().record(operation(), Optional.of(state.text()));
     }
 
     private String operation() {
@@ -350,19 +350,19 @@ public final class RewindRun {
     }
 
     private RewindRecovery recovery(ProgressNote note) {
-        return new RewindRecovery(on, upstream, stallLimit, note);
+        return new RewindRecovery(context, upstream, stallLimit, note);
     }
 
     private ControlData control() throws OperationFailed, InterruptedException {
-        return on.programs().controlData(on.files().data(), step());
+        return context.programs().controlData(context.files().data(), step());
     }
 
     private RejoinSource source() {
-        return new RejoinSource(on, upstream, step());
+        return new RejoinSource(context, upstream, step());
     }
 
     private ServerSession openSource() throws SQLException, OperationFailed {
-        return on.sessions().openUpstream(upstream, on.secrets().replicationPassword(), step().atMost(CONNECT));
+        return context.sessions().openUpstream(upstream, context.secrets().replicationPassword(), step().atMost(CONNECT));
     }
 
     /** Returns the deadline for one step. Starting and stopping PostgreSQL extend it while they make progress. */

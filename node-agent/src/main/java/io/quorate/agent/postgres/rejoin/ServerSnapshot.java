@@ -19,19 +19,19 @@ import org.slf4j.LoggerFactory;
  */
 record ServerSnapshot(RelationNames names, Optional<WalPosition> end) {
     private static final Logger LOG = LoggerFactory.getLogger(ServerSnapshot.class);
-    private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
     static final ServerSnapshot NOTHING = new ServerSnapshot(RelationNames.NONE, Optional.empty());
 
     /** Queries the server. The snapshot is empty if the server is not running or does not respond. */
-    static ServerSnapshot of(ServerContext on, Deadline deadline) {
-        if (on.processes().postmaster().isEmpty()) {
+    static ServerSnapshot of(ServerContext context, Deadline deadline) {
+        if (context.processes().postmaster().isEmpty()) {
             return NOTHING;
         }
-        try (ServerSession session = on.sessions().openReplication(deadline.atMost(ONE_ANSWER))) {
-            return new ServerSnapshot(RelationNames.of(on, deadline), Optional.of(StandbyPosition.of(session)));
+        try (ServerSession session = context.sessions().openReplication(deadline.atMost(QUERY_TIMEOUT))) {
+            return new ServerSnapshot(RelationNames.of(context, deadline), Optional.of(StandbyPosition.of(session)));
         } catch (SQLException e) {
             LOG.atInfo()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .log("could not query the server before stopping it: {}", e.getMessage());
             return NOTHING;
         }

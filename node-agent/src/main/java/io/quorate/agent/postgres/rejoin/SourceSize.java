@@ -49,8 +49,8 @@ public final class SourceSize {
         session.execute("SET jit = off");
         Map<String, Long> sizes = new HashMap<>();
         for (List<Optional<String>> row : session.rows(QUERY)) {
-            String place = row.get(0).filter(name -> name.startsWith("/")).orElse(MAIN);
-            sizes.merge(place, Long.parseLong(row.get(1).orElse("0")), Long::sum);
+            String location = row.get(0).filter(name -> name.startsWith("/")).orElse(MAIN);
+            sizes.merge(location, Long.parseLong(row.get(1).orElse("0")), Long::sum);
         }
         return sizes;
     }

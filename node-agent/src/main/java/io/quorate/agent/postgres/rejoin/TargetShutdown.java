@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -28,11 +28,11 @@ final class TargetShutdown {
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final Duration POLL = Duration.ofMillis(20);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Duration stallLimit;
 
-    TargetShutdown(ServerContext on, Duration stallLimit) {
-        this.on = on;
+    TargetShutdown(ServerContext context, Duration stallLimit) {
+        this.context = context;
         this.stallLimit = stallLimit;
     }
 
@@ -49,8 +49,8 @@ final class TargetShutdown {
         if (control.isShutDownAsPrimary() || (hasReachedEnd && isShutDownAsStandby(control))) {
             return before;
         }
-        new ServerStart(on).run(step());
-        SessionLook replay = awaitEndOrDelay();
+        new ServerStart(context).run(step());
+        SessionObservation replay = awaitEndOrDelay();
         before = stop();
         if (!hasReachedEnd(replay)) {
             throw new CloneRequired("cannot rewind: recovery_min_apply_delay has stopped replay before the end of the"
@@ -68,7 +68,7 @@ final class TargetShutdown {
      * Returns whether replay has reached the end of the WAL that was on disk when PostgreSQL started. PostgreSQL starts a WAL receiver only at that
      * point. WAL that has been received since then may be unreplayed, because it cannot have changed the data files.
      */
-    private static boolean hasReachedEnd(SessionLook replay) {
+    private static boolean hasReachedEnd(SessionObservation replay) {
         return replay.isInRecovery()
                 && (replay.isLocalReplayFinished() || replay.receivedLsn().isPresent());
     }
@@ -79,10 +79,10 @@ final class TargetShutdown {
     }
 
     /** Polls, because the startup process leaves its wait event whenever it checks for more WAL. */
-    private SessionLook awaitEndOrDelay() throws OperationFailed, InterruptedException {
+    private SessionObservation awaitEndOrDelay() throws OperationFailed, InterruptedException {
         Deadline deadline = step();
-        while (!deadline.hasPassed() && on.processes().postmaster().isPresent()) {
-            Optional<SessionLook> replay =
+        while (!deadline.hasPassed() && context.processes().postmaster().isPresent()) {
+            Optional<SessionObservation> replay =
                     replayState().filter(state -> hasReachedEnd(state) || state.isReplayDelayed());
             if (replay.isPresent()) {
                 return replay.get();
@@ -94,12 +94,12 @@ final class TargetShutdown {
     }
 
     /** Returns nothing if PostgreSQL is not running or does not answer. */
-    private Optional<SessionLook> replayState() {
-        if (on.processes().postmaster().isEmpty()) {
+    private Optional<SessionObservation> replayState() {
+        if (context.processes().postmaster().isEmpty()) {
             return Optional.empty();
         }
-        try (ServerSession session = on.sessions().open(step().atMost(CONNECT))) {
-            return Optional.of(SessionLook.of(session));
+        try (ServerSession session = context.sessions().open(step().atMost(CONNECT))) {
+            return Optional.of(SessionObservation.of(session));
         } catch (SQLException e) {
             LOG.atDebug().setCause(e).log("could not read the replay state before the rewind");
             return Optional.empty();
@@ -107,13 +107,13 @@ final class TargetShutdown {
     }
 
     private ServerSnapshot stop() throws IOException, OperationFailed, InterruptedException {
-        ServerSnapshot before = ServerSnapshot.of(on, step());
-        new ServerStop(on).run(step());
+        ServerSnapshot before = ServerSnapshot.of(context, step());
+        new ServerStop(context).run(step());
         return before;
     }
 
     private ControlData control() throws OperationFailed, InterruptedException {
-        return on.programs().controlData(on.files().data(), step());
+        return context.programs().controlData(context.files().data(), step());
     }
 
     private Deadline step() {

@@ -21,10 +21,10 @@ final class WalDump {
      */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    WalDump(ServerContext on) {
-        this.on = on;
+    WalDump(ServerContext context) {
+        this.context = context;
     }
 
     /**
@@ -37,22 +37,22 @@ final class WalDump {
 
     Description describe(Divergence divergence, Path segments, RelationNames names, Deadline deadline)
             throws InterruptedException {
-        WalReading reading = new WalReading();
+        WalDumpParser reading = new WalDumpParser();
         Optional<String> gap = read(divergence, segments, reading, deadline.atMost(LIMIT));
         return new Description(reading.contents(names), gap);
     }
 
-    private Optional<String> read(Divergence divergence, Path segments, WalReading reading, Deadline deadline)
+    private Optional<String> read(Divergence divergence, Path segments, WalDumpParser reading, Deadline deadline)
             throws InterruptedException {
-        if (!Files.isExecutable(on.programs().directory().resolve("pg_waldump"))) {
-            return Optional.of("pg_waldump is missing in " + on.programs().directory());
+        if (!Files.isExecutable(context.programs().directory().resolve("pg_waldump"))) {
+            return Optional.of("pg_waldump is missing in " + context.programs().directory());
         }
-        for (Divergence.Stretch stretch : divergence.stretches()) {
+        for (Divergence.WalRange stretch : divergence.ranges()) {
             if (stretch.bytes() == 0) {
                 continue;
             }
             try {
-                ProgramRun run = on.programs().run("pg_waldump", arguments(stretch, segments), deadline, reading::line);
+                ProgramRun run = context.programs().run("pg_waldump", arguments(stretch, segments), deadline, reading::line);
                 if (!run.isSuccess() || !run.isReadToEnd()) {
                     return Optional.of("pg_waldump, on timeline " + stretch.timeline() + ", " + lastLine(run));
                 }
@@ -63,7 +63,7 @@ final class WalDump {
         return Optional.empty();
     }
 
-    static List<String> arguments(Divergence.Stretch stretch, Path segments) {
+    static List<String> arguments(Divergence.WalRange stretch, Path segments) {
         return List.of(
                 "--path=" + segments,
                 "--timeline=" + stretch.timeline().number(),

@@ -11,7 +11,7 @@ import java.util.Optional;
  * were revoked. The repair runs on the primary and is replicated to the standbys.
  */
 final class AgentRole {
-    private static final String LOOK = "SELECT rolsuper AND rolcanlogin, NOT rolsuper AND (EXISTS"
+    private static final String QUERY = "SELECT rolsuper AND rolcanlogin, NOT rolsuper AND (EXISTS"
             + " (SELECT FROM pg_auth_members WHERE roleid = pg_authid.oid) OR EXISTS (SELECT FROM pg_shdepend"
             + " WHERE refclassid = 'pg_authid'::regclass AND refobjid = pg_authid.oid AND deptype = 'o'))"
             + " FROM pg_authid WHERE rolname = ?";
@@ -25,15 +25,15 @@ final class AgentRole {
      * and has members or owns objects belongs to a user, and is left unchanged. Otherwise its members, and the callers
      * of its functions, would become superusers.
      */
-    static Optional<Repair> missing(ServerSession session) throws SQLException {
-        List<List<Optional<String>>> found = session.rows(LOOK, ServerSessions.AGENT_ROLE);
+    static Optional<Repair> neededRepair(ServerSession session) throws SQLException {
+        List<List<Optional<String>>> found = session.rows(QUERY, ServerSessions.AGENT_ROLE);
         if (found.isEmpty()) {
             return Optional.of(
                     new Repair("role " + ServerSessions.AGENT_ROLE + " (it was missing)", "CREATE ROLE " + RIGHTS));
         }
-        boolean isRight = found.get(0).get(0).equals(Optional.of("t"));
-        boolean isSomebodys = found.get(0).get(1).equals(Optional.of("t"));
-        return isRight || isSomebodys
+        boolean isCorrect = found.get(0).get(0).equals(Optional.of("t"));
+        boolean belongsToUser = found.get(0).get(1).equals(Optional.of("t"));
+        return isCorrect || belongsToUser
                 ? Optional.empty()
                 : Optional.of(new Repair(
                         "role " + ServerSessions.AGENT_ROLE + " (LOGIN, SUPERUSER)", "ALTER ROLE " + RIGHTS));

@@ -34,37 +34,37 @@ public final class ClusterRoles {
     }
 
     /** Creates the roles and the application database when the cluster is bootstrapped. */
-    public void make(ServerSession session) throws SQLException, OperationFailed {
+    public void create(ServerSession session) throws SQLException, OperationFailed {
         List<String> failures = new ArrayList<>();
-        NodeRoles unused = mend(session, new ArrayList<>(), failures);
+        NodeRoles unused = repairAll(session, new ArrayList<>(), failures);
         if (!failures.isEmpty()) {
             throw new OperationFailed(String.join("; ", failures));
         }
         String password = secrets.applicationPassword();
-        inQuiet(session, () -> makeApplicationRole(session, password));
-        makeDatabase(session);
+        withoutLogging(session, () -> createApplicationRole(session, password));
+        createDatabase(session);
     }
 
     /** Repairs the roles and privileges that the nodes use. Runs only two queries if nothing has changed. */
-    public Upkeep keep(ServerSession session) throws SQLException, OperationFailed {
+    public RepairResult reconcile(ServerSession session) throws SQLException, OperationFailed {
         List<String> done = new ArrayList<>();
         List<String> problems = new ArrayList<>();
-        NodeRoles roles = mend(session, done, problems);
+        NodeRoles roles = repairAll(session, done, problems);
         problems.addAll(roles.problems(settings.superuser()));
-        return new Upkeep(done, problems);
+        return new RepairResult(done, problems);
     }
 
     /** Applies all necessary repairs, and returns the resulting state of the roles. */
-    private NodeRoles mend(ServerSession session, List<String> done, List<String> failures)
+    private NodeRoles repairAll(ServerSession session, List<String> done, List<String> failures)
             throws SQLException, OperationFailed {
         String password = secrets.replicationPassword();
-        NodeRoles roles = look(session);
+        NodeRoles roles = readRoles(session);
         List<Repair> repairs = repairs(session, roles, password);
         for (int round = 0; round < ROUNDS && failures.isEmpty() && !repairs.isEmpty(); round++) {
             for (Repair repair : repairs) {
                 apply(session, repair, done, failures);
             }
-            roles = look(session);
+            roles = readRoles(session);
             repairs = repairs(session, roles, password);
         }
         return roles;
@@ -73,14 +73,14 @@ public final class ClusterRoles {
     private static void apply(ServerSession session, Repair repair, List<String> done, List<String> problems)
             throws OperationFailed {
         try {
-            inQuiet(session, () -> session.execute(repair.statement()));
+            withoutLogging(session, () -> session.execute(repair.statement()));
             done.add(repair.what());
         } catch (SQLException e) {
             problems.add("could not repair " + repair.what() + ", which the nodes need: " + e.getMessage());
         }
     }
 
-    private NodeRoles look(ServerSession session) throws SQLException {
+    private NodeRoles readRoles(ServerSession session) throws SQLException {
         return NodeRoles.read(session.row(NodeRoles.QUERY, settings.superuser()));
     }
 
@@ -92,7 +92,7 @@ public final class ClusterRoles {
         matching = hasPassword ? stored + " " + password : "";
         List<Repair> repairs = new ArrayList<>(
                 roles.repairs(settings.superuser(), hasPassword, hasPassword ? "" : ScramVerifier.of(password)));
-        AgentRole.missing(session).ifPresent(repairs::add);
+        AgentRole.neededRepair(session).ifPresent(repairs::add);
         return repairs;
     }
 
@@ -100,7 +100,7 @@ public final class ClusterRoles {
      * Runs the work in a transaction without statement logging and with a short lock timeout. The statements contain no
      * password, but the SCRAM verifier is confidential too.
      */
-    private static void inQuiet(ServerSession session, ServerSession.Work work) throws SQLException, OperationFailed {
+    private static void withoutLogging(ServerSession session, ServerSession.Work work) throws SQLException, OperationFailed {
         session.inTransaction(() -> {
             session.execute("SET LOCAL log_statement = 'none'");
             session.execute("SET LOCAL log_min_error_statement = 'panic'");
@@ -110,7 +110,7 @@ public final class ClusterRoles {
         });
     }
 
-    private void makeApplicationRole(ServerSession session, String password) throws SQLException {
+    private void createApplicationRole(ServerSession session, String password) throws SQLException {
         String role = settings.applicationRole();
         List<List<Optional<String>>> existing =
                 session.rows("SELECT rolpassword, rolcanlogin FROM pg_authid WHERE rolname = ?", role);
@@ -128,7 +128,7 @@ public final class ClusterRoles {
         }
     }
 
-    private void makeDatabase(ServerSession session) throws SQLException {
+    private void createDatabase(ServerSession session) throws SQLException {
         String database = settings.applicationDatabase();
         if (!session.isTrue("SELECT EXISTS (SELECT FROM pg_database WHERE datname = ?)", database)) {
             session.execute(

@@ -154,7 +154,7 @@ record NodeRoles(Optional<ReplicationRole> replication, Optional<Superuser> supe
                     "CREATE ROLE " + ROLE + " LOGIN REPLICATION PASSWORD '" + verifier + "'"));
         } else {
             addAttributes(replication.get(), hasPassword, verifier, repairs);
-            addRights(replication.get(), repairs);
+            addPrivileges(replication.get(), repairs);
         }
         return repairs;
     }
@@ -178,7 +178,7 @@ record NodeRoles(Optional<ReplicationRole> replication, Optional<Superuser> supe
         }
     }
 
-    private static void addRights(ReplicationRole role, List<Repair> repairs) {
+    private static void addPrivileges(ReplicationRole role, List<Repair> repairs) {
         if (!role.canConnect()) {
             repairs.add(grant("CONNECT ON DATABASE " + UpstreamConfig.DATABASE));
         }
@@ -188,12 +188,12 @@ record NodeRoles(Optional<ReplicationRole> replication, Optional<Superuser> supe
         role.missingFunctions().forEach(name -> repairs.add(grant("EXECUTE ON FUNCTION pg_catalog." + name)));
     }
 
-    private static Repair grant(String right) {
-        return new Repair(right + " for role " + ROLE, "GRANT " + right + " TO " + ROLE);
+    private static Repair grant(String privilege) {
+        return new Repair(privilege + " for role " + ROLE, "GRANT " + privilege + " TO " + ROLE);
     }
 
-    private static void addIf(boolean isSo, String change, List<String> changes) {
-        if (isSo) {
+    private static void addIf(boolean condition, String change, List<String> changes) {
+        if (condition) {
             changes.add(change);
         }
     }

@@ -15,8 +15,8 @@ public final class PreloadedLibraries {
     public static final String AT_START = "shared_preload_libraries";
 
     private static final String IN_SESSIONS = "session_preload_libraries";
-    private static final String BY_ANYBODY = "local_preload_libraries";
-    private static final List<String> SETTINGS = List.of(AT_START, IN_SESSIONS, BY_ANYBODY);
+    private static final String LOCAL_PRELOAD = "local_preload_libraries";
+    private static final List<String> SETTINGS = List.of(AT_START, IN_SESSIONS, LOCAL_PRELOAD);
 
     /**
      * Returns the value that the next server start or the next session will read, or the built-in default if no file
@@ -30,7 +30,7 @@ public final class PreloadedLibraries {
      * Checks whether the agent had to start the server without a missing library. The configured value is then still in
      * the files, but is overridden on the command line.
      */
-    private static final String IS_PASSED_OVER =
+    private static final String IS_OVERRIDDEN =
             "SELECT EXISTS (SELECT FROM pg_settings WHERE name = '" + AT_START + "' AND source = 'command line')";
 
     private PreloadedLibraries() {}
@@ -45,7 +45,7 @@ public final class PreloadedLibraries {
         for (String setting : SETTINGS) {
             String value = wanted.getOrDefault(setting, "");
             if (!value.equals(recorded.getOrDefault(setting, ""))) {
-                LibraryPlaces.of(session).missing(setting, value).stream()
+                LibrarySearchPath.of(session).missing(setting, value).stream()
                         .map(library -> setting + ": library " + library + " is not installed")
                         .forEach(problems::add);
             }
@@ -55,20 +55,20 @@ public final class PreloadedLibraries {
 
     /** Returns a message for each missing library that would prevent this server from restarting. */
     public static List<String> obstaclesToStart(ServerSession session) throws SQLException {
-        if (session.isTrue(IS_PASSED_OVER)) {
+        if (session.isTrue(IS_OVERRIDDEN)) {
             return List.of();
         }
-        return LibraryPlaces.of(session).missing(AT_START, configured(session, AT_START)).stream()
+        return LibrarySearchPath.of(session).missing(AT_START, configured(session, AT_START)).stream()
                 .map(library -> "library " + library + " is listed in " + AT_START + " but is not installed on this node, so PostgreSQL would fail to restart; install the library, or remove it" + " from that parameter")
                 .toList();
     }
 
     /** Returns a message for each configured library that the server was started without because it is missing. */
-    public static List<String> passedOver(ServerSession session) throws SQLException {
-        if (!session.isTrue(IS_PASSED_OVER)) {
+    public static List<String> skippedAtStart(ServerSession session) throws SQLException {
+        if (!session.isTrue(IS_OVERRIDDEN)) {
             return List.of();
         }
-        return LibraryPlaces.of(session).missing(AT_START, configured(session, AT_START)).stream()
+        return LibrarySearchPath.of(session).missing(AT_START, configured(session, AT_START)).stream()
                 .map(library -> "library " + library + " is listed in " + AT_START + " but is not installed on this node, so PostgreSQL was started without it; install the library and restart this" + " node")
                 .toList();
     }
@@ -78,15 +78,15 @@ public final class PreloadedLibraries {
      * so after a promotion.
      */
     public static List<String> obstaclesToSessions(ServerSession session) throws SQLException {
-        LibraryPlaces places = LibraryPlaces.of(session);
+        LibrarySearchPath searchPath = LibrarySearchPath.of(session);
         List<String> problems = new ArrayList<>();
-        for (String setting : List.of(IN_SESSIONS, BY_ANYBODY)) {
-            places.missing(setting, configured(session, setting))
-                    .forEach(library -> problems.add("library " + library + " is listed in " + setting + " but is not installed on this node, so no session can start; install the library, or remove it from that" + " parameter" + wayIn(setting)));
+        for (String setting : List.of(IN_SESSIONS, LOCAL_PRELOAD)) {
+            searchPath.missing(setting, configured(session, setting))
+                    .forEach(library -> problems.add("library " + library + " is listed in " + setting + " but is not installed on this node, so no session can start; install the library, or remove it from that" + " parameter" + connectionHint(setting)));
         }
-        for (SessionSetting setting : SessionSetting.in(session, IN_SESSIONS, BY_ANYBODY)) {
-            places.missing(setting.name(), setting.value())
-                    .forEach(library -> problems.add("library " + library + " is not installed on this node, but " + setting.statement() + " is in effect, so the affected sessions cannot start; install the library, or run " + setting.reset() + wayIn(setting.name())));
+        for (SessionSetting setting : SessionSetting.in(session, IN_SESSIONS, LOCAL_PRELOAD)) {
+            searchPath.missing(setting.name(), setting.value())
+                    .forEach(library -> problems.add("library " + library + " is not installed on this node, but " + setting.statement() + " is in effect, so the affected sessions cannot start; install the library, or run " + setting.reset() + connectionHint(setting.name())));
         }
         return problems;
     }
@@ -95,7 +95,7 @@ public final class PreloadedLibraries {
      * Returns a hint on how to connect despite the missing library. Without it, the operator could not run the
      * suggested statement.
      */
-    private static String wayIn(String setting) {
+    private static String connectionHint(String setting) {
         return " (a superuser can connect with PGOPTIONS='-c " + setting + "=')";
     }
 

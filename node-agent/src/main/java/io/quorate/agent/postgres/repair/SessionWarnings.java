@@ -24,15 +24,15 @@ public final class SessionWarnings {
             COMMITS, "a failover can lose commits that were acknowledged to the affected sessions",
             READ_ONLY, "the affected sessions cannot write, even on the primary");
 
-    private final ServerContext on;
+    private final ServerContext context;
     private List<SessionSetting> seen = List.of();
 
-    public SessionWarnings(ServerContext on) {
-        this.on = on;
+    public SessionWarnings(ServerContext context) {
+        this.context = context;
     }
 
     /** Checks the role and database settings, and returns the warnings to show in the node's status. */
-    public List<String> look(ServerSession session) throws SQLException {
+    public List<String> check(ServerSession session) throws SQLException {
         List<SessionSetting> harmful = new ArrayList<>();
         List<String> problems = new ArrayList<>();
         for (SessionSetting setting : SessionSetting.in(session, COMMITS, READ_ONLY)) {
@@ -40,11 +40,11 @@ public final class SessionWarnings {
                 continue;
             }
             harmful.add(setting);
-            String what = setting.statement() + " is in effect: " + CONSEQUENCES.get(setting.name()) + "; if this is not intended, run " + setting.reset();
-            if (setting.isWide(on.settings().applicationRole())) {
-                problems.add(what);
+            String message = setting.statement() + " is in effect: " + CONSEQUENCES.get(setting.name()) + "; if this is not intended, run " + setting.reset();
+            if (setting.isWide(context.settings().applicationRole())) {
+                problems.add(message);
             } else if (!seen.contains(setting)) {
-                LOG.atInfo().addKeyValue("node", on.settings().node()).log(what);
+                LOG.atInfo().addKeyValue("node", context.settings().node()).log(message);
             }
         }
         seen = harmful;

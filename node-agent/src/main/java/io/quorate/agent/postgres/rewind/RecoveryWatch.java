@@ -33,13 +33,13 @@ public final class RecoveryWatch {
     /** A title alternates between the timelines that may hold a segment, so only the rest of the name is compared. */
     private static final int TIMELINE_DIGITS = 8;
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Upstream upstream;
     private final WalPosition target;
     private final WalFiles local;
     private final ProgressNote note;
     private Deadline nextCheck = Deadline.in(INTERVAL);
-    private Deadline nextQuestion = Deadline.in(STALL);
+    private Deadline nextSourceQuery = Deadline.in(STALL);
     private Optional<Deadline> outage = Optional.empty();
     private String current = "";
 
@@ -49,11 +49,11 @@ public final class RecoveryWatch {
      * @param control the control data of the rewound data directory, which names the position that recovery must reach
      *     to become consistent
      */
-    public RecoveryWatch(ServerContext on, Upstream upstream, ControlData control, ProgressNote note) {
-        this.on = on;
+    public RecoveryWatch(ServerContext context, Upstream upstream, ControlData control, ProgressNote note) {
+        this.context = context;
         this.upstream = upstream;
         this.target = control.recoveryEnd().orElse(control.checkpoint());
-        this.local = new WalFiles(on.files().wal(), control.walSegmentBytes());
+        this.local = new WalFiles(context.files().wal(), control.walSegmentBytes());
         this.note = note;
     }
 
@@ -71,20 +71,20 @@ public final class RecoveryWatch {
         }
         if (!segment.get().substring(TIMELINE_DIGITS).equals(current)) {
             current = segment.get().substring(TIMELINE_DIGITS);
-            nextQuestion = Deadline.in(STALL);
+            nextSourceQuery = Deadline.in(STALL);
             outage = Optional.empty();
-        } else if (nextQuestion.hasPassed()) {
+        } else if (nextSourceQuery.hasPassed()) {
             if (!local.isFilled(segment.get())) {
                 askSource(segment.get());
             }
-            nextQuestion = Deadline.in(STALL);
+            nextSourceQuery = Deadline.in(STALL);
         }
     }
 
     private void askSource(String awaited) throws IOException, OperationFailed {
         try (ServerSession session =
-                on.sessions().openUpstream(upstream, on.secrets().replicationPassword(), Deadline.in(CONNECT))) {
-            SourceWal source = new SourceWal(on, session);
+                context.sessions().openUpstream(upstream, context.secrets().replicationPassword(), Deadline.in(CONNECT))) {
+            SourceWal source = new SourceWal(context, session);
             outage = Optional.empty();
             long segment = source.segmentOf(awaited);
             if (source.hasRemoved(segment) && !local.isFilled(source.nameOf(segment))) {
@@ -99,13 +99,13 @@ public final class RecoveryWatch {
             outage = outage.or(() -> Optional.of(Deadline.in(SOURCE_OUTAGE)));
             if (outage.get().hasPassed()) {
                 throw new SourceLost(
-                        "recovery waits for WAL segment " + awaited + ": " + UpstreamRefusal.words(upstream, e));
+                        "recovery waits for WAL segment " + awaited + ": " + UpstreamRefusal.describe(upstream, e));
             }
         }
     }
 
     private Optional<String> segmentInTitle() {
-        return on.processes().all().stream()
+        return context.processes().all().stream()
                 .map(pid -> TITLE.matcher(String.join(" ", ProcessStatus.argumentsOf(pid))))
                 .filter(Matcher::find)
                 .map(title -> title.group(1))

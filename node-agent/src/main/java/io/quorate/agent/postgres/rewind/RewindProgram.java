@@ -22,11 +22,11 @@ public final class RewindProgram {
     /** With {@code --progress}, pg_rewind prints this just before "the point of no return" ({@code pg_rewind.c}). */
     private static final String CHANGES_BEGIN = "need to copy";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final ProgressNote note;
 
-    public RewindProgram(ServerContext on, ProgressNote note) {
-        this.on = on;
+    public RewindProgram(ServerContext context, ProgressNote note) {
+        this.context = context;
         this.note = note;
     }
 
@@ -50,8 +50,8 @@ public final class RewindProgram {
      */
     public Outcome run(Upstream upstream, Duration stallLimit)
             throws IOException, OperationFailed, InterruptedException {
-        on.fence().restore();
-        WalSegments wal = new WalSegments(on.files().wal());
+        context.fence().restore();
+        WalSegments wal = new WalSegments(context.files().wal());
         List<String> unarchived = wal.unarchived();
         TransferProgress progress = new TransferProgress(note);
         AtomicBoolean hasBegunChanges = new AtomicBoolean();
@@ -63,29 +63,29 @@ public final class RewindProgram {
         });
         ProgramRun run;
         try {
-            run = on.programs().run("pg_rewind", arguments(upstream), deadline, line -> {
+            run = context.programs().run("pg_rewind", arguments(upstream), deadline, line -> {
                 hasBegunChanges.compareAndSet(false, line.contains(CHANGES_BEGIN));
                 progress.read(line);
             });
         } catch (OperationFailed | InterruptedException e) {
-            new RescuedWal(on).keepRemoved();
+            new RescuedWal(context).keepRemoved();
             throw e;
         }
-        on.rejoin().reached(Boundary.PROGRAM_ENDED);
-        on.fence().restore();
-        new RescuedWal(on).keepRemoved();
-        wal.stillUnarchived(on.writer(), unarchived);
-        on.rejoin().reached(Boundary.FENCE_RESTORED);
-        new ManagedFiles(on).cleanAutoConfig(on.files().data());
+        context.rejoin().reached(Boundary.PROGRAM_ENDED);
+        context.fence().restore();
+        new RescuedWal(context).keepRemoved();
+        wal.correctStatusAfterRewind(context.writer(), unarchived);
+        context.rejoin().reached(Boundary.FENCE_RESTORED);
+        new ManagedFiles(context).cleanAutoConfig(context.files().data());
         return new Outcome(run, hasBegunChanges.get() || !run.isReadToEnd());
     }
 
     private List<String> arguments(Upstream upstream) {
-        String conninfo = UpstreamConfig.conninfoOfProgram(
-                StandbyName.ofCopy(on.settings().node()), upstream, on.files().passwords());
+        String conninfo = UpstreamConfig.programConninfo(
+                StandbyName.forClone(context.settings().node()), upstream, context.files().passwords());
         return List.of(
                 "-D",
-                on.files().data().toString(),
+                context.files().data().toString(),
                 "--source-server=" + conninfo + " dbname=" + UpstreamConfig.DATABASE,
                 "--progress",
                 "--no-ensure-shutdown");

@@ -42,19 +42,19 @@ public final class SavedFiles {
     /** The recorded end of a primary's WAL is the start of its shutdown checkpoint record, which may reach into the next segment. */
     private static final long LAST_RECORD_BYTES = 8192;
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final Path wal;
 
-    public SavedFiles(ServerContext on) {
-        this.on = on;
-        this.wal = on.files().wal();
+    public SavedFiles(ServerContext context) {
+        this.context = context;
+        this.wal = context.files().wal();
     }
 
     /** Saves everything durably, and replaces what an earlier attempt has saved. */
     public void save(SourceWal source, TimelineHistory ours, Lsn from, Lsn end) throws IOException, OperationFailed {
         discard();
         Path directory = chooseDirectory();
-        on.writer().makeDirectory(directory);
+        context.writer().makeDirectory(directory);
         long last = source.segmentOf(new Lsn(end.value() + LAST_RECORD_BYTES));
         for (String name : new WalSegments(wal).names()) {
             long segment = source.segmentOf(name);
@@ -65,7 +65,7 @@ public final class SavedFiles {
         for (String name : historyFiles(wal)) {
             copy(wal.resolve(name), directory.resolve(name));
         }
-        copy(on.files().control(), directory.resolve(CONTROL));
+        copy(context.files().control(), directory.resolve(CONTROL));
         sizes(directory).record();
         DurableFiles.syncDirectory(directory);
     }
@@ -95,9 +95,9 @@ public final class SavedFiles {
             restore(directory.resolve(name));
         }
         // In place, as PostgreSQL writes it: the file's inode is part of the data directory's identity.
-        Files.write(on.files().control(), Files.readAllBytes(directory.resolve(CONTROL)), StandardOpenOption.WRITE);
-        WalFiles.sync(on.files().control());
-        on.writer().delete(on.files().data().resolve(BACKUP_LABEL));
+        Files.write(context.files().control(), Files.readAllBytes(directory.resolve(CONTROL)), StandardOpenOption.WRITE);
+        WalFiles.sync(context.files().control());
+        context.writer().delete(context.files().data().resolve(BACKUP_LABEL));
     }
 
     /**
@@ -107,7 +107,7 @@ public final class SavedFiles {
      * @throws CloneRequired if neither server has one of the segments
      */
     public void supplyRecovery(SourceWal source, Lsn fork) throws IOException, SQLException, OperationFailed {
-        Matcher redo = REDO.matcher(Files.readString(on.files().data().resolve(BACKUP_LABEL)));
+        Matcher redo = REDO.matcher(Files.readString(context.files().data().resolve(BACKUP_LABEL)));
         if (!redo.find()) {
             throw new OperationFailed("pg_rewind wrote a backup_label without a start location");
         }
@@ -119,7 +119,7 @@ public final class SavedFiles {
             }
             Optional<Path> saved = directory.map(each -> each.resolve(name)).filter(Files::exists);
             if (saved.isPresent()) {
-                new WalSegments(wal).markArchived(on.writer(), name);
+                new WalSegments(wal).markArchived(context.writer(), name);
                 restore(saved.get());
             } else if (source.has(name)) {
                 source.fetch(name);
@@ -154,7 +154,7 @@ public final class SavedFiles {
         } else {
             copy(saved, part);
         }
-        on.writer().rename(part, file);
+        context.writer().rename(part, file);
     }
 
     private void linkOrCopy(Path from, Path to) throws IOException, OperationFailed {
@@ -168,15 +168,15 @@ public final class SavedFiles {
     private void copy(Path from, Path to) throws IOException, OperationFailed {
         Path directory = to.resolveSibling(".").normalize();
         long free = directory.toFile().getUsableSpace();
-        if (free > 0 && free - on.settings().reserved().bytes() < Files.size(from)) {
+        if (free > 0 && free - context.settings().reserved().bytes() < Files.size(from)) {
             throw new OperationFailed(
                     LegacyText.NO_SPACE_LEFT + " in " + directory + " for the WAL that the rewind has to preserve");
         }
-        on.writer().copy(from, to);
+        context.writer().copy(from, to);
     }
 
     private RelationSizes sizes(Path directory) {
-        return new RelationSizes(on.files().data(), directory.resolve("relation_sizes"));
+        return new RelationSizes(context.files().data(), directory.resolve("relation_sizes"));
     }
 
     private static List<String> historyFiles(Path directory) throws IOException {
@@ -207,7 +207,7 @@ public final class SavedFiles {
     private List<Path> candidates() throws IOException {
         Path outside = Files.isSymbolicLink(wal) && Files.exists(wal)
                 ? wal.toRealPath()
-                : on.files().data();
-        return List.of(on.files().state().resolve(NAME), outside.resolveSibling(outside.getFileName() + "." + NAME));
+                : context.files().data();
+        return List.of(context.files().state().resolve(NAME), outside.resolveSibling(outside.getFileName() + "." + NAME));
     }
 }

@@ -29,7 +29,7 @@ public final class SourceWal {
     private static final int CHUNK_BYTES = 1 << 20;
     private static final Duration POLL = Duration.ofMillis(50);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final ServerSession session;
     private final TimelineHistory history;
     private final long segmentBytes;
@@ -43,11 +43,11 @@ public final class SourceWal {
      *
      * @param session a session with the source server, which must stay open for {@link #fetch}
      */
-    public SourceWal(ServerContext on, ServerSession session) throws SQLException {
-        this.on = on;
+    public SourceWal(ServerContext context, ServerSession session) throws SQLException {
+        this.context = context;
         this.session = session;
         this.history = historyOf(session);
-        this.segmentBytes = WalSegments.bytes(session);
+        this.segmentBytes = WalSegments.segmentSize(session);
         this.flushed = flushPosition();
         this.names = session.rows("SELECT pg_ls_dir('pg_wal', true, false)").stream()
                 .flatMap(row -> row.get(0).stream())
@@ -56,7 +56,7 @@ public final class SourceWal {
                 .rows(
                         "SELECT restart_lsn::text FROM pg_replication_slots"
                                 + " WHERE slot_name = ? AND wal_status IN ('reserved', 'extended')",
-                        UpstreamConfig.slotOf(on.settings().node()))
+                        UpstreamConfig.slotOf(context.settings().node()))
                 .stream()
                 .flatMap(row -> row.get(0).stream())
                 .map(Lsn::parse)
@@ -183,15 +183,15 @@ public final class SourceWal {
 
     /** Returns whether {@code pg_wal} has the file at its full size. pg_rewind truncates a file before it copies it. */
     boolean isLocal(String name) throws IOException {
-        Path file = on.files().wal().resolve(name);
+        Path file = context.files().wal().resolve(name);
         return Files.exists(file) && Files.size(file) == segmentBytes;
     }
 
     /** Copies a segment into {@code pg_wal}. It is marked as archived, because archiving it is the source's task. */
     void fetch(String name) throws IOException, SQLException {
         fetches.accept(name);
-        Path part = on.files().wal().resolve(name + ".part");
-        on.writer().write(part, "");
+        Path part = context.files().wal().resolve(name + ".part");
+        context.writer().write(part, "");
         try (OutputStream content = Files.newOutputStream(part)) {
             for (long offset = 0; offset < segmentBytes; offset += CHUNK_BYTES) {
                 if (Thread.currentThread().isInterrupted()) {
@@ -205,7 +205,7 @@ public final class SourceWal {
             }
         }
         WalFiles.sync(part);
-        new WalSegments(on.files().wal()).markArchived(on.writer(), name);
-        on.writer().rename(part, on.files().wal().resolve(name));
+        new WalSegments(context.files().wal()).markArchived(context.writer(), name);
+        context.writer().rename(part, context.files().wal().resolve(name));
     }
 }

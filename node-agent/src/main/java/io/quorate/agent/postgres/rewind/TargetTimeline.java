@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rewind;
 
 import io.quorate.agent.postgres.datadir.ControlData;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -50,7 +50,7 @@ public final class TargetTimeline {
         Optional<Timeline> later =
                 control.recoveryEnd().map(WalPosition::timeline).filter(end -> end.isAfter(ofCheckpoint));
         if (later.isEmpty()
-                || DataDirectoryLook.majorVersion(files.data()).orElse(FIRST_CORRECT_VERSION)
+                || DataDirectoryProbe.majorVersion(files.data()).orElse(FIRST_CORRECT_VERSION)
                         >= FIRST_CORRECT_VERSION) {
             return new TargetTimeline(files.control(), original, original);
         }

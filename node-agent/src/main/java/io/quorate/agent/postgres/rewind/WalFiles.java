@@ -153,12 +153,12 @@ public final class WalFiles {
                 .sorted(Comparator.reverseOrder())
                 .toList();
         for (String name : later) {
-            segments.forget(name);
+            segments.dequeue(name);
             Files.delete(wal.resolve(name));
         }
         DurableFiles.syncDirectory(wal);
         if (Files.exists(first)) {
-            segments.forget(String.valueOf(first.getFileName()));
+            segments.dequeue(String.valueOf(first.getFileName()));
             zeroFrom(first, position.lsn().value() % segmentBytes);
         }
     }

@@ -25,7 +25,7 @@ final class ClientProbe {
     private static final Logger LOG = LoggerFactory.getLogger(ClientProbe.class);
     private static final int LENGTH = 8;
     private static final int SSL_REQUEST = 80877103;
-    private static final int LONGEST_ANSWER = 1000;
+    private static final int MAX_RESPONSE_BYTES = 1000;
     private static final byte FAILURE = 'E';
 
     private ClientProbe() {}
@@ -57,13 +57,13 @@ final class ClientProbe {
             ask(channel, request);
             channel.register(selector, SelectionKey.OP_READ);
             selector.select(Math.max(1, deadline.remaining().toMillis()));
-            ByteBuffer answer = ByteBuffer.allocate(LONGEST_ANSWER);
+            ByteBuffer answer = ByteBuffer.allocate(MAX_RESPONSE_BYTES);
             int length = channel.read(answer);
             if (length < 1) {
                 throw new SQLException("the postmaster did not respond on " + socket);
             }
             if (answer.get(0) == FAILURE) {
-                throw RefusedByServer.withoutProcess(new String(answer.array(), 1, length - 1, StandardCharsets.UTF_8)
+                throw RefusedByServer.forkFailed(new String(answer.array(), 1, length - 1, StandardCharsets.UTF_8)
                         .replace('\0', ' ')
                         .strip());
             }

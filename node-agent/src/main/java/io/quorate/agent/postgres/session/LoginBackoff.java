@@ -51,7 +51,7 @@ final class LoginBackoff {
      */
     <T> T attempt(Deadline deadline, Login<T> login) throws SQLException {
         int limit = deadline.remainingSeconds();
-        if (isPointless(limit)) {
+        if (shouldSkip(limit)) {
             throw new SQLTimeoutException(
                     "could not connect: PostgreSQL is overloaded, and a recent connection attempt timed out", "08001");
         }
@@ -67,7 +67,7 @@ final class LoginBackoff {
         }
     }
 
-    private synchronized boolean isPointless(int limit) {
+    private synchronized boolean shouldSkip(int limit) {
         long now = nanoTime.getAsLong();
         return overloadEnds - now > 0 && backoffEnds - now > 0 && limit <= failedLimitSeconds;
     }

@@ -32,21 +32,21 @@ final class PrivateSocket {
      *
      * @throws RefusedByServer if the server responds but rejects the login
      */
-    ServerSession connect(EntryWay way, String options, Deadline deadline) throws SQLException {
-        Properties properties = properties(way, deadline);
+    ServerSession connect(LoginMethod method, String options, Deadline deadline) throws SQLException {
+        Properties properties = properties(method, deadline);
         properties.setProperty("options", options.strip());
-        if (way.isWalsender()) {
+        if (method.isWalsender()) {
             properties.setProperty("replication", "database");
         }
-        return connect(way, properties, deadline);
+        return connect(method, properties, deadline);
     }
 
     /** Opens a physical replication session, which has no database and accepts only replication commands. */
-    ServerSession connectForReplication(EntryWay way, Deadline deadline) throws SQLException {
-        Properties properties = properties(way, deadline);
+    ServerSession connectForReplication(LoginMethod method, Deadline deadline) throws SQLException {
+        Properties properties = properties(method, deadline);
         properties.setProperty("replication", "true");
         properties.setProperty("options", SessionOptions.FOR_REPLICATION);
-        return connect(way, properties, deadline);
+        return connect(method, properties, deadline);
     }
 
     /** Checks that the postmaster accepts connections. See {@link ClientProbe}. */
@@ -54,24 +54,24 @@ final class PrivateSocket {
         ClientProbe.ask(files.socket(port), deadline);
     }
 
-    private ServerSession connect(EntryWay way, Properties properties, Deadline deadline) throws SQLException {
+    private ServerSession connect(LoginMethod method, Properties properties, Deadline deadline) throws SQLException {
         String url =
-                "jdbc:postgresql://localhost:" + port + "/" + URLEncoder.encode(way.database(), StandardCharsets.UTF_8);
+                "jdbc:postgresql://localhost:" + port + "/" + URLEncoder.encode(method.database(), StandardCharsets.UTF_8);
         try {
             return new ServerSession(
-                    DriverManager.getConnection(url, properties), way.database().equals(UpstreamConfig.DATABASE));
+                    DriverManager.getConnection(url, properties), method.database().equals(UpstreamConfig.DATABASE));
         } catch (SQLException e) {
             RefusedByServer refusal =
-                    RefusedByServer.in(e).or(() -> lockedOut(e)).orElse(null);
+                    RefusedByServer.in(e).or(() -> blockedByLock(e)).orElse(null);
             if (refusal != null) {
                 throw refusal;
             }
-            throw refusedWithoutProcess(e, deadline);
+            throw checkForkFailure(e, deadline);
         }
     }
 
-    private Optional<RefusedByServer> lockedOut(SQLException e) {
-        boolean isAnswered = e instanceof PSQLException told && told.getServerErrorMessage() != null;
+    private Optional<RefusedByServer> blockedByLock(SQLException e) {
+        boolean isAnswered = e instanceof PSQLException serverError && serverError.getServerErrorMessage() != null;
         return isAnswered ? Optional.empty() : new LockedLogins(files, files.socket(port)).refusal();
     }
 
@@ -79,35 +79,35 @@ final class PrivateSocket {
      * Probes the postmaster to find out whether a connection failed because it could not fork. The driver does not
      * understand that response, and sees only a closed connection.
      */
-    private SQLException refusedWithoutProcess(SQLException notUnderstood, Deadline deadline) {
-        boolean isWithoutAnswer = notUnderstood.getCause() != null && !ServerSession.isTimeout(notUnderstood);
+    private SQLException checkForkFailure(SQLException failure, Deadline deadline) {
+        boolean isWithoutAnswer = failure.getCause() != null && !ServerSession.isTimeout(failure);
         if (isWithoutAnswer && !deadline.hasPassed()) {
             try {
                 probe(deadline);
             } catch (RefusedByServer refusal) {
                 return refusal;
             } catch (SQLException isDown) {
-                return notUnderstood;
+                return failure;
             }
         }
-        return notUnderstood;
+        return failure;
     }
 
-    private Properties properties(EntryWay way, Deadline deadline) throws SQLException {
+    private Properties properties(LoginMethod method, Deadline deadline) throws SQLException {
         Path socket = files.socket(port);
         if (socket.toString().length() > MAX_SOCKET_PATH) {
             throw new SQLException("the socket path is too long (at most " + MAX_SOCKET_PATH + " characters; choose a shorter state directory): " + socket);
         }
-        Properties properties = limits(deadline);
+        Properties properties = commonProperties(deadline);
         // If the login waits for a lock, the caller needs the other half of the time for what it can do without a
         // session.
         int half = Math.max(1, deadline.remainingSeconds() / 2);
         properties.setProperty("loginTimeout", Integer.toString(half));
-        properties.setProperty("user", way.role());
+        properties.setProperty("user", method.role());
         properties.setProperty("socketFactory", SOCKET_FACTORY);
         properties.setProperty("socketFactoryArg", socket.toString());
         properties.setProperty("sslmode", "disable");
-        if (way.isWalsender()) {
+        if (method.isWalsender()) {
             properties.setProperty("preferQueryMode", "simple");
             properties.setProperty("assumeMinServerVersion", "13");
         }
@@ -115,7 +115,7 @@ final class PrivateSocket {
     }
 
     /** Returns the timeouts and other properties that every connection of an agent uses. */
-    static Properties limits(Deadline deadline) {
+    static Properties commonProperties(Deadline deadline) {
         String seconds = Integer.toString(deadline.remainingSeconds());
         Properties properties = new Properties();
         properties.setProperty("gssEncMode", "disable");

@@ -23,11 +23,11 @@ public final class RefusedByServer extends SQLException {
      */
     private static final Set<String> STORAGE = Set.of("md.c", "fd.c", "slru.c", "relmapper.c");
 
-    private static final String NO_CONNECTION_IS_FREE = "53300";
+    private static final String TOO_MANY_CONNECTIONS = "53300";
     private static final String NO_PROCESS = "53000";
     private static final String LOCKED = "55P03";
-    private static final Set<String> OF_DATABASE = Set.of("3D000", "55000");
-    private static final String OF_ROLE = "28";
+    private static final Set<String> DATABASE_ERRORS = Set.of("3D000", "55000");
+    private static final String AUTHORIZATION_CLASS = "28";
     private static final String NO_SUPERUSER = "42501";
 
     private final boolean isForFile;
@@ -50,8 +50,8 @@ public final class RefusedByServer extends SQLException {
             return Optional.of(refusal);
         }
         Optional<ServerErrorMessage> answer =
-                e instanceof PSQLException told ? Optional.ofNullable(told.getServerErrorMessage()) : Optional.empty();
-        return answer.filter(said -> !state(said).startsWith(INTERVENTION) && !DAMAGE.contains(state(said)))
+                e instanceof PSQLException driverError ? Optional.ofNullable(driverError.getServerErrorMessage()) : Optional.empty();
+        return answer.filter(error -> !state(error).startsWith(INTERVENTION) && !DAMAGE.contains(state(error)))
                 .map(said -> new RefusedByServer(
                         said.getSeverity() + ": " + said.getMessage() + " (SQLSTATE " + state(said) + ")",
                         state(said),
@@ -62,8 +62,8 @@ public final class RefusedByServer extends SQLException {
      * Returns the rejection for a postmaster that could not fork a backend. The postmaster sends only a message in that
      * case, with no SQLSTATE.
      */
-    static RefusedByServer withoutProcess(String words) {
-        return new RefusedByServer(words, NO_PROCESS);
+    static RefusedByServer forkFailed(String message) {
+        return new RefusedByServer(message, NO_PROCESS);
     }
 
     /**
@@ -76,16 +76,16 @@ public final class RefusedByServer extends SQLException {
                 LOCKED);
     }
 
-    private static String state(ServerErrorMessage said) {
-        return String.valueOf(said.getSQLState());
+    private static String state(ServerErrorMessage error) {
+        return String.valueOf(error.getSQLState());
     }
 
     /**
      * Returns true if the server has no capacity for another session of this kind. PostgreSQL checks that first, so the
      * error shows only that the postmaster is alive.
      */
-    public boolean isForRoom() {
-        return NO_CONNECTION_IS_FREE.equals(getSQLState()) || NO_PROCESS.equals(getSQLState());
+    public boolean isOutOfConnections() {
+        return TOO_MANY_CONNECTIONS.equals(getSQLState()) || NO_PROCESS.equals(getSQLState());
     }
 
     /** Returns true if a lock blocks all logins. */
@@ -98,16 +98,16 @@ public final class RefusedByServer extends SQLException {
      * preloaded library.
      */
     public boolean isForSession() {
-        return !isForRoom() && !isForDatabase() && !getSQLState().startsWith(OF_ROLE);
+        return !isOutOfConnections() && !isForDatabase() && !getSQLState().startsWith(AUTHORIZATION_CLASS);
     }
 
     /** Returns true if every session in this database would be rejected in the same way. */
     boolean isForDatabase() {
-        return OF_DATABASE.contains(getSQLState());
+        return DATABASE_ERRORS.contains(getSQLState());
     }
 
     /** Returns true if every session of this role would be rejected in the same way. */
     boolean isForRole() {
-        return getSQLState().startsWith(OF_ROLE) || (NO_SUPERUSER.equals(getSQLState()) && !isForFile);
+        return getSQLState().startsWith(AUTHORIZATION_CLASS) || (NO_SUPERUSER.equals(getSQLState()) && !isForFile);
     }
 }

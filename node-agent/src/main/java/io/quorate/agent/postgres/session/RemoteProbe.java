@@ -27,7 +27,7 @@ public final class RemoteProbe {
      * because the kernel accepts connections even for a stalled process. False means that this node cannot reach the
      * server, never that the server is down.
      */
-    public static boolean isAnswered(String host, int port, Duration limit) {
+    public static boolean responds(String host, int port, Duration limit) {
         InetSocketAddress address = new InetSocketAddress(host, port);
         Deadline deadline = Deadline.in(limit);
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 /** Reads the cluster's passwords. Each password is stored in its own file, on one line. */
 public final class Secrets {
     /** The byte order mark that some editors write at the start of a UTF-8 file. */
-    private static final String MARK = "\uFEFF";
+    private static final String BYTE_ORDER_MARK = "\uFEFF";
 
     private final Path directory;
 
@@ -36,7 +36,7 @@ public final class Secrets {
         Path file = directory.resolve(name);
         try {
             String text = RawText.readable(RawText.read(file));
-            String password = (text.startsWith(MARK) ? text.substring(MARK.length()) : text).strip();
+            String password = (text.startsWith(BYTE_ORDER_MARK) ? text.substring(BYTE_ORDER_MARK.length()) : text).strip();
             if (password.indexOf('\0') >= 0) {
                 throw new OperationFailed("password file " + file + " is not UTF-8 text (it may be UTF-16); save it as UTF-8");
             }

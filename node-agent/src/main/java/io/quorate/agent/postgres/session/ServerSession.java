@@ -32,7 +32,7 @@ public final class ServerSession implements AutoCloseable {
      * The minimum network timeout. It exceeds any expected response time on a busy machine, so that one slow statement
      * does not break a long-lived session.
      */
-    private static final Duration LEAST_PATIENCE = Duration.ofSeconds(5);
+    private static final Duration MIN_NETWORK_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration POLL = Duration.ofMillis(100);
     private static final String STATEMENT_TIMEOUT = "57014";
@@ -71,9 +71,9 @@ public final class ServerSession implements AutoCloseable {
     }
 
     /** Sets the timeouts for the following statements, for a session that was opened with a different deadline. */
-    public void setLimit(Deadline deadline, boolean takesStatements) throws SQLException {
-        Duration patience = Duration.ofSeconds(deadline.remainingSeconds());
-        Duration limit = patience.compareTo(LEAST_PATIENCE) < 0 ? LEAST_PATIENCE : patience;
+    public void setTimeouts(Deadline deadline, boolean takesStatements) throws SQLException {
+        Duration remaining = Duration.ofSeconds(deadline.remainingSeconds());
+        Duration limit = remaining.compareTo(MIN_NETWORK_TIMEOUT) < 0 ? MIN_NETWORK_TIMEOUT : remaining;
         connection.setNetworkTimeout(Runnable::run, (int) Math.min(Integer.MAX_VALUE, limit.toMillis()));
         if (takesStatements) {
             execute("SET statement_timeout = "
@@ -81,11 +81,11 @@ public final class ServerSession implements AutoCloseable {
         }
     }
 
-    /** Sets the timeouts like {@link #setLimit}, but fails quickly if the backend of this session is not responding. */
-    public void requireAnswer(Deadline deadline, boolean takesStatements) throws SQLException {
-        setLimit(deadline.atMost(LEAST_PATIENCE), takesStatements);
-        if (deadline.remaining().compareTo(LEAST_PATIENCE) > 0) {
-            setLimit(deadline, takesStatements);
+    /** Sets the timeouts like {@link #setTimeouts}, but fails quickly if the backend of this session is not responding. */
+    public void requireResponsive(Deadline deadline, boolean takesStatements) throws SQLException {
+        setTimeouts(deadline.atMost(MIN_NETWORK_TIMEOUT), takesStatements);
+        if (deadline.remaining().compareTo(MIN_NETWORK_TIMEOUT) > 0) {
+            setTimeouts(deadline, takesStatements);
         }
     }
 
@@ -112,7 +112,7 @@ public final class ServerSession implements AutoCloseable {
         }
     }
 
-    public boolean isGone() {
+    public boolean isClosed() {
         try {
             return connection.isClosed();
         } catch (SQLException e) {
@@ -176,7 +176,7 @@ public final class ServerSession implements AutoCloseable {
                 connection.abort(Runnable::run);
             }
         }
-        setLimit(deadline.restarted(), true);
+        setTimeouts(deadline.restarted(), true);
     }
 
     /** Runs every 100 ms while a long statement executes. An exception abandons the statement. */

@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.session;
 
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /**
  * Opens sessions to this node's server, as a superuser over the private socket, and to other nodes' servers, as the
  * replication role. Every wait has a timeout. A server that rejects one login method may accept another; see
- * {@link EntryWay}. This class is thread-safe.
+ * {@link LoginMethod}. This class is thread-safe.
  */
 public final class ServerSessions {
     /** The application_name that identifies an agent's sessions. */
@@ -46,11 +46,11 @@ public final class ServerSessions {
     private final List<String> roles;
     private final PrivateSocket socket;
     private final Problems problems;
-    private final Entrance entrance;
-    private final Entrance clientsEntrance;
+    private final LoginFallback agentLogin;
+    private final LoginFallback clientLogin;
     private final LoginBackoff backoff = new LoginBackoff(System::nanoTime);
-    private final Reserve reserve = new Reserve(true);
-    private final Reserve replicationReserve = new Reserve(false);
+    private final SpareSession spare = new SpareSession(true);
+    private final SpareSession replicationSpare = new SpareSession(false);
 
     /**
      * Creates a session factory for this node's server.
@@ -63,16 +63,16 @@ public final class ServerSessions {
         this.roles = Stream.of(settings.superuser(), AGENT_ROLE).distinct().toList();
         this.socket = new PrivateSocket(files, settings.port());
         this.problems = problems;
-        List<EntryWay> ways =
-                EntryWay.all(roles, List.of(UpstreamConfig.DATABASE, settings.applicationDatabase(), TEMPLATE));
-        this.entrance = new Entrance(ways, problems);
-        this.clientsEntrance =
-                new Entrance(ways.stream().filter(way -> !way.isWalsender()).toList(), new Problems());
+        List<LoginMethod> methods =
+                LoginMethod.all(roles, List.of(UpstreamConfig.DATABASE, settings.applicationDatabase(), TEMPLATE));
+        this.agentLogin = new LoginFallback(methods, problems);
+        this.clientLogin =
+                new LoginFallback(methods.stream().filter(method -> !method.isWalsender()).toList(), new Problems());
     }
 
     /**
      * Opens a session. No wait for the server, while connecting or in a statement, exceeds the deadline (rounded up to
-     * a second). If no new session can be opened, the spare session is returned; see {@link #keepReserve}.
+     * a second). If no new session can be opened, the spare session is returned; see {@link #maintainSpareSession}.
      *
      * @throws RefusedByServer if the server rejects the login and no spare session is available
      */
@@ -80,7 +80,7 @@ public final class ServerSessions {
         try {
             return openNew(deadline);
         } catch (RefusedByServer refusal) {
-            return reserve.borrow(deadline).orElseThrow(() -> refusal);
+            return spare.borrow(deadline).orElseThrow(() -> refusal);
         }
     }
 
@@ -90,34 +90,34 @@ public final class ServerSessions {
      * nothing about the postmaster. The caller must not leave any setting changed in the session.
      */
     public ServerSession openQuickly(Deadline deadline) throws SQLException {
-        Optional<ServerSession> kept = reserve.borrowIfIdle(deadline);
+        Optional<ServerSession> kept = spare.borrowIfIdle(deadline);
         return kept.isPresent() ? kept.get() : open(deadline);
     }
 
     /** Opens a new session, for which the postmaster forks a backend during this call. */
     public ServerSession openNew(Deadline deadline) throws SQLException {
-        return entrance.enter(way -> connect(way, deadline));
+        return agentLogin.connect(method -> connect(method, deadline));
     }
 
     /** Opens a new session in the given database. */
     public ServerSession open(String database, Deadline deadline) throws SQLException {
-        return new Entrance(EntryWay.all(roles, List.of(database)), new Problems())
-                .enter(way -> connect(way, deadline));
+        return new LoginFallback(LoginMethod.all(roles, List.of(database)), new Problems())
+                .connect(method -> connect(method, deadline));
     }
 
     /** Opens a new session without overriding any server settings, which shows whether clients can open sessions. */
     public ServerSession openAsClient(Deadline deadline) throws SQLException {
-        return clientsEntrance.enter(way -> socket.connect(way, SessionOptions.limit(deadline), deadline));
+        return clientLogin.connect(method -> socket.connect(method, SessionOptions.statementTimeout(deadline), deadline));
     }
 
     /**
      * Ensures that a spare session exists, for when no new session can be opened and for {@link #openQuickly}. This is
      * cheap if one exists already. The previous spare session stays open until its replacement is ready.
      *
-     * @param rehearsal warms up a new session by running the queries that operations will use
+     * @param warmUp warms up a new session by running the queries that operations will use
      */
-    public void keepReserve(Deadline deadline, Rehearsal rehearsal) throws SQLException {
-        if (!reserve.isDue()) {
+    public void maintainSpareSession(Deadline deadline, WarmUp warmUp) throws SQLException {
+        if (!spare.needsReplacement()) {
             return;
         }
         ServerSession fresh = openNew(deadline);
@@ -126,19 +126,19 @@ public final class ServerSessions {
             return;
         }
         try {
-            rehearsal.run(fresh);
+            warmUp.run(fresh);
         } finally {
-            if (fresh.isGone()) {
+            if (fresh.isClosed()) {
                 fresh.close();
             } else {
-                reserve.replace(fresh);
+                spare.replace(fresh);
             }
         }
     }
 
     /** Runs read-only statements that warm up the caches of a new session. */
     @FunctionalInterface
-    public interface Rehearsal {
+    public interface WarmUp {
         void run(ServerSession session) throws SQLException;
     }
 
@@ -160,7 +160,7 @@ public final class ServerSessions {
         try {
             return openNewReplication(deadline);
         } catch (RefusedByServer refusal) {
-            return replicationReserve.borrow(deadline).orElseThrow(() -> refusal);
+            return replicationSpare.borrow(deadline).orElseThrow(() -> refusal);
         }
     }
 
@@ -168,19 +168,19 @@ public final class ServerSessions {
      * Returns the long-lived replication session used for observations. Closing it keeps it open for the next caller.
      */
     public ServerSession keptReplication(Deadline deadline) throws SQLException {
-        Optional<ServerSession> kept = replicationReserve.borrow(deadline);
+        Optional<ServerSession> kept = replicationSpare.borrow(deadline);
         if (kept.isPresent()) {
             return kept.get();
         }
         try {
-            ServerSession fresh = replicationReserve.lend(openNewReplication(deadline));
+            ServerSession fresh = replicationSpare.lend(openNewReplication(deadline));
             problems.report(REPLICATION_TOPIC, List.of());
             return fresh;
         } catch (RefusedByServer refusal) {
             problems.report(
                     REPLICATION_TOPIC,
                     ProblemCode.REPLICATION_LOGIN_REFUSED,
-                    List.of(EntryProblem.isShutOutOfReplication(refusal)));
+                    List.of(LoginProblem.replicationRejected(refusal)));
             throw refusal;
         }
     }
@@ -189,8 +189,8 @@ public final class ServerSessions {
      * Returns the position at which this standby's WAL ends. The spare session is tried first, although the server may
      * have been restarted since it was opened.
      */
-    public WalPosition endOfStandby(Deadline deadline) throws SQLException {
-        Optional<ServerSession> kept = replicationReserve.borrowIfIdle(deadline);
+    public WalPosition standbyWalEnd(Deadline deadline) throws SQLException {
+        Optional<ServerSession> kept = replicationSpare.borrowIfIdle(deadline);
         if (kept.isPresent()) {
             try (ServerSession session = kept.get()) {
                 return StandbyPosition.of(session);
@@ -204,18 +204,18 @@ public final class ServerSessions {
     }
 
     public void closeKeptReplication() {
-        replicationReserve.clear();
+        replicationSpare.clear();
     }
 
     /** Closes the spare sessions. Called when the server has exited or the agent is stopping. */
-    public void closeKept() {
-        reserve.clear();
-        replicationReserve.clear();
+    public void closeSpareSessions() {
+        spare.clear();
+        replicationSpare.clear();
     }
 
     /** Opens a session to another node's server, with only the privileges that pg_rewind needs. */
     public ServerSession openUpstream(Upstream upstream, String password, Deadline deadline) throws SQLException {
-        return connectUpstream(upstream, password, PrivateSocket.limits(deadline));
+        return connectUpstream(upstream, password, PrivateSocket.commonProperties(deadline));
     }
 
     /**
@@ -224,8 +224,8 @@ public final class ServerSessions {
      */
     public ServerSession openUpstreamReplication(Upstream upstream, String password, Deadline deadline)
             throws SQLException {
-        Properties properties = PrivateSocket.limits(deadline);
-        properties.setProperty("ApplicationName", StandbyName.ofCopy(node));
+        Properties properties = PrivateSocket.commonProperties(deadline);
+        properties.setProperty("ApplicationName", StandbyName.forClone(node));
         properties.setProperty("replication", "true");
         properties.setProperty("preferQueryMode", "simple");
         properties.setProperty("assumeMinServerVersion", "13");
@@ -239,11 +239,11 @@ public final class ServerSessions {
      * @return the reason why TLS fails, or an empty string if it works
      * @throws SQLException if a connection without TLS fails too, so that nothing can be concluded about TLS
      */
-    public String refusalOfTls(Upstream self, String password, Deadline deadline) throws SQLException {
-        try (ServerSession encrypted = openUpstream(self.takingTls(true), password, deadline)) {
-            return encrypted.isGone() ? "the session was closed" : "";
+    public String tlsFailure(Upstream self, String password, Deadline deadline) throws SQLException {
+        try (ServerSession encrypted = openUpstream(self.withTls(true), password, deadline)) {
+            return encrypted.isClosed() ? "the session was closed" : "";
         } catch (SQLException e) {
-            Properties properties = PrivateSocket.limits(deadline);
+            Properties properties = PrivateSocket.commonProperties(deadline);
             properties.setProperty("sslmode", "disable");
             connectUpstream(self, password, properties).close();
             return String.valueOf(e.getMessage());
@@ -253,9 +253,9 @@ public final class ServerSessions {
     private static ServerSession connectUpstream(Upstream upstream, String password, Properties properties)
             throws SQLException {
         // Use the same TLS options as for libpq; see UpstreamConfig.conninfo.
-        String demand = upstream.takesTls() ? "require" : "prefer";
-        properties.putIfAbsent("sslmode", demand);
-        properties.setProperty("channelBinding", demand);
+        String tlsMode = upstream.acceptsTls() ? "require" : "prefer";
+        properties.putIfAbsent("sslmode", tlsMode);
+        properties.setProperty("channelBinding", tlsMode);
         properties.setProperty("sslcert", "");
         properties.setProperty("sslkey", "");
         properties.setProperty("user", UpstreamConfig.REPLICATION_ROLE);
@@ -279,16 +279,16 @@ public final class ServerSessions {
         }
     }
 
-    private ServerSession connect(EntryWay way, Deadline deadline) throws SQLException {
-        int version = DataDirectoryLook.majorVersion(files.data()).orElse(0);
-        String options = SessionOptions.of(version) + SessionOptions.limit(deadline);
-        return backoff.attempt(deadline, () -> socket.connect(way, options, deadline));
+    private ServerSession connect(LoginMethod method, Deadline deadline) throws SQLException {
+        int version = DataDirectoryProbe.majorVersion(files.data()).orElse(0);
+        String options = SessionOptions.of(version) + SessionOptions.statementTimeout(deadline);
+        return backoff.attempt(deadline, () -> socket.connect(method, options, deadline));
     }
 
     private ServerSession openNewReplication(Deadline deadline) throws SQLException {
-        List<EntryWay> ways = EntryWay.all(roles, List.of(UpstreamConfig.DATABASE)).stream()
-                .filter(EntryWay::isWalsender)
+        List<LoginMethod> methods = LoginMethod.all(roles, List.of(UpstreamConfig.DATABASE)).stream()
+                .filter(LoginMethod::isWalsender)
                 .toList();
-        return new Entrance(ways, new Problems()).enter(way -> socket.connectForReplication(way, deadline));
+        return new LoginFallback(methods, new Problems()).connect(method -> socket.connectForReplication(method, deadline));
     }
 }

@@ -22,7 +22,7 @@ public record StandbyName(NodeId node, Epoch epoch) {
      * Returns the application name for connections that copy data instead of following the primary. Node names contain
      * no underscore, so this name never appears in {@code synchronous_standby_names}.
      */
-    public static String ofCopy(NodeId node) {
+    public static String forClone(NodeId node) {
         return node.name() + "_clone";
     }
 

@@ -26,7 +26,7 @@ public final class UpstreamConfig {
 
     private static final String SLOT_PREFIX = "quorate_";
 
-    private static final String TLS_DEMANDED = " sslmode=require channel_binding=require";
+    private static final String TLS_REQUIRED = " sslmode=require channel_binding=require";
 
     /** The name of a certificate file that is never created. */
     private static final String NO_FILE = "no-certificate";
@@ -77,7 +77,7 @@ public final class UpstreamConfig {
     }
 
     /** Returns the same for a program of {@code PostgresPrograms}, which takes its startup options from {@code PGOPTIONS}. */
-    public static String conninfoOfProgram(String applicationName, Upstream upstream, Path passwords) {
+    public static String programConninfo(String applicationName, Upstream upstream, Path passwords) {
         return conninfo(applicationName, upstream, passwords, "");
     }
 
@@ -90,13 +90,13 @@ public final class UpstreamConfig {
                 + " passfile=" + quoted(passwords.toString())
                 + " password=''" + options + " hostaddr=''"
                 + " connect_timeout=3 gssencmode=disable"
-                + (upstream.takesTls() ? TLS_DEMANDED : " sslmode=prefer channel_binding=prefer")
+                + (upstream.acceptsTls() ? TLS_REQUIRED : " sslmode=prefer channel_binding=prefer")
                 + " sslcert=" + none + " sslrootcert=" + none
                 + " keepalives=1 keepalives_idle=2 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=5000";
     }
 
-    public static boolean demandsTls(String conninfo) {
-        return conninfo.contains(TLS_DEMANDED);
+    public static boolean requiresTls(String conninfo) {
+        return conninfo.contains(TLS_REQUIRED);
     }
 
     /**

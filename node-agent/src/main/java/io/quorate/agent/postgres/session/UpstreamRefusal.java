@@ -9,7 +9,7 @@ import java.util.Optional;
 public final class UpstreamRefusal {
     private UpstreamRefusal() {}
 
-    public static String words(Upstream upstream, SQLException refusal) {
+    public static String describe(Upstream upstream, SQLException refusal) {
         String state = String.valueOf(refusal.getSQLState());
         String message = String.valueOf(refusal.getMessage()).strip().replaceAll("\\s*\\R\\s*", "; ");
         return upstream.node() + " at " + upstream.host() + ":" + upstream.port() + " reported: " + message + cause(refusal).map(why -> " (" + why + ")").orElse("") + remedy(state).map(what -> "; " + what).orElse("");

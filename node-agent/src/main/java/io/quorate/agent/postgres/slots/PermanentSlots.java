@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.slots;
 
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -34,7 +34,7 @@ public final class PermanentSlots {
      */
     private static final Duration CREATION = Duration.ofMinutes(1);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final StandbySlotCopies copies;
     /**
      * Describes, by slot name, the data that a consumer has lost. An entry stays until the slot is removed from the
@@ -49,9 +49,9 @@ public final class PermanentSlots {
     /** The data losses that have not yet been returned to a caller. */
     private final List<String> events = new ArrayList<>();
 
-    public PermanentSlots(ServerContext on) {
-        this.on = on;
-        this.copies = new StandbySlotCopies(on);
+    public PermanentSlots(ServerContext context) {
+        this.context = context;
+        this.copies = new StandbySlotCopies(context);
     }
 
     /**
@@ -63,39 +63,39 @@ public final class PermanentSlots {
      * @return messages about events that the operator must know of
      * @throws IOException if the slots cannot be reconciled now; the caller should retry
      */
-    public List<String> keep(SettingsVersion version, Optional<Upstream> primary, Duration limit) throws IOException {
+    public List<String> reconcile(SettingsVersion version, Optional<Upstream> primary, Duration limit) throws IOException {
         List<PermanentSlot> wanted = version.settings().slots();
-        if (wanted.isEmpty() && on.slotMarks().slots().isEmpty()) {
+        if (wanted.isEmpty() && context.slotMarks().slots().isEmpty()) {
             return List.of();
         }
         Deadline deadline = Deadline.in(limit);
-        try (ServerSession session = on.sessions().open(deadline)) {
-            keep(session, version, primary, deadline);
+        try (ServerSession session = context.sessions().open(deadline)) {
+            reconcile(session, version, primary, deadline);
         } catch (SQLException isDown) {
             // No state is lost: the next call reads the slots and their marks again.
             return List.of();
         }
-        List<String> news = List.copyOf(events);
+        List<String> newEvents = List.copyOf(events);
         events.clear();
-        return news;
+        return newEvents;
     }
 
-    private void keep(ServerSession session, SettingsVersion version, Optional<Upstream> primary, Deadline deadline)
+    private void reconcile(ServerSession session, SettingsVersion version, Optional<Upstream> primary, Deadline deadline)
             throws IOException {
         List<PermanentSlot> wanted = version.settings().slots();
         List<String> problems = new ArrayList<>();
         try {
-            SessionLook look = SessionLook.of(session);
-            if (!look.isInRecovery() && on.slotMarks().isInSuccession()) {
+            SessionObservation observation = SessionObservation.of(session);
+            if (!observation.isInRecovery() && context.slotMarks().isTakeoverInProgress()) {
                 return;
             }
-            if (on.slotMarks().isLatest(version.number())) {
+            if (context.slotMarks().isLatest(version.number())) {
                 dropUnwanted(session, wanted, problems);
-                on.slotMarks().saw(version.number());
+                context.slotMarks().recordVersion(version.number());
             }
-            if (!look.isInRecovery()) {
+            if (!observation.isInRecovery()) {
                 for (PermanentSlot slot : wanted) {
-                    keepHere(session, slot, look.epoch(), problems);
+                    reconcileOnPrimary(session, slot, observation.epoch(), problems);
                 }
             } else if (primary.isPresent()) {
                 copies.follow(session, wanted, primary.get(), problems, deadline);
@@ -103,7 +103,7 @@ public final class PermanentSlots {
         } catch (SQLException | OperationFailed e) {
             throw new IOException("could not synchronize replication slots: " + e.getMessage(), e);
         }
-        on.problems()
+        context.problems()
                 .report(
                         TOPIC,
                         Stream.concat(
@@ -114,50 +114,50 @@ public final class PermanentSlots {
 
     private void dropUnwanted(ServerSession session, List<PermanentSlot> wanted, List<String> problems)
             throws IOException, SQLException {
-        Map<String, ReplicationSlot> present = ReplicationSlot.in(session);
-        for (String slot : on.slotMarks().slots()) {
-            if (wanted.stream().noneMatch(other -> other.name().equals(slot) && isFreeFor(other, present))) {
+        Map<String, ReplicationSlot> present = ReplicationSlot.readAll(session);
+        for (String slot : context.slotMarks().slots()) {
+            if (wanted.stream().noneMatch(other -> other.name().equals(slot) && isNameAvailable(other, present))) {
                 losses.remove(slot);
                 ReplicationSlot.drop(session, slot);
-                if (ReplicationSlot.in(session).containsKey(slot)) {
+                if (ReplicationSlot.readAll(session).containsKey(slot)) {
                     problems.add("slot " + slot + " was removed from the settings and will be dropped when it is no longer in use");
                 } else {
-                    new SlotCopies(on).unstage(slot);
-                    on.slotMarks().forget(slot);
+                    new SlotCopies(context).unstage(slot);
+                    context.slotMarks().forget(slot);
                 }
             }
         }
     }
 
-    private static boolean isFreeFor(PermanentSlot slot, Map<String, ReplicationSlot> present) {
+    private static boolean isNameAvailable(PermanentSlot slot, Map<String, ReplicationSlot> present) {
         ReplicationSlot other = present.get(slot.name());
-        return other == null || other.isLike(slot);
+        return other == null || other.matches(slot);
     }
 
-    private void keepHere(ServerSession session, PermanentSlot slot, Epoch epoch, List<String> problems)
+    private void reconcileOnPrimary(ServerSession session, PermanentSlot slot, Epoch epoch, List<String> problems)
             throws IOException, SQLException {
-        boolean isUnsound = on.slotMarks().isUnsound(slot.name(), epoch);
-        if (isUnsound) {
-            ReplicationSlot.endConsumer(session, slot.name());
+        boolean isInvalid = context.slotMarks().isInvalid(slot.name(), epoch);
+        if (isInvalid) {
+            ReplicationSlot.terminateConsumer(session, slot.name());
             ReplicationSlot.drop(session, slot.name());
-            on.slotMarks().unsound(slot.name());
+            context.slotMarks().markInvalid(slot.name());
         }
         Map<String, ReplicationSlot> present = withoutLost(session, slot);
-        if (!isFreeFor(slot, present)) {
+        if (!isNameAvailable(slot, present)) {
             problems.add("slot " + slot.name() + " already exists with a different type, database or plugin: drop it, or choose another name");
             return;
         }
         if (present.containsKey(slot.name())) {
-            if (isUnsound) {
+            if (isInvalid) {
                 problems.add("slot " + slot.name() + " must be re-created, but is still in use");
                 return;
             }
-        } else if (!makeAnew(session, slot, epoch, problems)) {
+        } else if (!createMissing(session, slot, epoch, problems)) {
             return;
         }
-        on.slotMarks().sound(slot.name(), epoch);
+        context.slotMarks().markValid(slot.name(), epoch);
         if (slot.isLogical()) {
-            leadConsumerBack(session, slot, present.get(slot.name()), epoch);
+            handleConsumerAhead(session, slot, present.get(slot.name()), epoch);
         }
     }
 
@@ -166,25 +166,25 @@ public final class PermanentSlots {
      * unusable, whatever position it reports.
      */
     private Map<String, ReplicationSlot> withoutLost(ServerSession session, PermanentSlot slot) throws SQLException {
-        Map<String, ReplicationSlot> present = ReplicationSlot.in(session);
+        Map<String, ReplicationSlot> present = ReplicationSlot.readAll(session);
         ReplicationSlot here = present.get(slot.name());
-        if (here == null || !here.isLost() || !here.isLike(slot)) {
+        if (here == null || !here.isLost() || !here.matches(slot)) {
             return present;
         }
         invalidated.put(slot.name(), here.position().map(Lsn::toString).orElse("an unknown position"));
         ReplicationSlot.drop(session, slot.name());
-        return ReplicationSlot.in(session);
+        return ReplicationSlot.readAll(session);
     }
 
     /**
      * Creates the slot, and records a data loss if the slot existed before. Returns false if the slot cannot be created
      * now.
      */
-    private boolean makeAnew(ServerSession session, PermanentSlot slot, Epoch epoch, List<String> problems)
+    private boolean createMissing(ServerSession session, PermanentSlot slot, Epoch epoch, List<String> problems)
             throws IOException, SQLException {
         // A slot that was dropped manually also counts as lost.
-        boolean isLost = on.slotMarks().slots().contains(slot.name());
-        Optional<String> obstacle = ReplicationSlot.lackOfRoom(session).or(() -> make(slot));
+        boolean isLost = context.slotMarks().slots().contains(slot.name());
+        Optional<String> obstacle = ReplicationSlot.capacityProblem(session).or(() -> create(slot));
         if (obstacle.isPresent()) {
             problems.add("slot " + slot.name() + " could not be created yet: " + obstacle.get());
             return false;
@@ -200,7 +200,7 @@ public final class PermanentSlots {
     }
 
     private static String gap(ServerSession session, PermanentSlot slot, String from) throws SQLException {
-        String to = Optional.ofNullable(ReplicationSlot.in(session).get(slot.name()))
+        String to = Optional.ofNullable(ReplicationSlot.readAll(session).get(slot.name()))
                 .flatMap(ReplicationSlot::position)
                 .map(Lsn::toString)
                 .orElse("now");
@@ -212,7 +212,7 @@ public final class PermanentSlots {
      * the failed primary than a promotion skips, and PostgreSQL sends it nothing before that position. Records the loss
      * and advances the WAL to the consumer's position.
      */
-    private void leadConsumerBack(
+    private void handleConsumerAhead(
             ServerSession session, PermanentSlot slot, @Nullable ReplicationSlot present, Epoch epoch)
             throws SQLException {
         SkippedWal wal = new SkippedWal(session);
@@ -227,8 +227,8 @@ public final class PermanentSlots {
     }
 
     /** Creates the slot. Returns the error message on failure, or empty on success. */
-    private Optional<String> make(PermanentSlot slot) {
-        try (ServerSession session = on.sessions().open(ReplicationSlot.databaseOf(slot), Deadline.in(CREATION))) {
+    private Optional<String> create(PermanentSlot slot) {
+        try (ServerSession session = context.sessions().open(ReplicationSlot.databaseOf(slot), Deadline.in(CREATION))) {
             if (slot.isLogical()) {
                 session.rows(
                         "SELECT slot_name FROM pg_create_logical_replication_slot(?, ?)", slot.name(), slot.plugin());

@@ -35,7 +35,7 @@ record ReplicationSlot(
             + " wal_status = 'lost' FROM pg_replication_slots";
 
     /** Returns the server's replication slots by name. */
-    static Map<String, ReplicationSlot> in(ServerSession session) throws SQLException {
+    static Map<String, ReplicationSlot> readAll(ServerSession session) throws SQLException {
         Map<String, ReplicationSlot> slots = new HashMap<>();
         for (List<Optional<String>> row : session.rows(QUERY)) {
             slots.put(
@@ -55,16 +55,16 @@ record ReplicationSlot(
      * Returns the reason why another slot cannot be created, or empty if it can. Enough slots must stay free for the
      * nodes, which need slots for each other after every failover; otherwise writes would block.
      */
-    static Optional<String> lackOfRoom(ServerSession session) throws SQLException {
-        int most = Integer.parseInt(session.text("SELECT current_setting('max_replication_slots')"));
-        int least = SettingsRules.OWN_SLOTS + 1 + others(in(session).keySet());
-        return most < least
-                ? Optional.of("max_replication_slots is " + most + ", but must be at least " + least)
+    static Optional<String> capacityProblem(ServerSession session) throws SQLException {
+        int maximum = Integer.parseInt(session.text("SELECT current_setting('max_replication_slots')"));
+        int required = SettingsRules.OWN_SLOTS + 1 + countForeign(readAll(session).keySet());
+        return maximum < required
+                ? Optional.of("max_replication_slots is " + maximum + ", but must be at least " + required)
                 : Optional.empty();
     }
 
     /** Returns how many of these slots are not Quorate's slots for its own nodes. */
-    static int others(Collection<String> names) {
+    static int countForeign(Collection<String> names) {
         return (int)
                 names.stream().filter(name -> !UpstreamConfig.isOurSlot(name)).count();
     }
@@ -77,7 +77,7 @@ record ReplicationSlot(
         return slot.isLogical() ? slot.database() : UpstreamConfig.DATABASE;
     }
 
-    boolean isLike(PermanentSlot slot) {
+    boolean matches(PermanentSlot slot) {
         return database.equals(slot.database()) && plugin.equals(slot.plugin());
     }
 
@@ -103,7 +103,7 @@ record ReplicationSlot(
     }
 
     /** Terminates the process that is using the slot, and waits briefly for it to exit. */
-    static void endConsumer(ServerSession session, String name) throws SQLException {
+    static void terminateConsumer(ServerSession session, String name) throws SQLException {
         session.rows(
                 "SELECT pg_terminate_backend(active_pid), pg_sleep(0.1) FROM pg_replication_slots"
                         + " WHERE slot_name = ? AND active_pid IS NOT NULL",

@@ -36,7 +36,7 @@ final class SkippedWal {
 
     /** Switches WAL segments until the target is reached. Does nothing if that would take too long. */
     void skipTo(Lsn target) throws SQLException {
-        if (WalSegments.bytes(session) <= LARGEST_SEGMENT && target.value() - end().value() <= LONGEST) {
+        if (WalSegments.segmentSize(session) <= LARGEST_SEGMENT && target.value() - end().value() <= LONGEST) {
             while (target.isAfter(end())) {
                 // PostgreSQL does not switch away from an empty segment, so write a record first.
                 session.execute("SELECT pg_create_restore_point('quorate: skipped')");

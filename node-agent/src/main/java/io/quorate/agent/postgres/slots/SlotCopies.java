@@ -39,20 +39,20 @@ public final class SlotCopies {
     private static final int RESTART_LSN = 96;
 
     private static final String SNAPSHOTS = "pg_logical/snapshots";
-    private static final String PLACE_OF_SNAPSHOT = "replace(split_part(f, '.', 1), '-', '/')::pg_lsn";
+    private static final String SNAPSHOT_LSN = "replace(split_part(f, '.', 1), '-', '/')::pg_lsn";
     private static final String FIRST_SNAPSHOT = "SELECT f FROM pg_replication_slots s, pg_ls_dir('" + SNAPSHOTS
-            + "', true, false) f WHERE s.slot_name = ? AND f ~ '^[0-9A-F]+-[0-9A-F]+[.]snap$' AND " + PLACE_OF_SNAPSHOT
-            + " BETWEEN s.restart_lsn AND s.confirmed_flush_lsn ORDER BY " + PLACE_OF_SNAPSHOT + " LIMIT 1";
+            + "', true, false) f WHERE s.slot_name = ? AND f ~ '^[0-9A-F]+-[0-9A-F]+[.]snap$' AND " + SNAPSHOT_LSN
+            + " BETWEEN s.restart_lsn AND s.confirmed_flush_lsn ORDER BY " + SNAPSHOT_LSN + " LIMIT 1";
     /**
      * The number of attempts to read a consistent copy. A slot advances at most every few seconds, so a few attempts
      * are enough.
      */
     private static final int TRIES = 3;
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    public SlotCopies(ServerContext on) {
-        this.on = on;
+    public SlotCopies(ServerContext context) {
+        this.context = context;
     }
 
     /** Returns the names of the staged slots, which will be installed at the next start. */
@@ -74,35 +74,35 @@ public final class SlotCopies {
      * Failures are only logged, because the data directory is usable without the slots.
      */
     public void stage(Upstream upstream, Deadline deadline) {
-        List<PermanentSlot> slots = on.shared().recorded().settings().slots().stream()
+        List<PermanentSlot> slots = context.shared().recorded().settings().slots().stream()
                 .filter(PermanentSlot::isLogical)
                 .toList();
         try {
-            for (String slot : staged(on.files())) {
+            for (String slot : staged(context.files())) {
                 unstage(slot);
             }
             if (!slots.isEmpty()) {
                 stage(slots, upstream, deadline);
             }
         } catch (IOException | RuntimeException | SQLException | OperationFailed e) {
-            tell(e);
+            logCopyFailure(e);
         }
     }
 
     private void stage(List<PermanentSlot> slots, Upstream upstream, Deadline deadline)
             throws IOException, SQLException, OperationFailed {
         try (ServerSession session =
-                on.sessions().openUpstream(upstream, on.secrets().replicationPassword(), deadline.atMost(CONNECT))) {
+                context.sessions().openUpstream(upstream, context.secrets().replicationPassword(), deadline.atMost(CONNECT))) {
             for (PermanentSlot slot : slots) {
                 stage(session, slot.name(), upstream.epoch());
-                new SlotWal(on).bring(session, slot.name(), deadline);
+                new SlotWal(context).fetchMissing(session, slot.name(), deadline);
             }
         }
     }
 
-    private void tell(Exception failure) {
+    private void logCopyFailure(Exception failure) {
         LOG.atWarn()
-                .addKeyValue("node", on.settings().node())
+                .addKeyValue("node", context.settings().node())
                 .addKeyValue("reason", failure.getMessage())
                 .log("could not copy the primary's logical slots yet");
     }
@@ -146,17 +146,17 @@ public final class SlotCopies {
                 "SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = ? AND restart_lsn = ?::pg_lsn"
                         + " AND confirmed_flush_lsn IS NOT NULL)",
                 slot,
-                restart(state.get()).toString())) {
+                restartLsn(state.get()).toString())) {
             return false;
         }
-        on.writer().makeDirectory(on.files().stagedSlots());
-        on.writer().write(staged(slot), copy.toString());
-        on.slotMarks().unsound(slot, epoch);
+        context.writer().makeDirectory(context.files().stagedSlots());
+        context.writer().write(staged(slot), copy.toString());
+        context.slotMarks().markInvalid(slot, epoch);
         return true;
     }
 
     void unstage(String slot) throws IOException {
-        on.writer().delete(staged(slot));
+        context.writer().delete(staged(slot));
     }
 
     /**
@@ -164,35 +164,35 @@ public final class SlotCopies {
      * configuration allows, because PostgreSQL does not start with a logical slot and an insufficient
      * {@code wal_level}, or with more slots than {@code max_replication_slots}.
      */
-    public void place(Deadline deadline) throws InterruptedException {
+    public void install(Deadline deadline) throws InterruptedException {
         try {
-            placeStaged(deadline);
+            installStaged(deadline);
         } catch (IOException | RuntimeException e) {
-            tell(e);
+            logCopyFailure(e);
         }
     }
 
-    private void placeStaged(Deadline deadline) throws IOException, InterruptedException {
-        List<String> staged = staged(on.files());
-        int room = staged.isEmpty() ? 0 : room(deadline);
+    private void installStaged(Deadline deadline) throws IOException, InterruptedException {
+        List<String> staged = staged(context.files());
+        int availableSlots = staged.isEmpty() ? 0 : availableSlots(deadline);
         for (String slot : staged) {
             Path directory = slots().resolve(slot);
             if (Files.notExists(directory)) {
                 List<String> copy = Files.readAllLines(staged(slot));
-                if (room <= 0 || !hasWalFor(copy.get(0), deadline)) {
+                if (availableSlots <= 0 || !hasWalFor(copy.get(0), deadline)) {
                     // The slot is copied from the primary again as soon as this server is running.
                     continue;
                 }
-                on.slotMarks().unsound(slot);
+                context.slotMarks().markInvalid(slot);
                 if (copy.size() > 1) {
-                    Path snapshot = on.files().data().resolve(SNAPSHOTS).resolve(copy.get(1));
-                    on.writer().write(snapshot, HexFormat.of().parseHex(copy.get(2)));
+                    Path snapshot = context.files().data().resolve(SNAPSHOTS).resolve(copy.get(1));
+                    context.writer().write(snapshot, HexFormat.of().parseHex(copy.get(2)));
                 }
-                Path incomplete = incomplete(slot);
-                on.writer().makeDirectory(incomplete);
-                on.writer().write(incomplete.resolve(STATE), HexFormat.of().parseHex(copy.get(0)));
-                on.writer().rename(incomplete, directory);
-                room--;
+                Path incomplete = temporaryDirectory(slot);
+                context.writer().makeDirectory(incomplete);
+                context.writer().write(incomplete.resolve(STATE), HexFormat.of().parseHex(copy.get(0)));
+                context.writer().rename(incomplete, directory);
+                availableSlots--;
             }
             unstage(slot);
         }
@@ -201,8 +201,8 @@ public final class SlotCopies {
     private boolean hasWalFor(String state, Deadline deadline) throws IOException, InterruptedException {
         try {
             long segmentBytes =
-                    on.programs().controlData(on.files().data(), deadline).walSegmentBytes();
-            return new WalSegments(on.files().wal()).reachBackTo(restart(state), segmentBytes);
+                    context.programs().controlData(context.files().data(), deadline).walSegmentBytes();
+            return new WalSegments(context.files().wal()).reachBackTo(restartLsn(state), segmentBytes);
         } catch (OperationFailed unreadable) {
             // The server start will hit the same error.
             return false;
@@ -210,7 +210,7 @@ public final class SlotCopies {
     }
 
     /** Extracts {@code restart_lsn}, the position at which decoding starts, from a hex-encoded state file. */
-    private static Lsn restart(String state) {
+    private static Lsn restartLsn(String state) {
         return new Lsn(ByteBuffer.wrap(HexFormat.of().parseHex(state))
                 .order(ByteOrder.nativeOrder())
                 .getLong(RESTART_LSN));
@@ -220,13 +220,13 @@ public final class SlotCopies {
      * Returns how many more logical slots the server can start with, while leaving enough slots for the other nodes
      * after a promotion.
      */
-    private int room(Deadline deadline) throws IOException, InterruptedException {
+    private int availableSlots(Deadline deadline) throws IOException, InterruptedException {
         try {
-            boolean isLogical = on.programs().configured("wal_level", deadline).equals(SettingsRules.LOGICAL);
+            boolean isLogical = context.programs().configured("wal_level", deadline).equals(SettingsRules.LOGICAL);
             return isLogical
-                    ? Integer.parseInt(on.programs().configured("max_replication_slots", deadline))
+                    ? Integer.parseInt(context.programs().configured("max_replication_slots", deadline))
                             - SettingsRules.OWN_SLOTS
-                            - ReplicationSlot.others(namesIn(slots()))
+                            - ReplicationSlot.countForeign(namesIn(slots()))
                     : 0;
         } catch (OperationFailed unreadable) {
             // The server start will hit the same error, and can handle it.
@@ -238,31 +238,31 @@ public final class SlotCopies {
      * Removes the slots that are not yet valid for failover or are no longer wanted, after a server start failed
      * because of a slot. Returns true if a slot was removed.
      */
-    public boolean withdraw(String reason) {
+    public boolean removeUnusableSlots(String reason) {
         try {
-            return hasWithdrawn(reason);
+            return tryRemoveUnusableSlots(reason);
         } catch (IOException | RuntimeException e) {
             // The caller has other ways to repair the failed start.
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .setCause(e)
                     .log("could not determine whether replication slots prevent the server from starting");
             return false;
         }
     }
 
-    private boolean hasWithdrawn(String reason) throws IOException {
+    private boolean tryRemoveUnusableSlots(String reason) throws IOException {
         boolean hasAny = false;
         if (reason.contains("slot")) {
-            List<String> wanted = on.shared().recorded().settings().slots().stream()
+            List<String> wanted = context.shared().recorded().settings().slots().stream()
                     .map(PermanentSlot::name)
                     .toList();
-            boolean isLatest = on.slotMarks().isLatest(on.shared().recorded().number());
-            Set<String> ours = on.slotMarks().slots();
+            boolean isLatest = context.slotMarks().isLatest(context.shared().recorded().number());
+            Set<String> ours = context.slotMarks().slots();
             for (String slot : namesIn(slots())) {
                 boolean isUnwanted = isLatest && ours.contains(slot) && !wanted.contains(slot);
-                if (isUnwanted || on.slotMarks().isUnsound(slot)) {
-                    on.writer().rename(slots().resolve(slot), incomplete(slot));
+                if (isUnwanted || context.slotMarks().isInvalid(slot)) {
+                    context.writer().rename(slots().resolve(slot), temporaryDirectory(slot));
                     hasAny = true;
                 }
             }
@@ -271,15 +271,15 @@ public final class SlotCopies {
     }
 
     private Path slots() {
-        return on.files().data().resolve("pg_replslot");
+        return context.files().data().resolve("pg_replslot");
     }
 
     /** Returns the slot's temporary directory. PostgreSQL removes slot directories with this suffix at startup. */
-    private Path incomplete(String slot) {
+    private Path temporaryDirectory(String slot) {
         return slots().resolve(slot + ".tmp");
     }
 
     private Path staged(String slot) {
-        return on.files().stagedSlots().resolve(slot);
+        return context.files().stagedSlots().resolve(slot);
     }
 }

@@ -13,13 +13,13 @@ import java.util.stream.Stream;
 /** Accesses the replication slots of a stopped server, which are directories in {@code pg_replslot}. */
 public final class SlotFiles {
     /** PostgreSQL removes slot directories with this suffix at startup (slot.c, StartupReplicationSlots). */
-    private static final String GOING = ".tmp";
+    private static final String TEMPORARY_SUFFIX = ".tmp";
 
     /**
      * The offset of the database OID in a slot's state file. In all versions it follows four integers and the slot
      * name. The OID is 0 for a physical slot.
      */
-    private static final int DATABASE_AT = 80;
+    private static final int DATABASE_OFFSET = 80;
 
     private final Path directory;
     private final DurableFiles writer;
@@ -33,18 +33,18 @@ public final class SlotFiles {
     public List<String> names() throws IOException {
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.map(entry -> String.valueOf(entry.getFileName()))
-                    .filter(name -> !name.endsWith(GOING))
+                    .filter(name -> !name.endsWith(TEMPORARY_SUFFIX))
                     .sorted()
                     .toList();
         }
     }
 
     /** Drops the physical slots that retain WAL for the other nodes, and returns their names. */
-    public List<String> dropNodes() throws IOException {
+    public List<String> dropNodeSlots() throws IOException {
         List<String> dropped = new ArrayList<>();
         for (String name : names()) {
             if (UpstreamConfig.isOurSlot(name) && isPhysical(name)) {
-                writer.rename(directory.resolve(name), directory.resolve(name + GOING));
+                writer.rename(directory.resolve(name), directory.resolve(name + TEMPORARY_SUFFIX));
                 dropped.add(name);
             }
         }
@@ -58,7 +58,7 @@ public final class SlotFiles {
     private boolean isPhysical(String name) throws IOException {
         Path file = directory.resolve(name).resolve("state");
         byte[] state = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
-        return state.length >= DATABASE_AT + Integer.BYTES
-                && ByteBuffer.wrap(state).getInt(DATABASE_AT) == 0;
+        return state.length >= DATABASE_OFFSET + Integer.BYTES
+                && ByteBuffer.wrap(state).getInt(DATABASE_OFFSET) == 0;
     }
 }

@@ -28,20 +28,20 @@ final class SlotWal {
      * The largest number of segments to fetch, which is 1 GB with the default segment size. The slot of a consumer that
      * lags further behind is not copied.
      */
-    private static final int MOST_SEGMENTS = 64;
+    private static final int MAX_SEGMENTS = 64;
 
     private static final int CHUNK = 1 << 20;
 
-    private final ServerContext on;
+    private final ServerContext context;
 
-    SlotWal(ServerContext on) {
-        this.on = on;
+    SlotWal(ServerContext context) {
+        this.context = context;
     }
 
     /** Fetches the missing WAL segments of the slot from the upstream server. The local server must be stopped. */
-    void bring(ServerSession upstream, String slot, Deadline deadline)
+    void fetchMissing(ServerSession upstream, String slot, Deadline deadline)
             throws IOException, SQLException, OperationFailed {
-        String first = new WalSegments(on.files().wal()).firstPlace();
+        String first = new WalSegments(context.files().wal()).firstSegmentNumber();
         List<String> missing = upstream
                 .rows(
                         "SELECT f FROM pg_replication_slots s, pg_ls_dir('pg_wal', true, false) f WHERE s.slot_name = ?"
@@ -52,9 +52,9 @@ final class SlotWal {
                 .stream()
                 .map(row -> row.get(0).orElse(""))
                 .toList();
-        if (missing.size() > MOST_SEGMENTS) {
+        if (missing.size() > MAX_SEGMENTS) {
             LOG.atWarn()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .log(
                             "the consumer of slot {} is {} WAL segments behind, which is too many to copy",
                             slot,
@@ -70,7 +70,7 @@ final class SlotWal {
         }
         if (!missing.isEmpty()) {
             LOG.atInfo()
-                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("node", context.settings().node())
                     .addKeyValue("segments", missing.size())
                     .addKeyValue("took", Duration.between(begin, Instant.now()))
                     .log("copied the WAL that the consumer of slot {} has not read yet", slot);
@@ -78,7 +78,7 @@ final class SlotWal {
     }
 
     private void copy(ServerSession upstream, String segment) throws IOException, SQLException {
-        Path part = on.files().stagedSlots().resolve(segment + ".part");
+        Path part = context.files().stagedSlots().resolve(segment + ".part");
         try (OutputStream content = Files.newOutputStream(part)) {
             byte[] chunk;
             long offset = 0;
@@ -93,11 +93,11 @@ final class SlotWal {
                 offset += chunk.length;
             } while (chunk.length == CHUNK);
         }
-        Path incomplete = on.files().wal().resolve(segment + ".part");
+        Path incomplete = context.files().wal().resolve(segment + ".part");
         Files.deleteIfExists(incomplete);
-        on.writer().copy(part, incomplete);
-        new WalSegments(on.files().wal()).markArchived(on.writer(), segment);
-        on.writer().rename(incomplete, on.files().wal().resolve(segment));
-        on.writer().delete(part);
+        context.writer().copy(part, incomplete);
+        new WalSegments(context.files().wal()).markArchived(context.writer(), segment);
+        context.writer().rename(incomplete, context.files().wal().resolve(segment));
+        context.writer().delete(part);
     }
 }

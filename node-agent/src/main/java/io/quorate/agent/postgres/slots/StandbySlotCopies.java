@@ -41,30 +41,30 @@ final class StandbySlotCopies {
      * Matches the SQLSTATEs of transient errors that are not caused by the copy, such as a lost connection,
      * insufficient resources or a terminated session.
      */
-    private static final Pattern PASSING = Pattern.compile("null|(08|40|53|57).*");
+    private static final Pattern TRANSIENT_ERRORS = Pattern.compile("null|(08|40|53|57).*");
 
     private static final String IN_USE = "55006";
     /**
      * The number of checks, five seconds apart, before a lagging copy is reported. A standby sends feedback to its
      * primary every ten seconds.
      */
-    private static final int PATIENCE = 12;
+    private static final int CHECKS_BEFORE_REPORT = 12;
 
     /** The largest distance by which a slot is advanced at once, in bytes of WAL. */
     private static final long LONGEST_STEP = 128L << 20;
 
-    private final ServerContext on;
+    private final ServerContext context;
     private Epoch followed = Epoch.NONE;
     /**
      * The {@code catalog_xmin} that each of the primary's slots had when the primary began to retain rows for this
      * standby.
      */
-    private final Map<String, Integer> kept = new HashMap<>();
+    private final Map<String, Integer> retainedSince = new HashMap<>();
 
-    private final Map<String, Integer> looksBehind = new HashMap<>();
+    private final Map<String, Integer> laggingChecks = new HashMap<>();
 
-    StandbySlotCopies(ServerContext on) {
-        this.on = on;
+    StandbySlotCopies(ServerContext context) {
+        this.context = context;
     }
 
     void follow(
@@ -75,20 +75,20 @@ final class StandbySlotCopies {
             Deadline deadline)
             throws IOException, SQLException, OperationFailed {
         if (!upstream.epoch().equals(followed)) {
-            kept.clear();
+            retainedSince.clear();
             followed = upstream.epoch();
         }
-        String password = on.secrets().replicationPassword();
-        try (ServerSession primary = on.sessions().openUpstream(upstream, password, deadline.atMost(CONNECT))) {
+        String password = context.secrets().replicationPassword();
+        try (ServerSession primary = context.sessions().openUpstream(upstream, password, deadline.atMost(CONNECT))) {
             // Read the feedback first: the state of the primary's slots must be from a later moment.
-            Optional<Integer> feedback = Optional.ofNullable(ReplicationSlot.in(primary)
-                            .get(UpstreamConfig.slotOf(on.settings().node())))
+            Optional<Integer> feedback = Optional.ofNullable(ReplicationSlot.readAll(primary)
+                            .get(UpstreamConfig.slotOf(context.settings().node())))
                     .flatMap(ReplicationSlot::catalogXmin);
-            Map<String, ReplicationSlot> originals = ReplicationSlot.in(primary);
+            Map<String, ReplicationSlot> originals = ReplicationSlot.readAll(primary);
             for (PermanentSlot slot : wanted) {
                 ReplicationSlot original = originals.get(slot.name());
                 // The primary re-creates an invalidated slot, and there is nothing to copy until then.
-                if (original != null && original.isLike(slot) && !original.isLost()) {
+                if (original != null && original.matches(slot) && !original.isLost()) {
                     follow(session, primary, slot, original, feedback, problems);
                 }
             }
@@ -105,9 +105,9 @@ final class StandbySlotCopies {
             List<String> problems)
             throws IOException {
         try {
-            ReplicationSlot copy = ReplicationSlot.in(session).get(slot.name());
+            ReplicationSlot copy = ReplicationSlot.readAll(session).get(slot.name());
             if (copy == null) {
-                begin(session, primary, slot, original, problems);
+                createCopy(session, primary, slot, original, problems);
             } else if (copy.isLost()) {
                 replace(session, slot, "PostgreSQL has invalidated the copy", problems);
             } else if (!hasWalFor(session, copy)) {
@@ -126,38 +126,38 @@ final class StandbySlotCopies {
             // The slot has not been used yet, or PostgreSQL has invalidated it.
             return slot.position().isEmpty();
         }
-        return new WalSegments(on.files().wal()).reachBackTo(slot.start().get(), WalSegments.bytes(session));
+        return new WalSegments(context.files().wal()).reachBackTo(slot.start().get(), WalSegments.segmentSize(session));
     }
 
-    private void begin(
+    private void createCopy(
             ServerSession session,
             ServerSession primary,
             PermanentSlot slot,
             ReplicationSlot original,
             List<String> problems)
             throws IOException, SQLException {
-        Optional<String> obstacle = ReplicationSlot.lackOfRoom(session);
+        Optional<String> obstacle = ReplicationSlot.capacityProblem(session);
         if (obstacle.isEmpty() && slot.isLogical() && !hasWalFor(session, original)) {
             obstacle = Optional.of("its consumer lags so far behind that this node lacks some of the required WAL");
         }
         if (obstacle.isPresent()) {
-            on.slotMarks().unsound(slot.name(), followed);
-            new SlotCopies(on).unstage(slot.name());
+            context.slotMarks().markInvalid(slot.name(), followed);
+            new SlotCopies(context).unstage(slot.name());
             problems.add("slot " + slot.name() + " has no copy on this node: " + obstacle.get());
         } else if (slot.isLogical()) {
-            kept.remove(slot.name());
-            new SlotCopies(on).stage(primary, slot.name(), followed);
+            retainedSince.remove(slot.name());
+            new SlotCopies(context).stage(primary, slot.name(), followed);
         } else {
             session.rows("SELECT slot_name FROM pg_create_physical_replication_slot(?, true)", slot.name());
-            on.slotMarks().unsound(slot.name(), followed);
+            context.slotMarks().markInvalid(slot.name(), followed);
         }
     }
 
     private void replace(ServerSession session, PermanentSlot slot, String reason, List<String> problems)
             throws IOException, SQLException {
         problems.add("slot " + slot.name() + " must be copied from the primary again: " + reason);
-        on.slotMarks().unsound(slot.name(), followed);
-        if (on.slotMarks().isUnsound(slot.name())) {
+        context.slotMarks().markInvalid(slot.name(), followed);
+        if (context.slotMarks().isInvalid(slot.name())) {
             ReplicationSlot.drop(session, slot.name());
         }
     }
@@ -177,7 +177,7 @@ final class StandbySlotCopies {
         // Advance in steps, because a single step that exceeds the timeout would be repeated forever.
         long step = copy.position().map(Lsn::value).orElse(0L) + LONGEST_STEP;
         Lsn target = new Lsn(Math.min(original.position().get().value(), step));
-        try (ServerSession session = on.sessions().open(ReplicationSlot.databaseOf(slot), Deadline.in(ADVANCE))) {
+        try (ServerSession session = context.sessions().open(ReplicationSlot.databaseOf(slot), Deadline.in(ADVANCE))) {
             return advance(session, slot, target, problems);
         }
     }
@@ -192,7 +192,7 @@ final class StandbySlotCopies {
             return true;
         } catch (SQLException e) {
             String state = String.valueOf(e.getSQLState());
-            if (PASSING.matcher(state).matches()) {
+            if (TRANSIENT_ERRORS.matcher(state).matches()) {
                 throw e;
             }
             if (state.equals(IN_USE)) {
@@ -212,16 +212,16 @@ final class StandbySlotCopies {
             List<String> problems)
             throws IOException {
         // The primary keeps retaining what this standby has requested, even across a restart of an agent or a server.
-        boolean staysSound = on.slotMarks().isSound(slot.name(), followed) && feedback.isPresent();
-        boolean isSound = slot.isLogical()
-                ? staysSound || isSound(slot.name(), original, copy, feedback)
+        boolean staysValid = context.slotMarks().isValid(slot.name(), followed) && feedback.isPresent();
+        boolean isValid = slot.isLogical()
+                ? staysValid || isValid(slot.name(), original, copy, feedback)
                 : isBehind(copy, original);
-        if (isSound) {
-            on.slotMarks().sound(slot.name(), followed);
-            looksBehind.remove(slot.name());
+        if (isValid) {
+            context.slotMarks().markValid(slot.name(), followed);
+            laggingChecks.remove(slot.name());
             return;
         }
-        on.slotMarks().unsound(slot.name(), followed);
+        context.slotMarks().markInvalid(slot.name(), followed);
         isBehind(
                 slot,
                 "if this node became the primary, the slot would be re-created and its consumer would miss changes",
@@ -230,7 +230,7 @@ final class StandbySlotCopies {
 
     /** Counts a check in which the copy was not usable, and reports a problem if that state persists. */
     private void isBehind(PermanentSlot slot, String reason, List<String> problems) {
-        if (looksBehind.merge(slot.name(), 1, Integer::sum) > PATIENCE) {
+        if (laggingChecks.merge(slot.name(), 1, Integer::sum) > CHECKS_BEFORE_REPORT) {
             problems.add("the copy of slot " + slot.name() + " is not ready for a failover yet: " + reason);
         }
     }
@@ -244,7 +244,7 @@ final class StandbySlotCopies {
                 && original.position().filter(copy::isWithin).isPresent();
     }
 
-    private boolean isSound(String slot, ReplicationSlot original, ReplicationSlot copy, Optional<Integer> feedback) {
+    private boolean isValid(String slot, ReplicationSlot original, ReplicationSlot copy, Optional<Integer> feedback) {
         if (!isBehind(copy, original)
                 || copy.catalogXmin().isEmpty()
                 || original.catalogXmin().isEmpty()) {
@@ -254,7 +254,7 @@ final class StandbySlotCopies {
         if (feedback.filter(xid -> !ReplicationSlot.isBefore(needed, xid)).isEmpty()) {
             return false;
         }
-        int since = kept.computeIfAbsent(slot, unused -> original.catalogXmin().get());
+        int since = retainedSince.computeIfAbsent(slot, unused -> original.catalogXmin().get());
         return !ReplicationSlot.isBefore(needed, since);
     }
 }

@@ -53,7 +53,7 @@ public final class StandbySlots {
      */
     private record Slot(boolean isActive, boolean isLost) {}
 
-    public static void keep(ServerSession session, Set<NodeId> standbys, Deadline deadline)
+    public static void reconcile(ServerSession session, Set<NodeId> standbys, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
         Set<String> wanted = standbys.stream().map(UpstreamConfig::slotOf).collect(Collectors.toSet());
         for (Map.Entry<String, Slot> slot : present(session).entrySet()) {
@@ -100,7 +100,7 @@ public final class StandbySlots {
     }
 
     /** Runs the slot query without changing anything, so that the session's caches are warm for the other methods. */
-    public static void rehearse(ServerSession session) throws SQLException {
+    public static void warmUp(ServerSession session) throws SQLException {
         session.rows(QUERY);
     }
 

@@ -20,9 +20,9 @@ import java.util.stream.Collectors;
  *
  * @param fork where the two histories diverge, on the last timeline that they share
  * @param end the end of this node's WAL
- * @param stretches this node's WAL from the fork to the end, one range per timeline
+ * @param ranges this node's WAL from the fork to the end, one range per timeline
  */
-public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretches) {
+public record Divergence(WalPosition fork, WalPosition end, List<WalRange> ranges) {
     /**
      * Matches a WAL segment name. The last segment of a timeline gets the suffix when it is archived after a promotion.
      */
@@ -31,11 +31,11 @@ public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretc
     private static final long FULL_ID = 1L << 32;
 
     public Divergence {
-        stretches = List.copyOf(stretches);
+        ranges = List.copyOf(ranges);
     }
 
     /** A range of WAL on one timeline. */
-    public record Stretch(Timeline timeline, Lsn from, Lsn to) {
+    public record WalRange(Timeline timeline, Lsn from, Lsn to) {
         public long bytes() {
             return to.bytesSince(from);
         }
@@ -52,14 +52,14 @@ public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretc
         Map<Timeline, Lsn> leftAt = new HashMap<>();
         theirs.forks().forEach(fork -> leftAt.put(fork.timeline(), fork.lsn()));
         leftAt.put(theirs.timeline(), theirEnd);
-        List<Stretch> latestFirst = new ArrayList<>();
+        List<WalRange> latestFirst = new ArrayList<>();
         Timeline timeline = ours.timeline();
         Lsn until = ourEnd.lsn();
         for (int ancestors = ours.forks().size(); ; ancestors--) {
             Lsn left = leftAt.get(timeline);
             if (left != null) {
                 Lsn fork = left.isAfter(until) ? until : left;
-                latestFirst.add(new Stretch(timeline, fork, until));
+                latestFirst.add(new WalRange(timeline, fork, until));
                 Collections.reverse(latestFirst);
                 return ourEnd.lsn().isAfter(fork)
                         ? Optional.of(new Divergence(new WalPosition(timeline, fork), ourEnd, latestFirst))
@@ -69,7 +69,7 @@ public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretc
                 return Optional.empty();
             }
             TimelineHistory.Fork origin = ours.forks().get(ancestors - 1);
-            latestFirst.add(new Stretch(timeline, origin.lsn(), until));
+            latestFirst.add(new WalRange(timeline, origin.lsn(), until));
             timeline = origin.timeline();
             until = origin.lsn();
         }
@@ -81,18 +81,18 @@ public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretc
 
     /** Returns true if this node's WAL continues after the fork on a timeline that the other node never had. */
     public boolean hasOwnTimeline() {
-        return stretches.size() > 1;
+        return ranges.size() > 1;
     }
 
     public Set<Timeline> timelines() {
-        return stretches.stream().map(Stretch::timeline).collect(Collectors.toUnmodifiableSet());
+        return ranges.stream().map(WalRange::timeline).collect(Collectors.toUnmodifiableSet());
     }
 
     /** Returns the number of WAL segments that contain any part of the diverged WAL. */
     public long segmentCount(long segmentBytes) {
-        return stretches.stream()
-                .mapToLong(stretch ->
-                        lastByte(stretch) / segmentBytes - stretch.from().value() / segmentBytes + 1)
+        return ranges.stream()
+                .mapToLong(range ->
+                        lastByte(range) / segmentBytes - range.from().value() / segmentBytes + 1)
                 .sum();
     }
 
@@ -105,8 +105,8 @@ public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretc
         Timeline timeline = new Timeline(Math.max(1, Long.parseLong(matcher.group(1), 16)));
         long number =
                 Long.parseLong(matcher.group(2), 16) * (FULL_ID / segmentBytes) + Long.parseLong(matcher.group(3), 16);
-        return stretches.stream()
-                .filter(stretch -> stretch.timeline().equals(timeline))
+        return ranges.stream()
+                .filter(range -> range.timeline().equals(timeline))
                 .anyMatch(stretch ->
                         number >= stretch.from().value() / segmentBytes && number <= lastByte(stretch) / segmentBytes);
     }
@@ -115,7 +115,7 @@ public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretc
      * Returns the position of the last byte of the range, so that a range that ends at a segment boundary does not
      * include the next segment.
      */
-    private static long lastByte(Stretch stretch) {
-        return Math.max(stretch.from().value(), stretch.to().value() - 1);
+    private static long lastByte(WalRange range) {
+        return Math.max(range.from().value(), range.to().value() - 1);
     }
 }

@@ -30,9 +30,9 @@ import java.util.regex.Pattern;
 public final class HistoryFiles {
     private static final Pattern NAME = Pattern.compile("([0-9A-F]{8})\\.history");
 
-    private static final String NOWHERE = "1\t0/0\t";
+    private static final String DUMMY_ENTRY = "1\t0/0\t";
 
-    private static final String PLACEHOLDER = NOWHERE + "never used, or given up before it was archived\n";
+    private static final String PLACEHOLDER = DUMMY_ENTRY + "never used, or given up before it was archived\n";
 
     private final Path wal;
     private final FileOwner owner;
@@ -93,8 +93,8 @@ public final class HistoryFiles {
 
     private static boolean isPlaceholder(Path file) throws IOException {
         try (InputStream content = Files.newInputStream(file)) {
-            String begin = new String(content.readNBytes(NOWHERE.length()), StandardCharsets.ISO_8859_1);
-            return begin.isEmpty() || begin.equals(NOWHERE);
+            String begin = new String(content.readNBytes(DUMMY_ENTRY.length()), StandardCharsets.ISO_8859_1);
+            return begin.isEmpty() || begin.equals(DUMMY_ENTRY);
         }
     }
 

@@ -76,11 +76,11 @@ public final class PartialSegment {
      */
     public Optional<Path> unfinished() throws IOException {
         Optional<TimelineHistory> newest = history.newest();
-        List<Beginning> line = newest.map(PartialSegment::line).orElse(List.of());
-        for (int at = 1; at < line.size(); at++) {
-            Beginning beginning = line.get(at);
+        List<Beginning> beginnings = newest.map(PartialSegment::beginnings).orElse(List.of());
+        for (int at = 1; at < beginnings.size(); at++) {
+            Beginning beginning = beginnings.get(at);
             Optional<Path> file = file(beginning.timeline(), beginning.lsn());
-            if (file.isPresent() && isUnfinished(file.get(), beginning.lsn(), line.subList(0, at))) {
+            if (file.isPresent() && isUnfinished(file.get(), beginning.lsn(), beginnings.subList(0, at))) {
                 return file;
             }
         }
@@ -88,15 +88,15 @@ public final class PartialSegment {
     }
 
     /** Returns the timelines of the history with their start positions, oldest first. The first one begins at 0. */
-    private static List<Beginning> line(TimelineHistory newest) {
-        List<Beginning> line = new ArrayList<>();
+    private static List<Beginning> beginnings(TimelineHistory newest) {
+        List<Beginning> beginnings = new ArrayList<>();
         Lsn begin = new Lsn(0);
         for (TimelineHistory.Fork fork : newest.forks()) {
-            line.add(new Beginning(fork.timeline(), begin));
+            beginnings.add(new Beginning(fork.timeline(), begin));
             begin = fork.lsn();
         }
-        line.add(new Beginning(newest.timeline(), begin));
-        return line;
+        beginnings.add(new Beginning(newest.timeline(), begin));
+        return beginnings;
     }
 
     /**
@@ -126,8 +126,8 @@ public final class PartialSegment {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             for (long page = 0; page < needed; page++) {
                 header.clear();
-                boolean isWhole = channel.read(header, page * PAGE) == HEADER;
-                if (!isWhole || header.getShort(0) == 0 || header.getLong(ADDRESS_AT) != start + page * PAGE) {
+                boolean isComplete = channel.read(header, page * PAGE) == HEADER;
+                if (!isComplete || header.getShort(0) == 0 || header.getLong(ADDRESS_AT) != start + page * PAGE) {
                     return page;
                 }
             }

@@ -30,9 +30,9 @@ public record TimelineHistory(Timeline timeline, List<Fork> forks) {
     }
 
     /** Returns the timeline that contains the WAL immediately after the given LSN. */
-    public Timeline timelineFrom(Lsn place) {
+    public Timeline timelineFrom(Lsn position) {
         return forks.stream()
-                .filter(fork -> fork.lsn().isAfter(place))
+                .filter(fork -> fork.lsn().isAfter(position))
                 .map(Fork::timeline)
                 .findFirst()
                 .orElse(timeline);

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 public final class WalSegments {
     public static final String NAME = "[0-9A-F]{24}";
     /** The offset of the segment number in a file name. That part gives the WAL position regardless of the timeline. */
-    private static final int PLACE = 8;
+    private static final int SEGMENT_NUMBER_OFFSET = 8;
 
     private static final long BYTES_OF_FIRST_COUNTER = 1L << 32;
     private static final String STATUS = "archive_status";
@@ -43,7 +43,7 @@ public final class WalSegments {
     }
 
     /** Returns the server's WAL segment size in bytes. */
-    public static long bytes(ServerSession session) throws SQLException {
+    public static long segmentSize(ServerSession session) throws SQLException {
         return Long.parseLong(session.text("SELECT setting FROM pg_settings WHERE name = 'wal_segment_size'"));
     }
 
@@ -51,9 +51,9 @@ public final class WalSegments {
      * Returns the lowest segment number (the file name without the timeline), or an empty string if there are no
      * segments.
      */
-    public String firstPlace() throws IOException {
+    public String firstSegmentNumber() throws IOException {
         return names().stream()
-                .map(name -> name.substring(PLACE))
+                .map(name -> name.substring(SEGMENT_NUMBER_OFFSET))
                 .min(String::compareTo)
                 .orElse("");
     }
@@ -62,27 +62,27 @@ public final class WalSegments {
      * Returns true if the directory has the WAL from the given LSN onward. The segments are assumed to be contiguous.
      */
     public boolean reachBackTo(Lsn start, long segmentBytes) throws IOException {
-        String first = firstPlace();
-        return !first.isEmpty() && first.compareTo(place(start, segmentBytes)) <= 0;
+        String first = firstSegmentNumber();
+        return !first.isEmpty() && first.compareTo(segmentNumber(start, segmentBytes)) <= 0;
     }
 
     /** Returns the LSN at which the named segment begins. */
     public static Lsn start(String name, long segmentBytes) {
-        long high = Long.parseLong(name.substring(PLACE, 2 * PLACE), 16);
-        long low = Long.parseLong(name.substring(2 * PLACE), 16);
+        long high = Long.parseLong(name.substring(SEGMENT_NUMBER_OFFSET, 2 * SEGMENT_NUMBER_OFFSET), 16);
+        long low = Long.parseLong(name.substring(2 * SEGMENT_NUMBER_OFFSET), 16);
         return new Lsn(high * BYTES_OF_FIRST_COUNTER + low * segmentBytes);
     }
 
     public static Timeline timeline(String name) {
-        return new Timeline(Long.parseLong(name.substring(0, PLACE), 16));
+        return new Timeline(Long.parseLong(name.substring(0, SEGMENT_NUMBER_OFFSET), 16));
     }
 
     /** Returns the name of the segment that contains the position. */
     public static String name(Timeline timeline, Lsn position, long segmentBytes) {
-        return String.format("%08X", timeline.number()) + place(position, segmentBytes);
+        return String.format("%08X", timeline.number()) + segmentNumber(position, segmentBytes);
     }
 
-    static String place(Lsn start, long segmentBytes) {
+    static String segmentNumber(Lsn start, long segmentBytes) {
         long number = Long.divideUnsigned(start.value(), segmentBytes);
         long counted = BYTES_OF_FIRST_COUNTER / segmentBytes;
         return String.format("%08X%08X", number / counted, number % counted);
@@ -148,18 +148,18 @@ public final class WalSegments {
         return new WalPosition(position.timeline(), at);
     }
 
-    public boolean isThere(String name) {
+    public boolean exists(String name) {
         return Files.exists(directory.resolve(name));
     }
 
     /** Removes the file from the archiver's queue without marking it as archived. */
-    public void forget(String name) throws IOException {
+    public void dequeue(String name) throws IOException {
         Files.deleteIfExists(status(name, READY));
         Files.deleteIfExists(status(name, HELD));
     }
 
     /** Queues the file for the archiver, even if it was marked as archived. */
-    public void await(DurableFiles writer, String name) throws IOException {
+    public void enqueue(DurableFiles writer, String name) throws IOException {
         setStatus(writer, name, READY);
     }
 
@@ -169,7 +169,7 @@ public final class WalSegments {
     }
 
     /** Marks a queued or withheld file as archived. */
-    public void archived(DurableFiles writer, String name) throws IOException {
+    public void setArchived(DurableFiles writer, String name) throws IOException {
         setStatus(writer, name, DONE);
     }
 
@@ -179,16 +179,16 @@ public final class WalSegments {
      *
      * @param names the files that were unarchived on this node before the rewind
      */
-    public void stillUnarchived(DurableFiles writer, List<String> names) throws IOException {
+    public void correctStatusAfterRewind(DurableFiles writer, List<String> names) throws IOException {
         Set<String> own = Set.copyOf(names);
         for (String name : unarchived()) {
             if (!own.contains(name)) {
-                archived(writer, name);
+                setArchived(writer, name);
             }
         }
         for (String name : names) {
-            if (isThere(name) && isArchived(name)) {
-                await(writer, name);
+            if (exists(name) && isArchived(name)) {
+                enqueue(writer, name);
             }
         }
     }

@@ -3,7 +3,7 @@ package io.quorate.agent.upgrade.check;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.column;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.ifAny;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.rows;
-import static io.quorate.agent.upgrade.check.UpgradeTrialServer.errorOf;
+import static io.quorate.agent.upgrade.check.UpgradeCheckServer.errorOf;
 
 import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
@@ -69,31 +69,31 @@ final class UpgradeCatalogCheck {
             + " AND COALESCE(proacl, acldefault('f', proowner)) <@ COALESCE(initprivs, acldefault('f', proowner)))";
 
     private final UpgradeFindings found;
-    private final ServerSession trial;
+    private final ServerSession newServer;
     private final String newVersion;
     private final Set<String> removed = new TreeSet<>();
 
     /**
      * Creates the check.
      *
-     * @param trial a session with the temporary server of the new version
+     * @param newServer a session with the temporary server of the new version
      */
-    UpgradeCatalogCheck(UpgradeFindings found, ServerSession trial, int targetVersion) {
+    UpgradeCatalogCheck(UpgradeFindings found, ServerSession newServer, int targetVersion) {
         this.found = found;
-        this.trial = trial;
+        this.newServer = newServer;
         this.newVersion = "PostgreSQL " + targetVersion;
     }
 
-    /** Compares the system catalogs of both versions. Must be called before {@link #ofDatabase}. */
-    void ofCluster(ServerSession session) throws SQLException {
+    /** Compares the system catalogs of both versions. Must be called before {@link #checkDatabase}. */
+    void checkCluster(ServerSession session) throws SQLException {
         for (String query : List.of(SYSTEM_FUNCTIONS, SYSTEM_COLUMNS)) {
             removed.addAll(column(session, query));
-            column(trial, query).forEach(removed::remove);
+            column(newServer, query).forEach(removed::remove);
         }
         settings(session, "roles", "");
     }
 
-    void ofDatabase(ServerSession session, String database) throws SQLException {
+    void checkDatabase(ServerSession session, String database) throws SQLException {
         String where = " in database " + database;
         String names = String.join(",", removed);
         settings(session, "functions", where);
@@ -105,7 +105,7 @@ final class UpgradeCatalogCheck {
                 uses -> found.warning("functions" + where + " may use objects that " + newVersion + " has removed: " + uses + ". Adapt these functions, or they will fail when called"));
         List<String> granted = new ArrayList<>();
         for (String function : column(session, GRANTS)) {
-            if (errorOf(trial, trial.text("SELECT format('SELECT %L::regprocedure', ?::text)", function))
+            if (errorOf(newServer, newServer.text("SELECT format('SELECT %L::regprocedure', ?::text)", function))
                     .isPresent()) {
                 granted.add(function);
             }
@@ -122,9 +122,9 @@ final class UpgradeCatalogCheck {
      */
     private void settings(ServerSession session, String source, String where) throws SQLException {
         for (List<String> row : rows(session, SETTINGS, source, source)) {
-            String statement = trial.text(
+            String statement = newServer.text(
                     "SELECT format('ALTER ROLE ALL SET %I TO %L', ?::text, ?::text)", row.get(0), row.get(1));
-            errorOf(trial, statement)
+            errorOf(newServer, statement)
                     .ifPresent(error -> found.obstacle(newVersion + " rejects a parameter: " + error + ". Run "
                             + row.get(2) + " RESET " + row.get(0) + where));
         }

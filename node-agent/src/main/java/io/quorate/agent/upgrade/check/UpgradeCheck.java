@@ -1,11 +1,11 @@
 package io.quorate.agent.upgrade.check;
 
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SettingsTrial;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.config.SettingsValidation;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
-import io.quorate.agent.postgres.rejoin.DirectoryPlaces;
+import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.UpgradeOrder;
@@ -23,29 +23,29 @@ import java.util.Optional;
 public final class UpgradeCheck {
     private static final Duration CONNECT = Duration.ofSeconds(5);
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final UpgradeOrder order;
 
-    public UpgradeCheck(ServerContext on, UpgradeOrder order) {
-        this.on = on;
+    public UpgradeCheck(ServerContext context, UpgradeOrder order) {
+        this.context = context;
         this.order = order;
     }
 
     public Findings findings(Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        new DirectoryPlaces(on).requireRenamable();
+        new DataDirectorySwap(context).requireRenamable();
         if (order.restore().isPresent()) {
             // RestoreRun checks the rest on the primary.
             return Findings.NONE;
         }
-        int present = DataDirectoryLook.majorVersion(on.files().data())
+        int present = DataDirectoryProbe.majorVersion(context.files().data())
                 .orElseThrow(() -> new OperationFailed(
-                        "there is no data directory in " + on.files().data()));
+                        "there is no data directory in " + context.files().data()));
         if (order.backTo().isPresent()) {
-            ReturnCheck check = new ReturnCheck(on, order, present);
-            return isStandby(deadline) ? check.ofStandby(deadline) : check.ofPrimary(deadline);
+            RollbackCheck check = new RollbackCheck(context, order, present);
+            return isStandby(deadline) ? check.checkStandby(deadline) : check.checkPrimary(deadline);
         }
-        return new UpgradeReadiness(on, order, present).run(deadline);
+        return new UpgradeReadiness(context, order, present).run(deadline);
     }
 
     /**
@@ -55,13 +55,13 @@ public final class UpgradeCheck {
      * @param data the data directory whose postgresql.auto.conf that version would read
      * @throws OperationFailed if that version is not installed
      */
-    public static List<String> versionObstacles(ServerContext on, int version, Path data, Deadline deadline)
+    public static List<String> versionObstacles(ServerContext context, int version, Path data, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        if (DataDirectoryLook.majorVersion(on.files().data()).equals(Optional.of(version))) {
+        if (DataDirectoryProbe.majorVersion(context.files().data()).equals(Optional.of(version))) {
             return List.of();
         }
-        return new SettingsTrial(on)
-                .problemsWith(on.programs().ofRelease(version, deadline), version, data, deadline).stream()
+        return new SettingsValidation(context)
+                .problemsWith(context.programs().forMajorVersion(version, deadline), version, data, deadline).stream()
                         .map(
                                 problem -> "PostgreSQL " + version + " rejects the settings: " + problem + " (use 'clusterctl settings set --reset NAME' or ALTER SYSTEM RESET, or edit this node's own configuration file)")
                         .toList();
@@ -69,7 +69,7 @@ public final class UpgradeCheck {
 
     /** Returns true if this node is a standby, which is cloned again regardless of what the primary does. */
     private boolean isStandby(Deadline deadline) throws SQLException {
-        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
+        try (ServerSession session = context.sessions().open(deadline.atMost(CONNECT))) {
             return session.isTrue("SELECT pg_is_in_recovery()");
         }
     }

@@ -4,7 +4,7 @@ import static io.quorate.agent.upgrade.check.UpgradeFindings.column;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.ifAny;
 
 import io.quorate.agent.postgres.session.ServerSession;
-import io.quorate.agent.upgrade.staging.BareConfig;
+import io.quorate.agent.upgrade.staging.UpgradeServerConfig;
 import java.sql.SQLException;
 
 /**
@@ -50,7 +50,7 @@ final class UpgradeDataCheck {
         this.target = targetVersion;
     }
 
-    void ofCluster(ServerSession session) throws SQLException {
+    void checkCluster(ServerSession session) throws SQLException {
         ifAny(
                 column(session, INVALID),
                 names -> found.obstacle("an interrupted DROP DATABASE has left these databases invalid: " + names
@@ -84,7 +84,7 @@ final class UpgradeDataCheck {
     }
 
     private void changesOfEighteen(ServerSession session) throws SQLException {
-        BareConfig.originLimit(session, target)
+        UpgradeServerConfig.originLimit(session, target)
                 .ifPresent(limit ->
                         found.warning("from PostgreSQL 18 on, max_active_replication_origins limits the number of"
                                 + " subscriptions instead of max_replication_slots. The upgrade sets it to " + limit
@@ -101,7 +101,7 @@ final class UpgradeDataCheck {
                                 + ". Afterwards REINDEX their text search and trigram indexes"));
     }
 
-    void ofDatabase(ServerSession session, String database) throws SQLException {
+    void checkDatabase(ServerSession session, String database) throws SQLException {
         if (present < RESTRICTS_SEARCH_PATH && target >= RESTRICTS_SEARCH_PATH) {
             ifAny(
                     column(session, NEED_SEARCH_PATH),

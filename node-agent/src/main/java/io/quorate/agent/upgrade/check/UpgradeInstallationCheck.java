@@ -3,7 +3,7 @@ package io.quorate.agent.upgrade.check;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.column;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.ifAny;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.rows;
-import static io.quorate.agent.upgrade.check.UpgradeTrialServer.errorOf;
+import static io.quorate.agent.upgrade.check.UpgradeCheckServer.errorOf;
 
 import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
@@ -54,7 +54,7 @@ final class UpgradeInstallationCheck {
             + " WHERE datname = current_database() AND j ->> 'datlocprovider' IN ('c', 'i')";
 
     private final UpgradeFindings found;
-    private final ServerSession trial;
+    private final ServerSession newServer;
     private final String newVersion;
 
     /**
@@ -70,11 +70,11 @@ final class UpgradeInstallationCheck {
     /**
      * Creates the check.
      *
-     * @param trial a session with the temporary server of the new version
+     * @param newServer a session with the temporary server of the new version
      */
-    UpgradeInstallationCheck(UpgradeFindings found, ServerSession trial, int targetVersion) {
+    UpgradeInstallationCheck(UpgradeFindings found, ServerSession newServer, int targetVersion) {
         this.found = found;
-        this.trial = trial;
+        this.newServer = newServer;
         this.newVersion = "PostgreSQL " + targetVersion;
     }
 
@@ -105,7 +105,7 @@ final class UpgradeInstallationCheck {
     /** Tests all collected requirements on the temporary server. */
     void run() throws SQLException {
         for (Map.Entry<String, Set<String>> library : libraries.entrySet()) {
-            errorOf(trial, trial.text("SELECT format('LOAD %L', ?::text)", library.getKey()))
+            errorOf(newServer, newServer.text("SELECT format('LOAD %L', ?::text)", library.getKey()))
                     .ifPresent(error -> ifAny(
                             library.getValue(),
                             users -> found.obstacle(newVersion + " cannot load the library " + library.getKey()
@@ -115,7 +115,7 @@ final class UpgradeInstallationCheck {
         for (Map.Entry<List<String>, Set<String>> each : extensions.entrySet()) {
             extension(each.getKey().get(0), each.getKey().get(1), each.getValue());
         }
-        trial.execute("SET search_path = pg_catalog, public");
+        newServer.execute("SET search_path = pg_catalog, public");
         for (Map.Entry<List<String>, Set<String>> each : dictionaries.entrySet()) {
             dictionary(each.getKey(), each.getValue());
         }
@@ -126,7 +126,7 @@ final class UpgradeInstallationCheck {
 
     private void extension(String name, String version, Set<String> databases) throws SQLException {
         List<String> offered =
-                column(trial, "SELECT default_version FROM pg_available_extensions WHERE name = ?", name);
+                column(newServer, "SELECT default_version FROM pg_available_extensions WHERE name = ?", name);
         String subject = "extension " + name + " " + version;
         if (offered.isEmpty()) {
             report(
@@ -135,12 +135,12 @@ final class UpgradeInstallationCheck {
                     subject,
                     "is not installed for " + newVersion + ": install it, or run DROP EXTENSION");
         } else if (!offered.get(0).equals(version)) {
-            boolean hasPath = trial.isTrue(
+            boolean hasPath = newServer.isTrue(
                     "SELECT EXISTS (SELECT FROM pg_extension_update_paths(?::name) WHERE source = ? AND target = ? AND path IS NOT NULL)",
                     name,
                     version,
                     offered.get(0));
-            String update = trial.text("SELECT format('ALTER EXTENSION %I UPDATE', ?::text)", name);
+            String update = newServer.text("SELECT format('ALTER EXTENSION %I UPDATE', ?::text)", name);
             String other = "has version " + offered.get(0) + " in " + newVersion;
             if (hasPath) {
                 report(databases, found::warning, subject, other + ": after the upgrade, run " + update);
@@ -160,13 +160,13 @@ final class UpgradeInstallationCheck {
      * pg_dump uses them.
      */
     private void dictionary(List<String> row, Set<String> databases) throws SQLException {
-        trial.execute("BEGIN");
+        newServer.execute("BEGIN");
         Optional<String> error = errorOf(
-                trial,
+                newServer,
                 (row.get(3).isEmpty() ? "" : "CREATE EXTENSION " + row.get(3) + " SCHEMA public CASCADE; ")
                         + "CREATE TEXT SEARCH DICTIONARY public.probe (TEMPLATE = " + row.get(1) + ", " + row.get(2)
                         + ")");
-        trial.execute("ROLLBACK");
+        newServer.execute("ROLLBACK");
         error.ifPresent(text -> report(
                 databases,
                 found::obstacle,
@@ -185,9 +185,9 @@ final class UpgradeInstallationCheck {
         String query = "SELECT collversion FROM pg_collation WHERE collversion IS NOT NULL AND ";
         List<String> versions = List.of();
         if (row.get(0).equals("i")) {
-            String create = trial.text(
+            String create = newServer.text(
                     "SELECT format('CREATE COLLATION public.probe (provider = icu, locale = %L)', ?::text)", locale);
-            Optional<String> error = errorOf(trial, create);
+            Optional<String> error = errorOf(newServer, create);
             if (error.isPresent()) {
                 report(
                         databases,
@@ -196,12 +196,12 @@ final class UpgradeInstallationCheck {
                         "does not work in " + newVersion + ": " + error.get()
                                 + ". Install a build with ICU, or replace the collation");
             } else {
-                versions = column(trial, query + "collname = 'probe'");
-                trial.execute("DROP COLLATION public.probe");
+                versions = column(newServer, query + "collname = 'probe'");
+                newServer.execute("DROP COLLATION public.probe");
             }
         } else {
             versions = column(
-                    trial,
+                    newServer,
                     query
                             + "collprovider = 'c' AND lower(replace(collcollate::text, '-', '')) = lower(replace(?, '-', ''))",
                     locale);

@@ -3,7 +3,7 @@ package io.quorate.agent.upgrade.check;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.ifAny;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.rows;
 
-import io.quorate.agent.backup.engine.BackupTrial;
+import io.quorate.agent.backup.engine.BackupPlanValidation;
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -42,20 +42,20 @@ final class UpgradeProgramCheck {
     private static final Set<String> ARCHIVING = Set.of("archive_command", "archive_library");
     private static final long LONGEST_SCRIPT = 1 << 20;
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final UpgradeFindings found;
     private final int present;
     private final int target;
 
-    UpgradeProgramCheck(ServerContext on, UpgradeFindings found, int presentVersion, int targetVersion) {
-        this.on = on;
+    UpgradeProgramCheck(ServerContext context, UpgradeFindings found, int presentVersion, int targetVersion) {
+        this.context = context;
         this.found = found;
         this.present = presentVersion;
         this.target = targetVersion;
     }
 
     /** Returns true if the installation has all required programs. */
-    boolean ofInstallation(Path binaries) {
+    boolean checkInstallation(Path binaries) {
         List<String> missing = PROGRAMS.stream()
                 .filter(program -> !Files.isExecutable(binaries.resolve(program)))
                 .toList();
@@ -66,12 +66,12 @@ final class UpgradeProgramCheck {
         return missing.isEmpty();
     }
 
-    void ofCommands(ServerSession session, Deadline deadline) throws IOException, SQLException, InterruptedException {
+    void checkCommands(ServerSession session, Deadline deadline) throws IOException, SQLException, InterruptedException {
         Map<String, String> texts = new TreeMap<>();
         for (List<String> row : rows(session, "SELECT lower(name), setting FROM pg_file_settings ORDER BY seqno")) {
             texts.put(row.get(0), row.get(0).endsWith("_command") ? withScripts(row.get(1)) : row.get(1));
         }
-        Optional<Path> hook = on.settings().roleHook();
+        Optional<Path> hook = context.settings().roleHook();
         if (hook.isPresent()) {
             texts.put("hooks.on_role_change", hook.get() + script(hook.get().toFile()));
         }
@@ -85,15 +85,15 @@ final class UpgradeProgramCheck {
         boolean isArchiving = !session.text("SHOW archive_mode").equals("off")
                 && ARCHIVING.stream()
                         .anyMatch(name -> !texts.getOrDefault(name, "").isBlank());
-        ofArchive(isArchiving, texts.getOrDefault("archive_command", ""), deadline);
+        checkArchive(isArchiving, texts.getOrDefault("archive_command", ""), deadline);
     }
 
-    private void ofArchive(boolean isArchiving, String command, Deadline deadline) throws InterruptedException {
+    private void checkArchive(boolean isArchiving, String command, Deadline deadline) throws InterruptedException {
         boolean isManaged =
-                BackupPlan.of(on.shared().recorded().settings().parameters()).isPresent();
+                BackupPlan.of(context.shared().recorded().settings().parameters()).isPresent();
         boolean isPgBackRest = isManaged || (isArchiving && command.contains("pgbackrest"));
         if (isPgBackRest) {
-            BackupTrial.ofProgram(on, target, deadline)
+            BackupPlanValidation.programProblem(context, target, deadline)
                     .ifPresent(problem -> found.obstacle("archiving and backups would stop after the upgrade, because "
                             + problem + ". Install that version on every node and on the repository host"));
         }
@@ -104,7 +104,7 @@ final class UpgradeProgramCheck {
     }
 
     private String oldInstallation() {
-        Path binaries = on.programs().directory();
+        Path binaries = context.programs().directory();
         Path home = binaries.getParent();
         return home != null && home.toString().endsWith(String.valueOf(present)) ? home + "/" : binaries.toString();
     }

@@ -7,7 +7,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
-import io.quorate.agent.postgres.rejoin.CloneRoom;
+import io.quorate.agent.postgres.rejoin.DiskSpaceCheck;
 import io.quorate.agent.postgres.rejoin.LinkedDirectories;
 import io.quorate.agent.postgres.rejoin.SourceSize;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -45,17 +45,17 @@ final class UpgradeReadiness {
     private static final String PRELOADED = "SELECT COALESCE((SELECT setting FROM pg_file_settings"
             + " WHERE lower(name) = 'shared_preload_libraries' ORDER BY seqno DESC LIMIT 1), '')";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final boolean isLinked;
     private final int present;
     private final int target;
     private final UpgradeFindings found = new UpgradeFindings();
 
-    UpgradeReadiness(ServerContext on, UpgradeOrder order, int presentVersion) {
-        this.on = on;
+    UpgradeReadiness(ServerContext context, UpgradeOrder order, int presentVersion) {
+        this.context = context;
         this.isLinked = order.isLinked();
         this.present = presentVersion;
-        this.target = order.release();
+        this.target = order.majorVersion();
     }
 
     Findings run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -63,29 +63,29 @@ final class UpgradeReadiness {
             return Findings.of(
                     List.of("the cluster already runs PostgreSQL " + present + ": expected a later major version"));
         }
-        PostgresPrograms later = on.programs().ofRelease(target, deadline);
+        PostgresPrograms later = context.programs().forMajorVersion(target, deadline);
         if (target > NEWEST) {
             found.severe("this version of Quorate is tested with PostgreSQL up to " + NEWEST + ": first install a Quorate version that supports PostgreSQL " + target);
         }
-        UpgradeCheck.versionObstacles(on, target, on.files().data(), deadline).forEach(found::obstacle);
-        links();
-        UpgradeProgramCheck programs = new UpgradeProgramCheck(on, found, present, target);
-        boolean isInstalled = programs.ofInstallation(later.directory());
+        UpgradeCheck.versionObstacles(context, target, context.files().data(), deadline).forEach(found::obstacle);
+        checkLinks();
+        UpgradeProgramCheck programs = new UpgradeProgramCheck(context, found, present, target);
+        boolean isInstalled = programs.checkInstallation(later.directory());
         boolean isStandby;
         boolean hasSpace;
-        try (ServerSession session = on.sessions().openNew(deadline.atMost(STATEMENT))) {
+        try (ServerSession session = context.sessions().openNew(deadline.atMost(STATEMENT))) {
             isStandby = session.isTrue("SELECT pg_is_in_recovery()");
-            programs.ofCommands(session, deadline);
-            new UpgradeReplicationCheck(found, present).ofNode(session, isStandby);
+            programs.checkCommands(session, deadline);
+            new UpgradeReplicationCheck(found, present).checkNode(session, isStandby);
             Optional<String> shortage = shortage(session, isStandby);
             shortage.ifPresent(found::obstacle);
             hasSpace = shortage.isEmpty();
         }
         if (isInstalled && hasSpace) {
-            UpgradeTrialServer server = new UpgradeTrialServer(on, later);
+            UpgradeCheckServer server = new UpgradeCheckServer(context, later);
             try {
                 server.create(deadline);
-                withTrialServer(server, isStandby, deadline);
+                withTemporaryServer(server, isStandby, deadline);
             } finally {
                 server.remove();
             }
@@ -93,22 +93,22 @@ final class UpgradeReadiness {
         return found.result();
     }
 
-    private void withTrialServer(UpgradeTrialServer server, boolean isStandby, Deadline deadline)
+    private void withTemporaryServer(UpgradeCheckServer server, boolean isStandby, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        try (ServerSession session = on.sessions().openNew(deadline.atMost(STATEMENT))) {
+        try (ServerSession session = context.sessions().openNew(deadline.atMost(STATEMENT))) {
             start(server, session, deadline);
-            try (ServerSession trial = server.open(deadline.atMost(STATEMENT))) {
-                ofData(session, trial, isStandby, deadline);
+            try (ServerSession newServer = server.open(deadline.atMost(STATEMENT))) {
+                checkData(session, newServer, isStandby, deadline);
                 ifAny(
-                        server.hbaErrors(trial),
+                        server.hbaErrors(newServer),
                         errors -> found.obstacle("PostgreSQL " + target + " rejects rules in "
-                                + on.files().hba() + ": " + errors + ". Correct them in the cluster-wide rules or in "
-                                + on.settings().userHba()));
+                                + context.files().hba() + ": " + errors + ". Correct them in the cluster-wide rules or in "
+                                + context.settings().userHba()));
             }
         }
     }
 
-    private void start(UpgradeTrialServer server, ServerSession session, Deadline deadline)
+    private void start(UpgradeCheckServer server, ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         String libraries = session.text(PRELOADED);
         String path = session.text("SHOW dynamic_library_path");
@@ -124,26 +124,26 @@ final class UpgradeReadiness {
                 + failure.get() + ". Install the library for that version, or remove it from the parameter");
     }
 
-    private void ofData(ServerSession session, ServerSession trial, boolean isStandby, Deadline deadline)
+    private void checkData(ServerSession session, ServerSession newServer, boolean isStandby, Deadline deadline)
             throws SQLException {
-        UpgradeInstallationCheck installation = new UpgradeInstallationCheck(found, trial, target);
+        UpgradeInstallationCheck installation = new UpgradeInstallationCheck(found, newServer, target);
         UpgradeReplicationCheck replication = new UpgradeReplicationCheck(found, present);
         UpgradeDataCheck data = new UpgradeDataCheck(found, present, target);
-        UpgradeCatalogCheck catalog = new UpgradeCatalogCheck(found, trial, target);
+        UpgradeCatalogCheck catalog = new UpgradeCatalogCheck(found, newServer, target);
         installation.collectSettings(session);
         if (!isStandby) {
-            replication.ofOrigins(session);
-            data.ofCluster(session);
-            catalog.ofCluster(session);
+            replication.checkOrigins(session);
+            data.checkCluster(session);
+            catalog.checkCluster(session);
         }
         for (List<String> row : rows(session, DATABASES)) {
             String name = row.get(1);
-            try (ServerSession database = on.sessions().open(row.get(0), deadline.atMost(STATEMENT))) {
+            try (ServerSession database = context.sessions().open(row.get(0), deadline.atMost(STATEMENT))) {
                 installation.collectDatabase(database, name);
                 if (!isStandby) {
-                    replication.ofDatabase(database, name);
-                    data.ofDatabase(database, name);
-                    catalog.ofDatabase(database, name);
+                    replication.checkDatabase(database, name);
+                    data.checkDatabase(database, name);
+                    catalog.checkDatabase(database, name);
                 }
             } catch (SQLException e) {
                 found.obstacle("could not check database " + name + ": " + e.getMessage());
@@ -156,15 +156,15 @@ final class UpgradeReadiness {
      * Checks the symbolic links. The data directory is renamed during the upgrade, which breaks an absolute link into
      * it.
      */
-    private void links() throws IOException {
+    private void checkLinks() throws IOException {
         List<Path> links =
-                new ArrayList<>(LinkedDirectories.tablespaceLinks(on.files().data()));
-        links.add(on.files().wal());
+                new ArrayList<>(LinkedDirectories.tablespaceLinks(context.files().data()));
+        links.add(context.files().wal());
         for (Path link : links) {
             Path destination = LinkedDirectories.destination(link);
             if (Files.isSymbolicLink(link)
                     && Files.readSymbolicLink(link).isAbsolute()
-                    && destination.startsWith(on.files().data())) {
+                    && destination.startsWith(context.files().data())) {
                 found.obstacle(link + " points to " + destination + ", which is inside the data directory: move it to another location");
             }
         }
@@ -172,16 +172,16 @@ final class UpgradeReadiness {
 
     private Optional<String> shortage(ServerSession session, boolean isStandby) throws IOException, SQLException {
         Map<String, Long> sizes = SourceSize.of(session);
-        CloneRoom room = new CloneRoom();
-        room.add(on.files().upgrading(), EMPTY_SYSTEM);
-        room.add(on.settings().reserved());
+        DiskSpaceCheck space = new DiskSpaceCheck();
+        space.add(context.files().upgrading(), EMPTY_SYSTEM);
+        space.add(context.settings().reserved());
         if (!isLinked || isStandby) {
             for (Map.Entry<String, Long> size : sizes.entrySet()) {
                 boolean isMain = size.getKey().equals(SourceSize.MAIN);
-                room.add(isMain ? on.files().upgrading() : Path.of(size.getKey()), size.getValue());
+                space.add(isMain ? context.files().upgrading() : Path.of(size.getKey()), size.getValue());
             }
         }
-        return room.shortage()
+        return space.shortage()
                 .map(shortage -> "not enough disk space for a copy of the data: " + shortage + (isStandby || isLinked ? "" : "; --link needs no copy, but cannot be rolled back"));
     }
 }

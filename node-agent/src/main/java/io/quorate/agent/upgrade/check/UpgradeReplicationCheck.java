@@ -43,7 +43,7 @@ final class UpgradeReplicationCheck {
     }
 
     /** Checks the consumers of this node's WAL. A standby may have consumers of its own. */
-    void ofNode(ServerSession session, boolean isStandby) throws SQLException {
+    void checkNode(ServerSession session, boolean isStandby) throws SQLException {
         for (String slot : column(session, SLOTS, "logical")) {
             String loss =
                     "the upgrade does not preserve the logical slot " + slot + ", so its consumer would miss changes: ";
@@ -68,7 +68,7 @@ final class UpgradeReplicationCheck {
     }
 
     /** Checks the origins of other programs, such as pglogical. pg_upgrade keeps none of them. */
-    void ofOrigins(ServerSession session) throws SQLException {
+    void checkOrigins(ServerSession session) throws SQLException {
         ifAny(
                 column(session, ORIGINS),
                 origins -> found.severe(
@@ -78,7 +78,7 @@ final class UpgradeReplicationCheck {
     }
 
     /** Checks the subscriptions of the session's database. */
-    void ofDatabase(ServerSession session, String database) throws SQLException {
+    void checkDatabase(ServerSession session, String database) throws SQLException {
         boolean isKept = present >= KEEPS_SUBSCRIPTIONS;
         for (List<String> row : rows(session, SUBSCRIPTIONS, isKept ? "ri" : "r")) {
             String name = row.get(0);

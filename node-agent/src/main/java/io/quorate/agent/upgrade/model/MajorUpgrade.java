@@ -17,10 +17,10 @@ public interface MajorUpgrade {
      * Checks what prevents the operation on this node and what will not work as before, with the remedies. The server
      * keeps running.
      *
-     * @param isTrial whether this is a dry run, which leaves nothing behind; otherwise {@link #make} follows
+     * @param isDryRun whether this is a dry run, which leaves nothing behind; otherwise {@link #execute} follows
      * @param phases receives progress messages for the operator
      */
-    ActionResult<Findings> prepare(UpgradeOrder order, boolean isTrial, Consumer<String> phases, Duration limit);
+    ActionResult<Findings> prepare(UpgradeOrder order, boolean isDryRun, Consumer<String> phases, Duration limit);
 
     /**
      * Creates the new data while the primary's server is down after a clean shutdown. If this fails, the next start
@@ -28,24 +28,24 @@ public interface MajorUpgrade {
      *
      * @return the result to record in the Raft log
      */
-    ActionResult<NewSystem> make(UpgradeOrder order, Duration limit);
+    ActionResult<NewSystem> execute(UpgradeOrder order, Duration limit);
 
     /** Abandons the new data because it will never be recorded in the Raft log. The next start uses the old data. */
-    ActionResult<Void> giveUp();
+    ActionResult<Void> abandon();
 
     /**
      * The database system that an operation has created.
      *
      * @param before the system identifier of the old data, unsigned
      * @param after the system identifier of the new data, unsigned
-     * @param release the major version of the new data
+     * @param majorVersion the major version of the new data
      * @param extensions the script that updates the extensions for the new version; empty if none is needed
      * @param recovered where the recovery of a restore has ended; empty for other operations
      */
     record NewSystem(
-            long before, long after, int release, Optional<Path> extensions, Optional<RecoveryResult> recovered) {
-        public NewSystem(long before, long after, int release, Optional<Path> extensions) {
-            this(before, after, release, extensions, Optional.empty());
+            long before, long after, int majorVersion, Optional<Path> extensions, Optional<RecoveryResult> recovered) {
+        public NewSystem(long before, long after, int majorVersion, Optional<Path> extensions) {
+            this(before, after, majorVersion, extensions, Optional.empty());
         }
     }
 }

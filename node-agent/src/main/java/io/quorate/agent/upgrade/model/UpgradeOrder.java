@@ -8,7 +8,7 @@ import java.util.Optional;
  * A request to replace the cluster's data with another database system: an upgrade, a restore, or a return to retained
  * data.
  *
- * @param release the major version of PostgreSQL, such as 18; ignored with {@code backTo} and {@code restore}
+ * @param majorVersion the major version of PostgreSQL, such as 18; ignored with {@code backTo} and {@code restore}
  * @param isLinked whether the new data shares its files with the old data, which is fast and needs no disk space but
  *     cannot be rolled back
  * @param backTo the unsigned identifier of the database system from before an upgrade, which is used again in the state
@@ -20,16 +20,16 @@ import java.util.Optional;
  * @param recoveryPlan with {@code restore}: the plan that the check has made, and whose backup it has copied
  */
 public record UpgradeOrder(
-        int release,
+        int majorVersion,
         boolean isLinked,
         Optional<Long> backTo,
         Optional<RestorePoint> restore,
         boolean isUndo,
         boolean showsWarnings,
         Optional<RecoveryPlan> recoveryPlan) {
-    public static UpgradeOrder toVersion(int release, boolean isLinked, boolean showsWarnings) {
+    public static UpgradeOrder toVersion(int majorVersion, boolean isLinked, boolean showsWarnings) {
         return new UpgradeOrder(
-                release, isLinked, Optional.empty(), Optional.empty(), false, showsWarnings, Optional.empty());
+                majorVersion, isLinked, Optional.empty(), Optional.empty(), false, showsWarnings, Optional.empty());
     }
 
     public static UpgradeOrder toRetained(long system, boolean isUndo, boolean showsWarnings) {
@@ -43,7 +43,7 @@ public record UpgradeOrder(
 
     /** Returns the request that carries out what the check has prepared. */
     public UpgradeOrder after(Findings check) {
-        return new UpgradeOrder(release, isLinked, backTo, restore, isUndo, showsWarnings, check.recoveryPlan());
+        return new UpgradeOrder(majorVersion, isLinked, backTo, restore, isUndo, showsWarnings, check.recoveryPlan());
     }
 
     /** Returns the name of the operation in messages. */

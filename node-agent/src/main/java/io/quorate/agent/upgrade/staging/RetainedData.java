@@ -2,7 +2,7 @@ package io.quorate.agent.upgrade.staging;
 
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.rejoin.LinkedDirectories;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
@@ -29,12 +29,12 @@ public final class RetainedData {
     private static final Pattern MAIN_FORK = Pattern.compile("[0-9]+(\\.[0-9]+)?");
     private static final String STOPPED = "stopped";
 
-    private final ServerContext on;
+    private final ServerContext context;
     private final ServerFiles files;
 
-    public RetainedData(ServerContext on, Path directory) {
-        this.on = on;
-        this.files = new ServerFiles(directory, on.files().state());
+    public RetainedData(ServerContext context, Path directory) {
+        this.context = context;
+        this.files = new ServerFiles(directory, context.files().state());
     }
 
     /** Returns the time of the last checkpoint, which the shutdown wrote. */
@@ -57,7 +57,7 @@ public final class RetainedData {
         for (Path root : tablespaces()) {
             text.append(root.getFileName() + "=" + relationFiles(root) + "\n");
         }
-        on.writer().write(inventory.get(), text.toString());
+        context.writer().write(inventory.get(), text.toString());
     }
 
     /** Returns a message for each part of the data that is missing or in use. */
@@ -86,7 +86,7 @@ public final class RetainedData {
             }
         }
         recorded.stringPropertyNames().forEach(oid -> defects.add("its link pg_tblspc/" + oid + " is missing"));
-        new RetainedDirectories(on.files())
+        new RetainedDirectories(context.files())
                 .sharedWith(files.data())
                 .ifPresent(other -> defects.add(other.owner() + " has used its directory " + other.path() + " too"));
         return defects;
@@ -116,7 +116,7 @@ public final class RetainedData {
     }
 
     private Optional<Path> inventory() {
-        return DataDirectoryLook.systemIdentifier(files)
+        return DataDirectoryProbe.systemIdentifier(files)
                 .map(system -> files.state().resolve("retained-" + Long.toUnsignedString(system) + ".txt"));
     }
 
@@ -143,7 +143,7 @@ public final class RetainedData {
         long count = 0;
         for (Path directory : contents(root)) {
             try (Stream<Path> tree = Files.walk(directory)) {
-                count += tree.filter(RetainedData::isOfLoggedRelation).count();
+                count += tree.filter(RetainedData::isLoggedRelationFile).count();
             } catch (UncheckedIOException e) {
                 throw e.getCause();
             }
@@ -151,7 +151,7 @@ public final class RetainedData {
         return count;
     }
 
-    private static boolean isOfLoggedRelation(Path file) {
+    private static boolean isLoggedRelationFile(Path file) {
         String name = String.valueOf(file.getFileName());
         return MAIN_FORK.matcher(name).matches()
                 && Files.isRegularFile(file)

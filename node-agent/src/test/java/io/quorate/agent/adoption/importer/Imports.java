@@ -21,9 +21,9 @@ final class Imports {
             throws ConfigException {
         Set<NodeId> others = Arrays.stream(standbys).map(NodeId::new).collect(Collectors.toSet());
         return Migration.of(
-                new ForeignText("FILE", text),
-                new Migration.Known(
-                        Optional.empty(), others, shown.map(each -> new ForeignText("SHOWN", each)), environment));
+                new ImportSource("FILE", text),
+                new Migration.Options(
+                        Optional.empty(), others, shown.map(each -> new ImportSource("SHOWN", each)), environment));
     }
 
     static List<String> problems(String text) {

@@ -20,7 +20,7 @@ class PatroniImportTest {
               data_dir: /data/pg
             """;
 
-    private static final String WHOLE = """
+    private static final String FULL_CONFIG = """
             scope: Prod_Main
             name: pg01.example.com
             restapi:
@@ -70,8 +70,8 @@ class PatroniImportTest {
             """;
 
     @Test
-    void a_node_is_taken_over() throws ConfigException {
-        Imported.Node node = Imports.node(Imports.of(WHOLE, "pg-02", "pg-03"));
+    void a_node_is_imported() throws ConfigException {
+        Imported.Node node = Imports.node(Imports.of(FULL_CONFIG, "pg-02", "pg-03"));
 
         assertThat(node.cluster()).isEqualTo("prod-main");
         assertThat(node.id()).hasToString("pg01-example-com");
@@ -92,8 +92,8 @@ class PatroniImportTest {
     }
 
     @Test
-    void settings_of_all_nodes_are_those_that_patroni_has_in_force() throws ConfigException {
-        Imported imported = Imports.of(WHOLE, "pg-02", "pg-03");
+    void the_cluster_wide_parameters_are_those_in_effect_in_patroni() throws ConfigException {
+        Imported imported = Imports.of(FULL_CONFIG, "pg-02", "pg-03");
 
         assertThat(imported.settings().parameters())
                 .isEqualTo(Map.of(
@@ -111,8 +111,8 @@ class PatroniImportTest {
     }
 
     @Test
-    void what_has_no_counterpart_is_told_with_its_place_and_without_passwords() throws ConfigException {
-        assertThat(String.join("\n", Imports.of(WHOLE, "pg-02", "pg-03").remarks()))
+    void settings_without_an_equivalent_are_reported_with_their_location_and_without_passwords() throws ConfigException {
+        assertThat(String.join("\n", Imports.of(FULL_CONFIG, "pg-02", "pg-03").remarks()))
                 .contains(
                         "FILE:1: scope: 'Prod_Main' is called prod-main here",
                         "FILE:6: restapi.authentication: nothing can be changed over HTTP",
@@ -129,10 +129,10 @@ class PatroniImportTest {
     }
 
     @Test
-    void what_show_config_prints_counts_more_than_the_bootstrap_section() throws ConfigException {
+    void show_config_overrides_the_bootstrap_section() throws ConfigException {
         String shown = "synchronous_mode: quorum\npostgresql: {parameters: {max_connections: 500}}\n";
 
-        Imported imported = Imports.of(WHOLE, Optional.of(shown), Map.of());
+        Imported imported = Imports.of(FULL_CONFIG, Optional.of(shown), Map.of());
 
         assertThat(imported.settings().parameters())
                 .isEqualTo(Map.of("log_line_prefix", "%m ", "max_connections", "500", "work_mem", "96MB"));
@@ -150,7 +150,7 @@ class PatroniImportTest {
     }
 
     @Test
-    void asynchronous_replication_is_told_and_not_taken_over() throws ConfigException {
+    void asynchronous_replication_is_reported_and_not_imported() throws ConfigException {
         Imported imported = Imports.of(NODE + "bootstrap: {dcs: {ttl: 30}}\n");
 
         assertThat(Imports.node(imported).own()).doesNotContainKey("durability");
@@ -170,7 +170,7 @@ class PatroniImportTest {
     }
 
     @Test
-    void variables_of_the_environment_count_more_than_the_file() throws ConfigException {
+    void environment_variables_override_the_file() throws ConfigException {
         Map<String, String> environment =
                 Map.of("PATRONI_NAME", "pg7", "PATRONI_POSTGRESQL_CONNECT_ADDRESS", "10.0.0.7:5432", "HOME", "/");
 
@@ -182,7 +182,7 @@ class PatroniImportTest {
     }
 
     @Test
-    void each_wrong_value_is_named_with_what_is_allowed() {
+    void each_invalid_value_is_reported_with_the_expected_one() {
         assertThat(Imports.problems("""
                 name: "7 %"
                 postgresql:
@@ -210,17 +210,17 @@ class PatroniImportTest {
         assertThat(Imports.node(some).own()).doesNotContainKey("postgres.listen");
         assertThat(some.remarks()).anyMatch(remark -> remark.contains("only 10.0.0.1 is listened on"));
 
-        String sixth = NODE.replace("listen: 10.0.0.1", "listen: '*'").replace("10.0.0.1:5432", "'[fe80::1]:5432'");
-        assertThat(Imports.node(Imports.of(sixth.replace("'*':5432", "'*:5432'")))
+        String ipv6 = NODE.replace("listen: 10.0.0.1", "listen: '*'").replace("10.0.0.1:5432", "'[fe80::1]:5432'");
+        assertThat(Imports.node(Imports.of(ipv6.replace("'*':5432", "'*:5432'")))
                         .own())
                 .containsEntry("postgres.listen", "[::]:5432");
     }
 
     @Test
-    void a_relative_data_directory_lies_beside_the_file() throws ConfigException {
+    void a_relative_data_directory_is_resolved_against_the_file() throws ConfigException {
         Imported imported = Migration.of(
-                new ForeignText("/etc/patroni/a.yml", NODE.replace("/data/pg", "data/pg")),
-                new Migration.Known(Optional.of("ours"), Set.of(), Optional.empty(), Map.of()));
+                new ImportSource("/etc/patroni/a.yml", NODE.replace("/data/pg", "data/pg")),
+                new Migration.Options(Optional.of("ours"), Set.of(), Optional.empty(), Map.of()));
 
         assertThat(Imports.node(imported).own()).containsEntry("postgres.data", "/etc/patroni/data/pg");
         assertThat(Imports.node(imported).cluster()).isEqualTo("ours");
@@ -229,7 +229,7 @@ class PatroniImportTest {
     }
 
     @Test
-    void more_lines_than_a_cluster_takes_are_all_left_out() throws ConfigException {
+    void too_many_hba_rules_are_all_omitted() throws ConfigException {
         String lines = "- hostssl all all 10.0.0.0/8 scram-sha-256\n".repeat(401);
 
         Imported imported = Imports.of("ttl: 30\npostgresql:\n  pg_hba:\n" + lines.indent(2));

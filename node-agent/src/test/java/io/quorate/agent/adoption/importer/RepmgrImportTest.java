@@ -25,7 +25,7 @@ class RepmgrImportTest {
             """;
 
     @Test
-    void a_node_is_taken_over() throws ConfigException {
+    void a_node_is_imported() throws ConfigException {
         Imported imported = Imports.of(FILE);
         Imported.Node node = Imports.node(imported);
 
@@ -47,7 +47,7 @@ class RepmgrImportTest {
     }
 
     @Test
-    void each_mistake_is_named_and_no_connection_string_shown() {
+    void each_error_is_reported_without_showing_the_connection_string() {
         assertThat(Imports.problems("node_name=a\nconninfo='host=b password='secret''\n= x\n"))
                 .containsExactly(
                         "FILE:2: conninfo: its quotes do not fit: allowed is 'VALUE' on one line, with '' for a quote within it",
@@ -83,7 +83,7 @@ class RepmgrImportTest {
     }
 
     @Test
-    void what_was_quoted_is_read_again_whatever_it_is() throws ConfigException {
+    void any_quoted_value_is_parsed_back_unchanged() throws ConfigException {
         Random random = new Random(7);
         String letters = "'\\\"= #\tab1\u00FC";
         for (int i = 0; i < 3000; i++) {
@@ -91,7 +91,7 @@ class RepmgrImportTest {
                     .mapToObj(each -> String.valueOf(letters.charAt(each)))
                     .reduce("", String::concat);
             String quoted = "'" + value.replace("\\", "\\\\").replace("'", random.nextBoolean() ? "''" : "\\'") + "'";
-            Entries read = RepmgrText.read(new ForeignText("F", "a" + "= ".substring(i % 3 / 2) + quoted + " # b"));
+            Entries read = RepmgrText.read(new ImportSource("F", "a" + "= ".substring(i % 3 / 2) + quoted + " # b"));
             assertThat(read.take("a").map(Entry::text)).as(quoted).contains(value);
 
             String conninfo = "x='" + value.replace("\\", "\\\\").replace("'", "\\'") + "' host=h";

@@ -43,7 +43,7 @@ class SettingsCommandsTest {
                         .collect(Collectors.joining()))
                 .limit(2000)
                 .toList();
-        String words = texts.stream().map(SettingsCommands::word).collect(Collectors.joining(" "));
+        String words = texts.stream().map(SettingsCommands::shellQuote).collect(Collectors.joining(" "));
 
         Process shell = new ProcessBuilder("sh").start();
         try (var in = shell.getOutputStream()) {

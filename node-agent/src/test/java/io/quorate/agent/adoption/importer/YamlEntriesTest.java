@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class YamlEntriesTest {
-    private final Notes notes = new Notes();
+    private final ImportMessages notes = new ImportMessages();
 
     @Test
     void aliases_and_merged_sections_are_read_as_pyyaml_reads_them() throws ConfigException {
@@ -40,14 +40,14 @@ class YamlEntriesTest {
     }
 
     @Test
-    void of_a_key_that_stands_twice_the_last_one_counts() throws ConfigException {
+    void the_last_of_duplicate_keys_applies() throws ConfigException {
         assertThat(read("a: {b: 1}\na: {c: 2}\n")).isEqualTo(Map.of("a.c", "2"));
         assertThat(notes.remarks())
                 .containsExactly("F:2: a: stands twice, first at line 1: this one counts, as for Patroni");
     }
 
     @Test
-    void what_is_no_yaml_is_refused_without_its_text() {
+    void invalid_yaml_is_refused_without_quoting_its_text() {
         assertThatThrownBy(() -> read("a: 1\npassword: \"secret\n"))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageStartingWith("F: not YAML: ")
@@ -58,7 +58,7 @@ class YamlEntriesTest {
     }
 
     @Test
-    void a_small_file_that_is_endless_is_refused() {
+    void a_small_file_that_expands_without_bound_is_refused() {
         StringBuilder text = new StringBuilder("a0: &a0 []\n");
         for (int i = 1; i < 40; i++) {
             text.append("a%d: &a%d [*a%d, *a%d]\n".formatted(i, i, i - 1, i - 1));
@@ -87,8 +87,8 @@ class YamlEntriesTest {
 
     private Map<String, String> read(String text) throws ConfigException {
         Map<String, String> read = new TreeMap<>();
-        YamlEntries.read(new ForeignText("F", text), notes)
-                .rest()
+        YamlEntries.read(new ImportSource("F", text), notes)
+                .remaining()
                 .forEach((name, entry) -> read.put(name, entry.text()));
         return read;
     }

@@ -23,7 +23,7 @@ class BackupInfoTest {
             "name":"local","status":{"code":0,"message":"ok"}}]""";
 
     @Test
-    void backups_are_told_with_the_system_that_they_are_of() throws IOException {
+    void backups_are_reported_with_their_system_identifier() throws IOException {
         BackupInfo info = BackupInfo.parse(TWO_SYSTEMS);
 
         assertThat(info.systems()).containsExactly(7722449001220116543L, 7722449126828784897L);
@@ -47,7 +47,7 @@ class BackupInfoTest {
 
     /** After a restore is undone, the stanza contains the same system identifier twice. */
     @Test
-    void backups_of_before_are_former_ones_also_of_the_same_system() throws IOException {
+    void earlier_backups_count_as_former_even_with_the_same_system_identifier() throws IOException {
         BackupInfo info = BackupInfo.parse(TWO_SYSTEMS.replace(
                 "\"version\":\"15\"}],", "\"version\":\"15\"},{\"id\":3,\"system-id\":7722449001220116543}],"));
         assertThat(info.backups()).hasSize(2);
@@ -56,7 +56,7 @@ class BackupInfoTest {
     }
 
     @Test
-    void a_repository_that_cannot_be_read_is_no_empty_one() {
+    void an_unreadable_repository_is_not_treated_as_empty() {
         assertThatThrownBy(() -> BackupInfo.parse(
                         "[{\"repo\":[{\"status\":{\"code\":99,\"message\":\"[PathOpenError] denied\"}}]}]"))
                 .hasMessageContaining("denied");
@@ -64,7 +64,7 @@ class BackupInfoTest {
     }
 
     @Test
-    void whatever_is_cut_out_or_changed_is_read_or_refused() {
+    void corrupted_output_is_either_parsed_or_rejected() {
         Random random = new Random(21);
         for (int i = 0; i < 2_000; i++) {
             StringBuilder text = new StringBuilder(TWO_SYSTEMS);
@@ -79,7 +79,7 @@ class BackupInfoTest {
     }
 
     @Test
-    void a_stanza_that_is_not_made_yet_has_nothing() throws IOException {
+    void a_stanza_that_does_not_exist_yet_has_no_backups() throws IOException {
         BackupInfo info = BackupInfo.parse(
                 "[{\"backup\":[],\"db\":[],\"name\":\"x\",\"status\":{\"code\":1,\"message\":\"missing stanza path\"}}]");
         assertThat(info.systems()).isEmpty();

@@ -37,7 +37,7 @@ class NewIdentityTest {
     void only_system_timelines_and_checksum_change(int length) throws OperationFailed {
         byte[] before = control(length);
 
-        byte[] after = NewIdentity.changed(before, 42);
+        byte[] after = NewIdentity.withSystemIdentifier(before, 42);
 
         ByteBuffer file = ByteBuffer.wrap(after).order(ByteOrder.nativeOrder());
         assertThat(file.getLong(0)).isEqualTo(42);
@@ -54,6 +54,6 @@ class NewIdentityTest {
     void a_damaged_file_is_refused() {
         byte[] damaged = control(288);
         damaged[100]++;
-        assertThatThrownBy(() -> NewIdentity.changed(damaged, 42)).isInstanceOf(OperationFailed.class);
+        assertThatThrownBy(() -> NewIdentity.withSystemIdentifier(damaged, 42)).isInstanceOf(OperationFailed.class);
     }
 }

@@ -3,7 +3,7 @@ package io.quorate.agent.backup.model;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.backup.schedule.Timetable;
+import io.quorate.agent.backup.schedule.CronSchedule;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -50,20 +50,20 @@ class BackupPlanTest {
     @Test
     void without_a_stanza_there_are_no_backups() {
         assertThat(BackupPlan.of(Map.of("work_mem", "4MB"))).isEmpty();
-        assertThat(BackupPlan.mistakes(Map.of("backup.keep", "3")))
+        assertThat(BackupPlan.errors(Map.of("backup.keep", "3")))
                 .singleElement()
                 .asString()
                 .startsWith("backup.stanza is missing");
     }
 
     @Test
-    void the_first_one_is_due_at_once_and_full() {
+    void the_first_backup_is_due_immediately_and_is_full() {
         assertThat(due()).contains("full");
         assertThat(due(backup("incr", "2026-12-23T01:00:01Z"))).contains("full");
     }
 
     @Test
-    void what_the_times_name_is_due_until_it_was_made() {
+    void a_scheduled_backup_stays_due_until_it_is_taken() {
         assertThat(due(backup("full", "2026-12-20T01:00:01Z"), backup("incr", "2026-12-23T01:00:01Z")))
                 .isEmpty();
         assertThat(due(backup("full", "2026-12-20T01:00:01Z"), backup("incr", "2026-12-22T01:00:01Z")))
@@ -73,19 +73,19 @@ class BackupPlanTest {
     }
 
     @Test
-    void a_time_is_one_of_this_hosts_clock() {
-        Optional<Instant> last = Timetable.parse("30 2 * * *").lastUntil(NOW, ZoneId.of("Europe/Berlin"));
+    void the_schedule_uses_the_hosts_time_zone() {
+        Optional<Instant> last = CronSchedule.parse("30 2 * * *").lastUntil(NOW, ZoneId.of("Europe/Berlin"));
         assertThat(last).contains(Instant.parse("2026-12-23T01:30:00Z"));
-        assertThat(Timetable.parse("0 10 * * *").lastUntil(NOW, ZoneOffset.UTC)).contains(NOW);
+        assertThat(CronSchedule.parse("0 10 * * *").lastUntil(NOW, ZoneOffset.UTC)).contains(NOW);
     }
 
     @Test
-    void a_proof_is_due_when_there_has_been_none() {
-        BackupPlan proving = BackupPlan.of(Map.of("backup.stanza", "shop", "backup.proof", "0 4 * * 0"))
+    void a_verification_is_due_if_there_has_been_none() {
+        BackupPlan verifying = BackupPlan.of(Map.of("backup.stanza", "shop", "backup.proof", "0 4 * * 0"))
                 .orElseThrow();
-        assertThat(proving.isProofDue(Optional.empty(), NOW, ZoneOffset.UTC)).isTrue();
-        assertThat(proving.isProofDue(Optional.of(NOW), NOW, ZoneOffset.UTC)).isFalse();
-        assertThat(plan().isProofDue(Optional.empty(), NOW, ZoneOffset.UTC)).isFalse();
+        assertThat(verifying.isVerificationDue(Optional.empty(), NOW, ZoneOffset.UTC)).isTrue();
+        assertThat(verifying.isVerificationDue(Optional.of(NOW), NOW, ZoneOffset.UTC)).isFalse();
+        assertThat(plan().isVerificationDue(Optional.empty(), NOW, ZoneOffset.UTC)).isFalse();
     }
 
     @ParameterizedTest
@@ -100,30 +100,30 @@ class BackupPlanTest {
                 "backup.proof|0 0 4 * * 0|the five fields of crontab",
                 "backup.typo|1|expected one of"
             })
-    void a_mistake_is_named_with_its_value_and_what_is_allowed(String name, String value, String allowed) {
+    void an_invalid_setting_is_reported_with_its_name_and_the_expected_value(String name, String value, String allowed) {
         Map<String, String> wrong =
                 name.equals("backup.stanza") ? Map.of(name, value) : Map.of("backup.stanza", "shop", name, value);
-        assertThat(BackupPlan.mistakes(wrong)).singleElement().asString().contains(name, allowed);
+        assertThat(BackupPlan.errors(wrong)).singleElement().asString().contains(name, allowed);
         assertThatThrownBy(() -> BackupPlan.of(wrong)).hasMessageContaining(allowed);
     }
 
     @Test
-    void backups_that_somebody_else_has_made_go_only_when_that_is_said() {
+    void external_backups_expire_only_if_retention_is_set_explicitly() {
         BackupPlan usual = BackupPlan.of(Map.of("backup.stanza", "shop", "backup.repository", "/srv"))
                 .orElseThrow();
-        assertThat(usual.kept(true)).contains(2);
-        assertThat(usual.kept(false)).isEmpty();
-        assertThat(plan().kept(true))
+        assertThat(usual.retainedFullBackups(true)).contains(2);
+        assertThat(usual.retainedFullBackups(false)).isEmpty();
+        assertThat(plan().retainedFullBackups(true))
                 .as("the pgBackRest configuration file defines the repository and the retention")
                 .isEmpty();
         assertThat(BackupPlan.of(Map.of("backup.stanza", "shop", "backup.keep", "5"))
                         .orElseThrow()
-                        .kept(false))
+                        .retainedFullBackups(false))
                 .contains(5);
     }
 
     @Test
-    void backups_of_before_a_restore_stay_until_there_are_enough_new_ones() {
+    void backups_from_before_a_restore_are_kept_until_there_are_enough_new_ones() {
         StoredBackup own = backup("full", "2026-12-20T01:00:00Z");
         assertThat(plan().mayExpire(List.of(own))).isTrue();
         assertThat(plan().mayExpire(List.of(former(), former(), own))).isFalse();
@@ -133,8 +133,8 @@ class BackupPlanTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "yesterday", "2026-12-21T12:00", "20261220"})
-    void what_is_no_state_is_refused(String wish) {
-        assertThatThrownBy(() -> RestorePoint.of(plan(), wish))
+    void rejects_an_invalid_recovery_target(String target) {
+        assertThatThrownBy(() -> RestorePoint.of(plan(), target))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("expected latest");
     }

@@ -2,7 +2,7 @@ package io.quorate.agent.backup.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.backup.schedule.Timetable;
+import io.quorate.agent.backup.schedule.CronSchedule;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -47,14 +47,14 @@ class DumpPlanTest {
     }
 
     @Test
-    void the_last_one_is_never_surplus() {
+    void the_newest_dump_is_never_removed() {
         List<LocalDateTime> dumps = nights(5);
         assertThat(kept(plan("0", "0", "0"), dumps)).containsExactly(dumps.get(4));
         assertThat(plan("0", "0", "0").surplus(List.of())).isEmpty();
     }
 
     @Test
-    void one_is_due_at_once_and_then_at_its_times() {
+    void a_dump_is_due_immediately_and_then_on_schedule() {
         DumpPlan plan = plan("7", "4", "12");
         Instant noon = Instant.parse("2026-12-23T12:00:00Z");
         assertThat(plan.isDue(Optional.empty(), noon, ZoneOffset.UTC)).isTrue();
@@ -65,20 +65,20 @@ class DumpPlanTest {
     }
 
     @Test
-    void a_directory_is_enough_and_mistakes_are_named() {
+    void only_the_directory_is_required_and_invalid_settings_are_reported() {
         assertThat(DumpPlan.of(Map.of("dump.directory", "/srv/dumps")))
                 .hasValueSatisfying(usual -> assertThat(usual.daily()).isEqualTo(7));
         assertThat(DumpPlan.of(Map.of("work_mem", "4MB"))).isEmpty();
-        assertThat(DumpPlan.mistakes(Map.of(
+        assertThat(DumpPlan.errors(Map.of(
                         "dump.directory", "srv", "dump.keep_daily", "-1", "dump.times", "daily", "dump.keep", "3")))
                 .hasSize(4)
-                .anyMatch(mistake -> mistake.startsWith("dump.keep is no setting"))
+                .anyMatch(error -> error.startsWith("dump.keep is no setting"))
                 .anyMatch(mistake -> mistake.startsWith("dump.times: 'daily'"));
     }
 
     @Test
     void a_dump_is_overdue_six_hours_after_its_time_also_if_none_is_known() {
-        DumpPlan nightly = new DumpPlan("/srv/dumps", Timetable.parse("0 2 * * *"), 7, 4, 12);
+        DumpPlan nightly = new DumpPlan("/srv/dumps", CronSchedule.parse("0 2 * * *"), 7, 4, 12);
         Instant due = Instant.parse("2026-12-23T02:00:00Z");
         for (Optional<Instant> last : List.of(Optional.of(due.minusSeconds(86400)), Optional.<Instant>empty())) {
             assertThat(nightly.isOverdue(last, due, Instant.parse("2026-12-23T07:59:00Z"), ZoneOffset.UTC))

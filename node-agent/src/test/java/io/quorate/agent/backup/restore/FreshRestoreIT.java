@@ -81,14 +81,14 @@ class FreshRestoreIT {
     }
 
     private String archiving() {
-        return "archive_mode = on\narchive_command = 'pgbackrest " + String.join(" ", plan.whereabouts())
+        return "archive_mode = on\narchive_command = 'pgbackrest " + String.join(" ", plan.locationOptions())
                 + " --pg1-path=\"$(pwd -P)\" archive-push \"%p\"'\n";
     }
 
     private void pgBackRest(String... command) throws IOException, InterruptedException {
         List<String> all = new ArrayList<>(origin.account().commandPrefix());
         all.add("pgbackrest");
-        all.addAll(plan.whereabouts());
+        all.addAll(plan.locationOptions());
         all.addAll(List.of(
                 "--pg1-path=" + origin.settings().data(),
                 "--pg1-port=" + origin.settings().port(),
@@ -187,7 +187,7 @@ class FreshRestoreIT {
     }
 
     private void pgCtl(String... arguments) {
-        ProgramRun run = host.byHand(
+        ProgramRun run = host.runManually(
                 "pg_ctl",
                 Stream.concat(Stream.of("-w", "-D", host.settings().data().toString()), Stream.of(arguments))
                         .toArray(String[]::new));
@@ -195,7 +195,7 @@ class FreshRestoreIT {
     }
 
     private String sql(String query) {
-        ProgramRun run = host.byHand(
+        ProgramRun run = host.runManually(
                 "psql",
                 "-AtXqc",
                 query,
@@ -211,7 +211,7 @@ class FreshRestoreIT {
     }
 
     /** Lets the restored data commit two rows and archive them. Returns a time between the commits. */
-    private String goOnWith(int first, int second) throws IOException {
+    private String continueWith(int first, int second) throws IOException {
         start(archiving());
         sql("INSERT INTO public.t VALUES (" + first + ")");
         String between = Instant.now().toString();
@@ -230,7 +230,7 @@ class FreshRestoreIT {
         archive();
 
         assertRestores(to(first), "1");
-        goOnWith(11, 12);
+        continueWith(11, 12);
 
         assertThat(assertRestores(to(second), "1 2")).contains("on timeline 2", "the last replayed commit is of 20");
         assertThat(host.dataFile("pg_wal/00000004.history")).exists();
@@ -251,7 +251,7 @@ class FreshRestoreIT {
         assertThat(refusal(to(afterLastCommit))).contains("has no commit at or after that time", "--to lsn:");
 
         assertRestores(to(first), "1");
-        String onNewTimeline = goOnWith(11, 12);
+        String onNewTimeline = continueWith(11, 12);
         assertRestores(to(onNewTimeline), "1 11");
         assertThat(assertRestores(to("latest"), "1 11 12"))
                 .contains("on timeline 3", "the archive ends there", "--timeline 2 restores those instead");
@@ -262,7 +262,7 @@ class FreshRestoreIT {
         assertThat(refusal(on(9, "latest"))).contains("no WAL of timeline 9");
 
         assertRestores(to(second), "1 2");
-        goOnWith(21, 22);
+        continueWith(21, 22);
         assertThat(assertRestores(to("latest"), "1 2 21 22"))
                 .contains("--timeline 2 restores", "--timeline 3 restores");
 
@@ -351,7 +351,7 @@ class FreshRestoreIT {
     void a_damaged_backup_is_used_only_when_it_is_named() throws Exception {
         insert(1);
         origin.execute("CREATE TABLE public.orders AS SELECT generate_series(1, 2000) AS id");
-        String sound = backUp("full");
+        String valid = backUp("full");
         Path table = origin.dataFile(value("SELECT pg_relation_filepath('public.orders')"));
         try (FileChannel file = FileChannel.open(table, StandardOpenOption.WRITE)) {
             file.write(ByteBuffer.wrap("X".repeat(16).getBytes(StandardCharsets.US_ASCII)), 8192 * 3 + 4000);
@@ -369,11 +369,11 @@ class FreshRestoreIT {
         assertThat(assertRestores(to(damaged), "1")).contains("warning: backup " + damaged + " is damaged");
 
         List<String> expire = new ArrayList<>(origin.account().commandPrefix());
-        expire.addAll(List.of("pgbackrest", "expire", "--set=" + sound));
-        expire.addAll(plan.whereabouts());
+        expire.addAll(List.of("pgbackrest", "expire", "--set=" + valid));
+        expire.addAll(plan.locationOptions());
         assertThat(new Programs().run(expire, Map.of(), LIMIT).isSuccess()).isTrue();
         assertThat(refusal(to("latest"))).contains("all backups that lead to it are damaged", "--backup " + dependent);
-        assertThat(refusal(from(sound, "latest"))).contains("may have expired");
+        assertThat(refusal(from(valid, "latest"))).contains("may have expired");
         assertThat(assertRestores(from(dependent, "latest"), "1 2")).contains("is damaged");
     }
 
@@ -441,7 +441,7 @@ class FreshRestoreIT {
 
         assertThat(assertRestores(to(first), "1")).contains("on timeline 2");
         assertThat(Files.readString(host.dataFile("pg_wal/00000003.history"))).startsWith("2\t");
-        assertRestores(to(goOnWith(11, 12)), "1 11");
+        assertRestores(to(continueWith(11, 12)), "1 11");
     }
 
     @Test

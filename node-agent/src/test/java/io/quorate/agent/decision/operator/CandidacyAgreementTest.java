@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Checks that all components agree on which node could become the next primary. Each property is tested on thousands of
- * random clusters, against what the coordinator and the state machine actually do ({@link EndOfPrimacy}). The seed in a
+ * random clusters, against what the coordinator and the state machine actually do ({@link PrimaryChangeSimulation}). The seed in a
  * failure message reproduces the cluster.
  */
 final class CandidacyAgreementTest {
@@ -29,33 +29,33 @@ final class CandidacyAgreementTest {
         return new RandomCluster(seed).view();
     }
 
-    private static EndOfPrimacy end(long seed) {
-        return new EndOfPrimacy(new RandomCluster(seed));
+    private static PrimaryChangeSimulation end(long seed) {
+        return new PrimaryChangeSimulation(new RandomCluster(seed));
     }
 
-    private static AbstractBooleanAssert<?> assertThatIn(long seed, boolean isSo, Object found, EndOfPrimacy end) {
-        return assertThat(isSo)
-                .as(() -> "cluster " + seed + ": predicted " + found + "; actual outcome " + end.told() + "; " + view(seed));
+    private static AbstractBooleanAssert<?> assertThatIn(long seed, boolean isTrue, Object found, PrimaryChangeSimulation end) {
+        return assertThat(isTrue)
+                .as(() -> "cluster " + seed + ": predicted " + found + "; actual outcome " + end.explanation() + "; " + view(seed));
     }
 
-    private static void assertExplained(long seed, ClusterView view, EndOfPrimacy end) {
+    private static void assertExplained(long seed, ClusterView view, PrimaryChangeSimulation end) {
         Optional<NodeId> next = end.granted();
         view.state().members().keySet().forEach(node -> {
             NextPrimary answer = NextPrimary.of(view, node);
-            assertThatIn(seed, answer.isIt(), node + " " + answer, end).isEqualTo(next.equals(Optional.of(node)));
+            assertThatIn(seed, answer.wouldBeElected(), node + " " + answer, end).isEqualTo(next.equals(Optional.of(node)));
             assertThat(answer.reasons()).isNotEmpty().doesNotHaveDuplicates();
         });
     }
 
     @Test
-    void explain_names_the_one_who_gets_the_lease_when_the_primary_is_lost_and_nobody_else() {
-        always(seed -> assertExplained(seed, view(seed), end(seed).byLoss()));
+    void explain_names_exactly_the_node_that_gets_the_lease_when_the_primary_fails() {
+        always(seed -> assertExplained(seed, view(seed), end(seed).failPrimary()));
     }
 
     @Test
-    void in_a_vacancy_explain_names_the_one_who_gets_the_lease_and_nobody_else() {
+    void during_an_election_explain_names_exactly_the_node_that_gets_the_lease() {
         always(seed -> {
-            EndOfPrimacy end = end(seed).byLoss();
+            PrimaryChangeSimulation end = end(seed).failPrimary();
             assertExplained(seed, end.view(), end);
         });
     }
@@ -64,32 +64,32 @@ final class CandidacyAgreementTest {
     void the_status_says_that_no_standby_could_take_over_exactly_when_none_gets_the_lease() {
         always(seed -> {
             ClusterView now = view(seed);
-            if (now.primary().isEmpty() || now.state().pause().holdsDecisions()) {
+            if (now.primary().isEmpty() || now.state().pause().blocksLeaseChanges()) {
                 return;
             }
-            boolean isTold = ProblemFinder.find(now, TestCluster.coordinator()).stream()
+            boolean isReported = ProblemFinder.find(now, TestCluster.coordinator()).stream()
                     .anyMatch(problem -> problem.what().startsWith("no standby could take over"));
-            EndOfPrimacy end = end(seed).byLoss();
-            assertThatIn(seed, isTold, "", end).isEqualTo(end.granted().isEmpty());
+            PrimaryChangeSimulation end = end(seed).failPrimary();
+            assertThatIn(seed, isReported, "", end).isEqualTo(end.granted().isEmpty());
         });
     }
 
     @Test
-    void whom_a_dry_run_of_a_switchover_accepts_gets_the_lease_when_the_primary_hands_over() {
+    void a_target_accepted_by_a_switchover_dry_run_gets_the_lease() {
         always(seed -> {
             ClusterView now = view(seed);
-            boolean isAnybodyReady = false;
+            boolean isAnyNodeReady = false;
             for (NodeId node : now.state().members().keySet()) {
                 if (SwitchoverPreflight.check(now, Optional.of(node)) instanceof Preflight.Ready) {
-                    isAnybodyReady = true;
-                    EndOfPrimacy end = end(seed);
-                    boolean isDone = end.isBegun(Switchover.Kind.SWITCHOVER, node)
-                            && end.byHandOver(node).granted().equals(Optional.of(node));
+                    isAnyNodeReady = true;
+                    PrimaryChangeSimulation end = end(seed);
+                    boolean isDone = end.begin(Switchover.Kind.SWITCHOVER, node)
+                            && end.handOverTo(node).granted().equals(Optional.of(node));
                     assertThatIn(seed, isDone, node, end).isTrue();
                 }
             }
             Preflight best = SwitchoverPreflight.check(now, Optional.empty());
-            assertThatIn(seed, best instanceof Preflight.Ready, best, end(seed)).isEqualTo(isAnybodyReady);
+            assertThatIn(seed, best instanceof Preflight.Ready, best, end(seed)).isEqualTo(isAnyNodeReady);
             if (best instanceof Preflight.Ready ready) {
                 assertThat(SwitchoverPreflight.check(now, Optional.of(ready.to())))
                         .isInstanceOf(Preflight.Ready.class);
@@ -110,9 +110,9 @@ final class CandidacyAgreementTest {
                     continue;
                 }
                 Preflight answer = FailoverPreflight.check(now, node);
-                EndOfPrimacy end = end(seed).afterAllServersCameUp();
-                boolean isDone = end.isBegun(Switchover.Kind.FAILOVER, node)
-                        && end.byLoss().granted().equals(Optional.of(node));
+                PrimaryChangeSimulation end = end(seed).afterAllServersCameUp();
+                boolean isDone = end.begin(Switchover.Kind.FAILOVER, node)
+                        && end.failPrimary().granted().equals(Optional.of(node));
                 assertThatIn(seed, answer instanceof Preflight.Ready, node + " " + answer, end)
                         .isEqualTo(isDone);
             }
@@ -120,10 +120,10 @@ final class CandidacyAgreementTest {
     }
 
     @Test
-    void a_holder_whose_server_died_gives_the_lease_back_only_when_another_gets_it() {
+    void a_holder_whose_server_crashed_releases_the_lease_only_if_another_node_gets_it() {
         always(seed -> {
-            EndOfPrimacy end = end(seed).whereNothingMoreArrives();
-            if (end.isGivenBack()) {
+            PrimaryChangeSimulation end = end(seed).whereNothingMoreArrives();
+            if (end.releasesLeaseAfterCrash()) {
                 assertThatIn(seed, end.granted().isPresent(), "", end).isTrue();
             }
         });

@@ -32,14 +32,14 @@ final class DiskSwitchoverTest {
 
     @Test
     void nothing_happens_when_all_nodes_are_short_of_space() {
-        TestCluster cluster = cluster(VOLUME_FULL, DISK_CRITICAL).says(standby("node-c", DISK_LOW));
+        TestCluster cluster = cluster(VOLUME_FULL, DISK_CRITICAL).reports(standby("node-c", DISK_LOW));
 
         assertThat(DiskSwitchover.target(cluster.view(), A)).isEmpty();
     }
 
     @Test
     void a_standby_that_does_not_report_its_disk_space_is_not_chosen() {
-        TestCluster cluster = cluster(VOLUME_FULL, DISK_LOW).says(StatusBuilder.standby("node-c", "node-a"));
+        TestCluster cluster = cluster(VOLUME_FULL, DISK_LOW).reports(StatusBuilder.standby("node-c", "node-a"));
 
         assertThat(DiskSwitchover.target(cluster.view(), A)).isEmpty();
     }
@@ -61,9 +61,9 @@ final class DiskSwitchoverTest {
 
     private static TestCluster cluster(HealthCondition ofPrimary, HealthCondition ofB) {
         return TestCluster.healthy()
-                .says(StatusBuilder.primary("node-a").remarks(remarks(ofPrimary)))
-                .says(standby("node-b", ofB))
-                .says(standby("node-c"));
+                .reports(StatusBuilder.primary("node-a").remarks(remarks(ofPrimary)))
+                .reports(standby("node-b", ofB))
+                .reports(standby("node-c"));
     }
 
     private static StatusBuilder standby(String name, HealthCondition... conditions) {

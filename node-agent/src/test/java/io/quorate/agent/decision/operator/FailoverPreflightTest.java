@@ -35,10 +35,10 @@ final class FailoverPreflightTest {
                 arguments(lost().pending(TestCluster.aToB(4)), "switchover 4 to node-b is still pending"),
                 arguments(lost().member("node-b", MemberKind.WITNESS, 50), "node-b is a witness"),
                 arguments(lost().silent(B), "node-b has not reported for"),
-                arguments(lost().says(standby().replayPaused()), "replay of node-b is paused"),
-                arguments(lost().says(standby().notElectable("disk full")), "disk full"),
-                arguments(lost().says(standby().system(3)), "data of the database system 3"),
-                arguments(lost().says(standby().data(DataDirectory.EMPTY)), "no whole data directory"));
+                arguments(lost().reports(standby().replayPaused()), "replay of node-b is paused"),
+                arguments(lost().reports(standby().notElectable("disk full")), "disk full"),
+                arguments(lost().reports(standby().system(3)), "data of the database system 3"),
+                arguments(lost().reports(standby().data(DataDirectory.EMPTY)), "no whole data directory"));
     }
 
     @Test
@@ -47,20 +47,20 @@ final class FailoverPreflightTest {
     }
 
     @Test
-    void a_node_may_take_over_while_nobody_holds_the_lease() {
-        assertReady(healthy().vacant(false), Optional.empty());
+    void a_node_may_take_over_while_no_node_holds_the_lease() {
+        assertReady(healthy().withoutHolder(false), Optional.empty());
     }
 
     @Test
     void a_node_that_lags_and_does_not_stream_may_be_named_because_an_operator_accepts_the_loss() {
         assertReady(
-                lost().says(standby().position(5, 1).state(NodeState.RUNNING)).member("node-b", MemberKind.DATA, 0),
+                lost().reports(standby().position(5, 1).state(NodeState.RUNNING)).member("node-b", MemberKind.DATA, 0),
                 Optional.of(A));
     }
 
     @Test
-    void a_holder_that_reports_and_is_not_primary_does_not_stand_in_the_way() {
-        assertReady(healthy().says(StatusBuilder.standby("node-a", "node-c").state(NodeState.STOPPED)), Optional.of(A));
+    void a_reachable_holder_that_is_not_primary_does_not_prevent_a_failover() {
+        assertReady(healthy().reports(StatusBuilder.standby("node-a", "node-c").state(NodeState.STOPPED)), Optional.of(A));
         assertThat(healthy().view().isReachable(C)).isTrue();
     }
 

@@ -25,10 +25,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class NextPrimaryTest {
     @Test
     void among_standbys_that_stream_priority_decides_and_then_the_name() {
-        assertThat(NextPrimary.of(healthy().view(), B).isIt()).isTrue();
+        assertThat(NextPrimary.of(healthy().view(), B).wouldBeElected()).isTrue();
         assertThat(NextPrimary.of(
                                 healthy().member("node-c", MemberKind.DATA, 60).view(), C)
-                        .isIt())
+                        .wouldBeElected())
                 .isTrue();
     }
 
@@ -37,22 +37,22 @@ final class NextPrimaryTest {
         TestCluster cluster = healthy()
                 .without(C)
                 .async()
-                .says(StatusBuilder.primary("node-a").position(5, 2L << 30))
-                .says(StatusBuilder.standby("node-b", "node-a").position(5, 1L << 30));
+                .reports(StatusBuilder.primary("node-a").position(5, 2L << 30))
+                .reports(StatusBuilder.standby("node-b", "node-a").position(5, 1L << 30));
 
         NextPrimary choice = NextPrimary.of(cluster.view(), B);
 
-        assertThat(choice.isIt()).isFalse();
+        assertThat(choice.wouldBeElected()).isFalse();
         assertThat(choice.reasons())
                 .containsExactly("node-b lags 1073741824 bytes: allowed (max_lag_on_failover) are 16777216");
     }
 
     @ParameterizedTest(name = "{2}")
     @MethodSource("others")
-    void who_would_not_be_chosen_learns_why(TestCluster cluster, NodeId node, String reason) {
+    void reports_why_a_node_would_not_be_chosen(TestCluster cluster, NodeId node, String reason) {
         NextPrimary choice = NextPrimary.of(cluster.view(), node);
 
-        assertThat(choice.isIt()).isFalse();
+        assertThat(choice.wouldBeElected()).isFalse();
         assertThat(choice.reasons()).anyMatch(text -> text.contains(reason), reason);
     }
 
@@ -61,25 +61,25 @@ final class NextPrimaryTest {
     }
 
     @Test
-    void whom_an_operator_named_would_be_chosen_whatever_its_priority() {
+    void the_operators_target_is_chosen_whatever_its_priority() {
         TestCluster cluster = healthy().member("node-c", MemberKind.DATA, 0).pending(failoverTo(C));
 
-        assertThat(NextPrimary.of(cluster.view(), C).isIt()).isTrue();
+        assertThat(NextPrimary.of(cluster.view(), C).wouldBeElected()).isTrue();
     }
 
     @Test
-    void before_the_first_primary_the_answer_is_that_of_its_choice() {
+    void before_the_first_primary_the_rules_for_choosing_it_apply() {
         TestCluster cluster = healthy().neverPrimary();
         assertThat(NextPrimary.of(cluster.view(), B).reasons())
                 .singleElement()
                 .asString()
                 .startsWith("more than one node brings data");
 
-        cluster.says(StatusBuilder.unknown("node-a", NodeState.STOPPED).data(DataDirectory.EMPTY))
-                .says(StatusBuilder.unknown("node-c", NodeState.STOPPED).data(DataDirectory.EMPTY));
+        cluster.reports(StatusBuilder.unknown("node-a", NodeState.STOPPED).data(DataDirectory.EMPTY))
+                .reports(StatusBuilder.unknown("node-c", NodeState.STOPPED).data(DataDirectory.EMPTY));
         assertThat(NextPrimary.of(cluster.view(), B))
                 .isEqualTo(new NextPrimary(true, List.of("node-b would be chosen: the only node that brings data")));
-        assertThat(NextPrimary.of(cluster.view(), C).isIt()).isFalse();
+        assertThat(NextPrimary.of(cluster.view(), C).wouldBeElected()).isFalse();
     }
 
     static Stream<Arguments> others() {
@@ -92,13 +92,13 @@ final class NextPrimaryTest {
                 arguments(healthy().member("node-b", MemberKind.DATA, 0), B, "priority 0: it is never chosen"),
                 arguments(healthy().member("node-b", MemberKind.WITNESS, 50), B, "is a witness"),
                 arguments(healthy().silent(B), B, "has not reported for"),
-                arguments(healthy().says(stopped), B, "node-c would be preferred: it holds more WAL"),
+                arguments(healthy().reports(stopped), B, "node-c would be preferred: it holds more WAL"),
                 arguments(healthy().pause(PauseState.Kind.PAUSED), B, "paused"),
                 arguments(
                         healthy()
                                 .member("node-b", MemberKind.DATA, 90)
-                                .says(StatusBuilder.primary("node-a").position(5, 32L << 20))
-                                .says(StatusBuilder.standby("node-c", "node-a").position(5, 32L << 20)),
+                                .reports(StatusBuilder.primary("node-a").position(5, 32L << 20))
+                                .reports(StatusBuilder.standby("node-c", "node-a").position(5, 32L << 20)),
                         B,
                         "node-c would be preferred: it holds more WAL than node-b"),
                 arguments(healthy().pending(failoverTo(C)), B, "failover 4 to node-c is still pending"),
@@ -108,9 +108,9 @@ final class NextPrimaryTest {
                         healthy().silent(C),
                         B,
                         "a safe choice needs the promises of 2 of node-b, node-c, and reachable are node-b"),
-                arguments(healthy().says(StatusBuilder.unknown("node-b", NodeState.STARTING)), B, "it is starting"),
+                arguments(healthy().reports(StatusBuilder.unknown("node-b", NodeState.STARTING)), B, "it is starting"),
                 arguments(
-                        healthy().says(StatusBuilder.standby("node-b", "node-a").position(9, 1)),
+                        healthy().reports(StatusBuilder.standby("node-b", "node-a").position(9, 1)),
                         B,
                         "on timeline 9, which no promotion of this cluster has opened"));
     }

@@ -12,7 +12,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.peer.StatusBuilder;
-import io.quorate.common.Harm;
+import io.quorate.common.ProblemSeverity;
 import io.quorate.consensus.model.ClusterRelease;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
@@ -40,7 +40,7 @@ final class ProblemFinderTest {
                 .without(C)
                 .sync(TestCluster.established(B))
                 .member("node-w", MemberKind.WITNESS, 0)
-                .says(StatusBuilder.witness("node-w"));
+                .reports(StatusBuilder.witness("node-w"));
 
         assertThat(ProblemFinder.find(cluster.view(), coordinator())).isEmpty();
     }
@@ -60,10 +60,10 @@ final class ProblemFinderTest {
 
     static Stream<Arguments> problems() {
         return Stream.of(
-                arguments(healthy().notFounded(), "cluster: no primary: the cluster has not been initialized yet"),
-                arguments(healthy().vacant(true), "cluster: no primary: nobody holds the lease since node-a released"),
+                arguments(healthy().notBootstrapped(), "cluster: no primary: the cluster has not been initialized yet"),
+                arguments(healthy().withoutHolder(true), "cluster: no primary: nobody holds the lease since node-a released"),
                 arguments(
-                        healthy().vacant(false), "cluster: no primary: nobody holds the lease since node-a let expire"),
+                        healthy().withoutHolder(false), "cluster: no primary: nobody holds the lease since node-a let expire"),
                 arguments(healthy().silent(A), "cluster: no known primary: node-a holds the lease of epoch 7"),
                 arguments(healthy().lease(B, 8), "cluster: no primary yet: node-b holds the lease of epoch 8"),
                 arguments(healthy().pause(PauseState.Kind.PAUSED), "cluster: paused by anna"),
@@ -71,31 +71,31 @@ final class ProblemFinderTest {
                 arguments(healthy().silent(B).silent(C), "cluster: no standby could take over if node-a failed now"),
                 arguments(healthy().without(C), "cluster: 2 voters"),
                 arguments(
-                        healthy().says(standby().formats(1, 1)),
+                        healthy().reports(standby().formats(1, 1)),
                         "cluster: the cluster goes on with format 1 of its log: the agent of node-b"),
                 arguments(
-                        healthy().systemNotRecorded().says(standby().system(3)),
+                        healthy().systemNotRecorded().reports(standby().system(3)),
                         "cluster: the nodes bring data of different database systems"),
                 arguments(healthy().silent(B), "node-b: has not reported for 9.0 s"),
-                arguments(healthy().neverHeardOf(B), "node-b: has not reported yet"),
+                arguments(healthy().neverReported(B), "node-b: has not reported yet"),
                 arguments(healthy().lease(B, 8), "node-a: says that it is primary and does not hold the lease"),
-                arguments(healthy().says(standby().system(3)), "node-b: its data belong to another database system: 3"),
+                arguments(healthy().reports(standby().system(3)), "node-b: its data belong to another database system: 3"),
                 arguments(
-                        healthy().says(StatusBuilder.primary("node-a").guardDown()),
+                        healthy().reports(StatusBuilder.primary("node-a").guardDown()),
                         "node-a: holds the lease and its guard"),
                 arguments(
-                        healthy().says(standby().state(NodeState.CLONING).operation("12 % of 3 GB")),
+                        healthy().reports(standby().state(NodeState.CLONING).operation("12 % of 3 GB")),
                         "node-b: does not stream: it is cloning (12 % of 3 GB)"),
                 arguments(
-                        healthy().says(standby().upstream("node-c")),
+                        healthy().reports(standby().upstream("node-c")),
                         "node-b: streams from node-c, not from the primary"),
                 arguments(
-                        healthy().says(StatusBuilder.primary("node-a").position(5, 32L << 20)),
+                        healthy().reports(StatusBuilder.primary("node-a").position(5, 32L << 20)),
                         "node-b: lags 33544432 bytes"),
-                arguments(healthy().says(standby().replayPaused()), "node-b: its replay is paused"),
-                arguments(healthy().says(standby().replayDelay("1h")), "node-b: replays 1h late"),
-                arguments(healthy().says(standby().notElectable("disk full")), "node-b: cannot take over: disk full"),
-                arguments(healthy().says(standby().problem("clock jumps")), "node-b: clock jumps"));
+                arguments(healthy().reports(standby().replayPaused()), "node-b: its replay is paused"),
+                arguments(healthy().reports(standby().replayDelay("1h")), "node-b: replays 1h late"),
+                arguments(healthy().reports(standby().notElectable("disk full")), "node-b: cannot take over: disk full"),
+                arguments(healthy().reports(standby().problem("clock jumps")), "node-b: clock jumps"));
     }
 
     @Test
@@ -106,10 +106,10 @@ final class ProblemFinderTest {
     }
 
     @Test
-    void why_a_standby_cannot_take_over_is_told_once() {
+    void why_a_standby_cannot_take_over_is_reported_once() {
         StatusBuilder full = standby().notElectable("disk full").problem("disk full");
 
-        assertThat(ProblemFinder.find(healthy().says(full).view(), coordinator()))
+        assertThat(ProblemFinder.find(healthy().reports(full).view(), coordinator()))
                 .filteredOn(finding -> finding.node().equals(Optional.of(B)))
                 .extracting(Finding::what)
                 .containsExactly("cannot take over: disk full");
@@ -127,38 +127,38 @@ final class ProblemFinderTest {
 
     @Test
     void a_coordinator_without_a_majority_says_so() {
-        AnswerSource vantage = new AnswerSource(C, Optional.of(C), 3, true, false, Optional.empty());
+        AnswerSource source = new AnswerSource(C, Optional.of(C), 3, true, false, Optional.empty());
 
         assertFound(
-                ProblemFinder.find(healthy().view(), vantage), "cluster: coordinator node-c did not reach a majority");
+                ProblemFinder.find(healthy().view(), source), "cluster: coordinator node-c did not reach a majority");
     }
 
     @Test
     void a_node_that_knows_no_coordinator_says_so() {
-        AnswerSource vantage = new AnswerSource(B, Optional.empty(), 3, false, false, Optional.empty());
+        AnswerSource source = new AnswerSource(B, Optional.empty(), 3, false, false, Optional.empty());
 
-        assertFound(ProblemFinder.find(healthy().view(), vantage), "cluster: no coordinator: node-b sees no majority");
+        assertFound(ProblemFinder.find(healthy().view(), source), "cluster: no coordinator: node-b sees no majority");
     }
 
     @Test
-    void a_node_that_knows_no_coordinator_has_nobody_wait_for_a_promotion_or_the_end_of_a_lease() {
-        AnswerSource vantage = new AnswerSource(B, Optional.empty(), 3, false, false, Optional.empty());
+    void a_node_without_a_coordinator_does_not_advise_waiting_for_a_promotion_or_lease_expiry() {
+        AnswerSource source = new AnswerSource(B, Optional.empty(), 3, false, false, Optional.empty());
 
         for (TestCluster cluster : List.of(healthy().silent(A), healthy().lease(B, 8))) {
-            assertThat(ProblemFinder.find(cluster.view(), vantage))
-                    .filteredOn(finding -> finding.harm() == Harm.NO_PRIMARY)
+            assertThat(ProblemFinder.find(cluster.view(), source))
+                    .filteredOn(finding -> finding.severity() == ProblemSeverity.NO_PRIMARY)
                     .noneMatch(finding -> finding.remedy().startsWith("wait"))
                     .anyMatch(finding -> finding.what().startsWith("no known primary: the last that node-b has heard"));
         }
     }
 
     @Test
-    void a_release_that_waits_for_an_agent_names_it() {
-        assertThat(remedyForRelease(healthy())).startsWith("wait until PostgreSQL on node-a has stopped");
-        assertThat(remedyForRelease(healthy().silent(A))).startsWith("start the agent on node-a");
+    void a_detach_that_waits_for_an_agent_names_it() {
+        assertThat(remedyForDetach(healthy())).startsWith("wait until PostgreSQL on node-a has stopped");
+        assertThat(remedyForDetach(healthy().silent(A))).startsWith("start the agent on node-a");
     }
 
-    private static String remedyForRelease(TestCluster cluster) {
+    private static String remedyForDetach(TestCluster cluster) {
         ClusterRelease release = new ClusterRelease(A, new Epoch(1), "alice", false);
         ClusterState state =
                 cluster.state().change().release(Optional.of(release)).build();

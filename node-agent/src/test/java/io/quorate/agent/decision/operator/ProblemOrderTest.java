@@ -7,11 +7,11 @@ import static io.quorate.agent.decision.operator.TestCluster.coordinator;
 import static io.quorate.agent.decision.operator.TestCluster.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.observation.CutPosition;
+import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.peer.StatusBuilder;
-import io.quorate.common.Harm;
+import io.quorate.common.ProblemSeverity;
 import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
@@ -40,8 +40,8 @@ final class ProblemOrderTest {
     }
 
     @Test
-    void a_node_that_does_not_come_up_is_told_with_its_cause_and_a_remedy() {
-        assertThat(find(healthy().says(broken("node-c", CAUSE))))
+    void a_node_that_does_not_start_is_reported_with_its_cause_and_a_remedy() {
+        assertThat(find(healthy().reports(broken("node-c", CAUSE))))
                 .filteredOn(finding -> finding.node().equals(Optional.of(C)))
                 .singleElement()
                 .satisfies(finding -> {
@@ -57,21 +57,21 @@ final class ProblemOrderTest {
         String gone = "rewinding failed: rewind: WAL segment 000000020000000000000026 has already been removed";
         String lost = "rewinding failed: rewind: the primary node-a restarted or became unreachable";
 
-        assertThat(Remedies.ofStandby(C, NodeState.CLONING, ProblemCode.REWIND_FAILED.remark(gone))
+        assertThat(Remedies.forStandby(C, NodeState.CLONING, ProblemCode.REWIND_FAILED.remark(gone))
                         .text())
                 .contains("is being cloned");
-        assertThat(Remedies.ofStandby(C, NodeState.REWINDING, ProblemCode.REWIND_FAILED.remark(lost))
+        assertThat(Remedies.forStandby(C, NodeState.REWINDING, ProblemCode.REWIND_FAILED.remark(lost))
                         .text())
                 .contains("retries the rewind", "clusterctl reinit node-c");
     }
 
     @Test
-    void nobody_is_told_to_wait_for_a_clone_that_was_given_up() {
+    void does_not_advise_waiting_for_an_abandoned_clone() {
         String why = "cloning failed: permission denied for database postgres";
         StatusBuilder streams = StatusBuilder.standby("node-c", "node-a")
                 .remarks(new Remarks(Optional.of(ProblemCode.CLONE_FAILED.remark(why)), List.of(), List.of(), false));
 
-        assertThat(find(healthy().says(streams))).singleElement().satisfies(finding -> {
+        assertThat(find(healthy().reports(streams))).singleElement().satisfies(finding -> {
             assertThat(finding.what()).isEqualTo(why);
             assertThat(finding.hint()).isEqualTo(ProblemCode.CLONE_FAILED.hint("node-c"));
             assertThat(finding.hint().commands()).containsExactly("clusterctl reinit node-c");
@@ -79,22 +79,22 @@ final class ProblemOrderTest {
     }
 
     @Test
-    void without_a_primary_every_cause_is_told_after_that() {
+    void a_missing_primary_is_reported_first_and_then_every_cause() {
         List<Finding> found = find(healthy()
-                .vacant(false)
-                .says(broken("node-b", "starting failed: No space left on device"))
-                .says(broken("node-c", CAUSE)));
+                .withoutHolder(false)
+                .reports(broken("node-b", "starting failed: No space left on device"))
+                .reports(broken("node-c", CAUSE)));
 
         assertThat(found.get(0).what()).startsWith("no primary: nobody holds the lease");
-        assertThat(found).extracting(Finding::harm).isSorted();
+        assertThat(found).extracting(Finding::severity).isSorted();
         assertThat(found).extracting(Finding::what).contains("starting failed: No space left on device", CAUSE);
     }
 
     @Test
-    void a_holder_that_is_not_promoted_is_told_once_with_the_cause() {
+    void a_holder_that_is_not_promoted_is_reported_once_with_the_cause() {
         String why = "promoting failed: PostgreSQL says: could not write to file \"x\": No space left on device";
 
-        List<Finding> found = find(healthy().lease(B, 8).silent(A).says(broken("node-b", why)));
+        List<Finding> found = find(healthy().lease(B, 8).silent(A).reports(broken("node-b", why)));
 
         assertThat(found.get(0).what())
                 .isEqualTo("no primary yet: node-b holds the lease of epoch 8 and is not primary: " + why);
@@ -103,7 +103,7 @@ final class ProblemOrderTest {
     }
 
     @Test
-    void the_most_harmful_comes_first() {
+    void the_most_severe_problem_comes_first() {
         StatusBuilder tidy = StatusBuilder.standby("node-b", "node-a")
                 .remarks(new Remarks(
                         Optional.empty(),
@@ -113,13 +113,13 @@ final class ProblemOrderTest {
 
         assertThat(find(healthy()
                         .silent(C)
-                        .says(tidy)
-                        .says(StatusBuilder.primary("node-a").guardDown())))
-                .extracting(Finding::harm)
-                .containsExactly(Harm.WRITES_WAIT, Harm.NO_SUCCESSOR, Harm.NODE, Harm.NOTE);
+                        .reports(tidy)
+                        .reports(StatusBuilder.primary("node-a").guardDown())))
+                .extracting(Finding::severity)
+                .containsExactly(ProblemSeverity.WRITES_WAIT, ProblemSeverity.NO_SUCCESSOR, ProblemSeverity.NODE, ProblemSeverity.NOTE);
         assertThat(find(healthy().silent(C).silent(B)))
-                .extracting(Finding::harm)
-                .containsExactly(Harm.NO_SUCCESSOR, Harm.NODE, Harm.NODE);
+                .extracting(Finding::severity)
+                .containsExactly(ProblemSeverity.NO_SUCCESSOR, ProblemSeverity.NODE, ProblemSeverity.NODE);
     }
 
     @Test
@@ -131,14 +131,14 @@ final class ProblemOrderTest {
         StatusBuilder primary =
                 StatusBuilder.primary("node-a").remarks(new Remarks(Optional.empty(), List.of(), notes, false));
 
-        assertThat(find(healthy().async().says(primary)))
+        assertThat(find(healthy().async().reports(primary)))
                 .filteredOn(finding -> notes.stream().anyMatch(note -> note.id().equals(finding.code())))
-                .extracting(Finding::harm)
-                .containsExactly(Harm.NOTE, Harm.NOTE, Harm.NOTE);
+                .extracting(Finding::severity)
+                .containsExactly(ProblemSeverity.NOTE, ProblemSeverity.NOTE, ProblemSeverity.NOTE);
     }
 
     @Test
-    void what_was_discarded_may_have_been_acknowledged_where_writes_wait_for_no_standby() {
+    void discarded_transactions_are_a_problem_with_asynchronous_replication() {
         StatusBuilder tidy = StatusBuilder.standby("node-b", "node-a")
                 .remarks(new Remarks(
                         Optional.empty(),
@@ -146,16 +146,16 @@ final class ProblemOrderTest {
                         List.of(ProblemCode.WAL_DISCARDED.remark("1 transaction was discarded")),
                         false));
 
-        assertThat(find(healthy().async().says(tidy)))
+        assertThat(find(healthy().async().reports(tidy)))
                 .filteredOn(finding -> finding.what().equals("1 transaction was discarded"))
-                .extracting(Finding::harm)
-                .containsExactly(Harm.NODE);
+                .extracting(Finding::severity)
+                .containsExactly(ProblemSeverity.NODE);
     }
 
     @Test
     void a_cluster_that_was_moved_by_copying_says_so_and_how_to_open_it() {
-        TestCluster copied = healthy().vacant(false);
-        List.of(A, B, C).forEach(node -> copied.says(copy(node)));
+        TestCluster copied = healthy().withoutHolder(false);
+        List.of(A, B, C).forEach(node -> copied.reports(copy(node)));
         String command = "'clusterctl failover --to node-a'";
 
         Finding first = find(copied).get(0);
@@ -171,8 +171,8 @@ final class ProblemOrderTest {
         WalPosition end = new WalPosition(new Timeline(5), new Lsn(10_000));
         return StatusBuilder.standby(node.name(), "node-a")
                 .state(NodeState.FENCED)
-                .directoryLife(other)
-                .cut(new CutPosition(TestCluster.EPOCH, end, other));
+                .directoryIncarnation(other)
+                .cut(new ElectionPromise(TestCluster.EPOCH, end, other));
     }
 
     @ParameterizedTest

@@ -44,17 +44,17 @@ final class RandomCluster {
     private static final Timeline BY_HAND = new Timeline(9);
     private static final long FORK = 1L << 30;
     static final long END = 8L << 30;
-    private static final Incarnation OTHER_LIFE = new Incarnation("fedcba9876543210");
+    private static final Incarnation OTHER_INCARNATION = new Incarnation("fedcba9876543210");
 
-    private final Random dice;
+    private final Random random;
     private final Map<NodeId, Member> members = new TreeMap<>();
     private final Map<NodeId, StatusBuilder> reports = new TreeMap<>();
     private final Map<NodeId, Duration> ages = new TreeMap<>();
     private final ClusterState state;
 
     RandomCluster(long seed) {
-        dice = new Random(seed);
-        int nodes = 2 + dice.nextInt(4);
+        random = new Random(seed);
+        int nodes = 2 + random.nextInt(4);
         for (int i = 0; i < nodes; i++) {
             NodeId node = new NodeId("node-" + (char) ('a' + i));
             members.put(node, member(node));
@@ -79,18 +79,18 @@ final class RandomCluster {
     /** Returns a view of the same nodes with a different cluster state. */
     ClusterView view(ClusterState applied) {
         Map<NodeId, SeenStatus> statuses = new TreeMap<>();
-        reports.forEach((node, said) ->
-                statuses.put(node, new SeenStatus(said.build(), ages.getOrDefault(node, Duration.ZERO))));
+        reports.forEach((node, status) ->
+                statuses.put(node, new SeenStatus(status.build(), ages.getOrDefault(node, Duration.ZERO))));
         return new ClusterView(applied, statuses, SeenStatus.FRESH);
     }
 
     private boolean oneIn(int cases) {
-        return dice.nextInt(cases) == 0;
+        return random.nextInt(cases) == 0;
     }
 
     @SafeVarargs
     private <T> T one(T... of) {
-        return of[dice.nextInt(of.length)];
+        return of[random.nextInt(of.length)];
     }
 
     private Member member(NodeId node) {
@@ -114,7 +114,7 @@ final class RandomCluster {
         StatusBuilder status =
                 isWitness ? StatusBuilder.witness(node.name()) : node.equals(HOLDER) ? holder(node) : standby(node);
         reports.put(node, status);
-        ages.put(node, oneIn(10) ? Duration.ofSeconds(9) : Duration.ofMillis(dice.nextInt(500)));
+        ages.put(node, oneIn(10) ? Duration.ofSeconds(9) : Duration.ofMillis(random.nextInt(500)));
     }
 
     private StatusBuilder holder(NodeId node) {
@@ -128,7 +128,7 @@ final class RandomCluster {
             status.notElectable(one("its guard has not been tried yet", "gave back the lease of epoch 6 a moment ago"));
         }
         if (oneIn(20)) {
-            status.directoryLife(OTHER_LIFE);
+            status.directoryIncarnation(OTHER_INCARNATION);
         }
         if (oneIn(25)) {
             status.system(3);
@@ -137,17 +137,17 @@ final class RandomCluster {
     }
 
     private StatusBuilder down(NodeId node) {
-        return switch (dice.nextInt(4)) {
+        return switch (random.nextInt(4)) {
             case 0 ->
                 StatusBuilder.unknown(node.name(), NodeState.CLONING)
                         .data(DataDirectory.UNFINISHED)
                         .noPosition()
-                        .noDirectoryLife();
+                        .noDirectoryIncarnation();
             case 1 ->
                 StatusBuilder.unknown(node.name(), NodeState.STOPPED)
                         .data(DataDirectory.EMPTY)
                         .noPosition()
-                        .noDirectoryLife();
+                        .noDirectoryIncarnation();
             case 2 -> StatusBuilder.unknown(node.name(), NodeState.STARTING).noPosition();
             default -> StatusBuilder.unknown(node.name(), NodeState.STOPPED).position(TIMELINE.number(), position());
         };
@@ -165,7 +165,7 @@ final class RandomCluster {
                 .position(TIMELINE.number(), position());
         if (oneIn(12)) {
             // The standby diverged before this epoch, or was promoted manually.
-            status.state(NodeState.FENCED).position(one(PARENT, BY_HAND).number(), FORK + dice.nextInt(1 << 20));
+            status.state(NodeState.FENCED).position(one(PARENT, BY_HAND).number(), FORK + random.nextInt(1 << 20));
         }
         if (oneIn(12)) {
             status.replayDelay("1h");
@@ -224,7 +224,7 @@ final class RandomCluster {
     private Lease lease(boolean isPromoted) {
         WalPosition start = new WalPosition(PARENT, new Lsn(FORK));
         Optional<Completeness> completeness =
-                oneIn(3) ? Optional.empty() : Optional.of(new Completeness(StatusBuilder.LIFE, start));
+                oneIn(3) ? Optional.empty() : Optional.of(new Completeness(StatusBuilder.INCARNATION, start));
         return new Lease(
                 HOLDER,
                 EPOCH,
@@ -234,7 +234,7 @@ final class RandomCluster {
                 isPromoted ? Optional.of(new WalPosition(TIMELINE, new Lsn(END - (1L << 20)))) : Optional.empty(),
                 0,
                 Optional.empty(),
-                Optional.of(StatusBuilder.LIFE),
+                Optional.of(StatusBuilder.INCARNATION),
                 completeness,
                 false);
     }
@@ -250,10 +250,10 @@ final class RandomCluster {
         NodeId holder = isEstablished ? HOLDER : new NodeId("node-b");
         Map<NodeId, Incarnation> standbys = new TreeMap<>();
         members.values().stream()
-                .filter(member -> member.isWaitedFor() && !member.id().equals(holder) && !oneIn(6))
-                .forEach(member -> standbys.put(member.id(), StatusBuilder.LIFE));
+                .filter(member -> member.canBeSynchronous() && !member.id().equals(holder) && !oneIn(6))
+                .forEach(member -> standbys.put(member.id(), StatusBuilder.INCARNATION));
         Epoch epoch = isEstablished ? EPOCH : new Epoch(6);
-        return Optional.of(SyncReplication.established(epoch, holder, StatusBuilder.LIFE, standbys, 1));
+        return Optional.of(SyncReplication.established(epoch, holder, StatusBuilder.INCARNATION, standbys, 1));
     }
 
     private Switchover pending() {

@@ -44,8 +44,8 @@ final class SwitchoverPreflightTest {
 
     static Stream<Arguments> refusals() {
         return Stream.of(
-                arguments(healthy().notFounded().member("node-b", MemberKind.DATA, 50), "has not been founded"),
-                arguments(healthy().vacant(true), "there is no primary"),
+                arguments(healthy().notBootstrapped().member("node-b", MemberKind.DATA, 50), "has not been founded"),
+                arguments(healthy().withoutHolder(true), "there is no primary"),
                 arguments(healthy().silent(A), "node-a holds the lease and is not known to be primary"),
                 arguments(healthy().lease(C, 8), "node-c holds the lease and is not known to be primary"),
                 arguments(healthy().pause(PauseState.Kind.PAUSED), "paused"),
@@ -53,26 +53,26 @@ final class SwitchoverPreflightTest {
                 arguments(healthy().pending(TestCluster.aToB(4)), "switchover 4 to node-b is still pending"),
                 arguments(healthy().member("node-b", MemberKind.WITNESS, 50), "node-b is a witness"),
                 arguments(healthy().silent(B), "node-b has not reported for 9.0 s"),
-                arguments(healthy().neverHeardOf(B), "node-b has not reported yet"),
+                arguments(healthy().neverReported(B), "node-b has not reported yet"),
                 arguments(healthy().member("node-b", MemberKind.DATA, 0), "priority 0"),
-                arguments(healthy().says(standby().state(NodeState.CATCHING_UP)), "does not stream: it is catching up"),
-                arguments(healthy().says(standby().upstream("node-c")), "not stream from the primary but from node-c"),
-                arguments(healthy().says(standby().replayPaused()), "replay of node-b is paused"),
-                arguments(healthy().says(standby().replayDelay("1h")), "node-b replays 1h late"),
-                arguments(healthy().says(standby().notElectable("disk full")), "cannot take over: disk full"),
-                arguments(healthy().says(standby().system(3)), "data of the database system 3"),
-                arguments(healthy().says(standby().data(DataDirectory.UNFINISHED)), "no whole data directory"),
-                arguments(healthy().says(standby().noPosition()), "how far node-b lags is not known"),
-                arguments(healthy().says(standby().position(3, 10_000)), "how far node-b lags is not known"),
-                arguments(far().says(standby().position(5, 10)), "lags 33554422 bytes: allowed (max_lag_on_failover)"));
+                arguments(healthy().reports(standby().state(NodeState.CATCHING_UP)), "does not stream: it is catching up"),
+                arguments(healthy().reports(standby().upstream("node-c")), "not stream from the primary but from node-c"),
+                arguments(healthy().reports(standby().replayPaused()), "replay of node-b is paused"),
+                arguments(healthy().reports(standby().replayDelay("1h")), "node-b replays 1h late"),
+                arguments(healthy().reports(standby().notElectable("disk full")), "cannot take over: disk full"),
+                arguments(healthy().reports(standby().system(3)), "data of the database system 3"),
+                arguments(healthy().reports(standby().data(DataDirectory.UNFINISHED)), "no whole data directory"),
+                arguments(healthy().reports(standby().noPosition()), "how far node-b lags is not known"),
+                arguments(healthy().reports(standby().position(3, 10_000)), "how far node-b lags is not known"),
+                arguments(far().reports(standby().position(5, 10)), "lags 33554422 bytes: allowed (max_lag_on_failover)"));
     }
 
     @Test
-    void what_a_node_says_itself_and_everybody_can_see_is_told_once() {
+    void an_obstacle_that_is_both_reported_and_observed_is_listed_once() {
         StatusBuilder paused =
                 standby().replayPaused().notElectable("has its replay paused: promoting it would stop the server");
 
-        assertThat(SwitchoverPreflight.check(healthy().says(paused).view(), Optional.of(B)))
+        assertThat(SwitchoverPreflight.check(healthy().reports(paused).view(), Optional.of(B)))
                 .isEqualTo(new Preflight.Refused(
                         List.of("the replay of node-b is paused: SELECT pg_wal_replay_resume() there")));
     }
@@ -91,7 +91,7 @@ final class SwitchoverPreflightTest {
 
     @Test
     void among_equal_priorities_the_one_that_lags_least_is_chosen() {
-        TestCluster cluster = healthy().says(standby().position(5, 9_000));
+        TestCluster cluster = healthy().reports(standby().position(5, 9_000));
 
         assertChosen(cluster, C);
     }
@@ -102,14 +102,14 @@ final class SwitchoverPreflightTest {
     }
 
     @Test
-    void a_standby_that_could_not_take_over_is_passed_over() {
+    void a_standby_that_could_not_take_over_is_skipped() {
         assertChosen(healthy().silent(B), C);
     }
 
     @Test
     void when_no_standby_can_take_over_each_one_says_why() {
         Preflight preflight =
-                SwitchoverPreflight.check(healthy().silent(B).neverHeardOf(C).view(), Optional.empty());
+                SwitchoverPreflight.check(healthy().silent(B).neverReported(C).view(), Optional.empty());
 
         assertRefused(preflight, "node-b has not reported for");
         assertRefused(preflight, "node-c has not reported yet");
@@ -141,6 +141,6 @@ final class SwitchoverPreflightTest {
     }
 
     private static TestCluster far() {
-        return healthy().says(StatusBuilder.primary("node-a").position(5, 32L << 20));
+        return healthy().reports(StatusBuilder.primary("node-a").position(5, 32L << 20));
     }
 }

@@ -64,16 +64,16 @@ public final class TestCluster {
                 .member("node-b", MemberKind.DATA, 50)
                 .member("node-c", MemberKind.DATA, 50);
         cluster.lease(A, 7).promoted(A, 7, 5).sync(established(B, C));
-        return cluster.says(StatusBuilder.primary("node-a"))
-                .says(StatusBuilder.standby("node-b", "node-a"))
-                .says(StatusBuilder.standby("node-c", "node-a"));
+        return cluster.reports(StatusBuilder.primary("node-a"))
+                .reports(StatusBuilder.standby("node-b", "node-a"))
+                .reports(StatusBuilder.standby("node-c", "node-a"));
     }
 
     /** Returns a record in which one of the given standbys must acknowledge each write of node-a. */
     public static SyncReplication established(NodeId... standbys) {
-        Map<NodeId, Incarnation> lives = new TreeMap<>();
-        Stream.of(standbys).forEach(node -> lives.put(node, StatusBuilder.LIFE));
-        return SyncReplication.established(EPOCH, A, StatusBuilder.LIFE, lives, 1);
+        Map<NodeId, Incarnation> incarnations = new TreeMap<>();
+        Stream.of(standbys).forEach(node -> incarnations.put(node, StatusBuilder.INCARNATION));
+        return SyncReplication.established(EPOCH, A, StatusBuilder.INCARNATION, incarnations, 1);
     }
 
     /** Switches to asynchronous replication, in which a failover loses at most one segment. */
@@ -82,7 +82,7 @@ public final class TestCluster {
         return sync(established());
     }
 
-    public TestCluster notFounded() {
+    public TestCluster notBootstrapped() {
         name = "";
         members.clear();
         history.clear();
@@ -107,11 +107,11 @@ public final class TestCluster {
         return this;
     }
 
-    public TestCluster says(StatusBuilder status) {
-        return says(status, Duration.ofMillis(300));
+    public TestCluster reports(StatusBuilder status) {
+        return reports(status, Duration.ofMillis(300));
     }
 
-    public TestCluster says(StatusBuilder status, Duration age) {
+    public TestCluster reports(StatusBuilder status, Duration age) {
         NodeStatus built = status.build();
         statuses.put(built.node(), new SeenStatus(built, age));
         return this;
@@ -126,7 +126,7 @@ public final class TestCluster {
         return this;
     }
 
-    public TestCluster neverHeardOf(NodeId node) {
+    public TestCluster neverReported(NodeId node) {
         statuses.remove(node);
         return this;
     }
@@ -151,7 +151,7 @@ public final class TestCluster {
         return this;
     }
 
-    public TestCluster vacant(boolean released) {
+    public TestCluster withoutHolder(boolean released) {
         Lease ended = lease.orElseThrow();
         lease = Optional.empty();
         vacancy = Optional.of(new Vacancy(

@@ -22,7 +22,7 @@ class SyncHistoriesTest {
     private static final long FIRST_SEED = Long.getLong("sync.first.seed", 1);
     private static final int EVENTS = 2500;
     private static final int EVENTS_TO_HEAL = 20_000;
-    private static final int SEEDS_FOR_A_MISTAKE = 4000;
+    private static final int SEEDS_TO_DETECT_A_BUG = 4000;
 
     @Test
     void no_acknowledged_write_is_missing_in_a_later_established_epoch() {
@@ -31,7 +31,7 @@ class SyncHistoriesTest {
         long epochs = 0;
         int healed = 0;
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-            SyncHistory history = new SyncHistory(seed, SyncHistoryRules.RIGHT);
+            SyncHistory history = new SyncHistory(seed, SyncHistoryRules.CORRECT);
             history.run(EVENTS);
             Optional<String> unhealed = history.isElectable() ? history.heal(EVENTS_TO_HEAL) : Optional.empty();
             assertThat(history.faults).as("seed %d%n%s", seed, tail(history)).isEmpty();
@@ -57,65 +57,65 @@ class SyncHistoriesTest {
     }
 
     @Test
-    void recording_before_applying_is_convicted() {
-        convicted(SyncHistoryRules.RIGHT
-                .withPlan(MistakenPlans::narrowsFirst)
-                .in(SyncHistoriesTest::primariesDieWhileTheyChange));
+    void recording_before_applying_is_detected() {
+        assertDetected(SyncHistoryRules.CORRECT
+                .withPlan(FaultyPlans::narrowsFirst)
+                .withFrequentEvent(SyncHistoriesTest::primariesDieWhileTheyChange));
     }
 
     @Test
-    void recording_without_confirmation_is_convicted() {
-        convicted(SyncHistoryRules.RIGHT
+    void recording_without_confirmation_is_detected() {
+        assertDetected(SyncHistoryRules.CORRECT
                 .withPlan(view ->
-                        view.established().isPresent() ? MistakenPlans.asksNobodyToConfirm(view) : SyncPlan.next(view))
-                .in(SyncHistoriesTest::primariesDieYoung));
+                        view.established().isPresent() ? FaultyPlans.skipsConfirmation(view) : SyncPlan.next(view))
+                .withFrequentEvent(SyncHistoriesTest::primariesDieYoung));
     }
 
     @Test
-    void establishing_without_confirmation_is_convicted() {
-        convicted(SyncHistoryRules.RIGHT
+    void establishing_without_confirmation_is_detected() {
+        assertDetected(SyncHistoryRules.CORRECT
                 .withPlan(view ->
-                        view.established().isPresent() ? SyncPlan.next(view) : MistakenPlans.asksNobodyToConfirm(view))
-                .in(SyncHistoriesTest::primariesDieYoung));
+                        view.established().isPresent() ? SyncPlan.next(view) : FaultyPlans.skipsConfirmation(view))
+                .withFrequentEvent(SyncHistoriesTest::primariesDieYoung));
     }
 
     @Test
-    void recording_before_the_change_is_proven_is_convicted() {
-        convicted(SyncHistoryRules.RIGHT
-                .withPlan(MistakenPlans::trustsWhatIsWritten)
-                .in(SyncHistoriesTest::primariesDieWhileTheyChange));
+    void recording_before_the_change_is_verified_is_detected() {
+        assertDetected(SyncHistoryRules.CORRECT
+                .withPlan(FaultyPlans::trustsWhatIsWritten)
+                .withFrequentEvent(SyncHistoriesTest::primariesDieWhileTheyChange));
     }
 
     @Test
-    void waiting_for_nobody_before_it_is_recorded_is_convicted() {
-        convicted(SyncHistoryRules.RIGHT.withPlan(MistakenPlans::stopsWaitingFirst));
+    void dropping_all_standbys_before_it_is_recorded_is_detected() {
+        assertDetected(SyncHistoryRules.CORRECT.withPlan(FaultyPlans::stopsWaitingFirst));
     }
 
     @Test
-    void checking_only_the_target_is_convicted() {
-        convicted(SyncHistoryRules.RIGHT
-                .withPlan(MistakenPlans::looksAtTheTargetOnly)
-                .in(SyncHistoriesTest::primariesDieWhileTheyChange));
+    void checking_only_the_target_is_detected() {
+        assertDetected(SyncHistoryRules.CORRECT
+                .withPlan(FaultyPlans::checksOnlyTheTarget)
+                .withFrequentEvent(SyncHistoriesTest::primariesDieWhileTheyChange));
     }
 
     @Test
-    void a_grant_by_replay_position_is_convicted() {
-        convicted(SyncHistoryRules.RIGHT.withPromise(SyncHistoriesTest::replayed));
+    void a_grant_by_replay_position_is_detected() {
+        assertDetected(SyncHistoryRules.CORRECT.withPromise(SyncHistoriesTest::replayed));
     }
 
     @Test
-    void promises_without_incarnations_are_convicted() {
-        convicted(SyncHistoryRules.RIGHT.withReplacedDirectories().withPromise(SyncHistoriesTest::asRecorded));
+    void promises_without_incarnations_are_detected() {
+        assertDetected(SyncHistoryRules.CORRECT.withReplacedDirectories().withPromise(SyncHistoriesTest::asRecorded));
     }
 
     @Test
-    void promises_of_an_earlier_vacancy_are_convicted() {
-        convicted(SyncHistoryRules.RIGHT.withStalePromises());
+    void promises_of_an_earlier_election_are_detected() {
+        assertDetected(SyncHistoryRules.CORRECT.withStalePromises());
     }
 
     @Test
-    void a_record_that_is_applied_late_is_convicted() {
-        convicted(SyncHistoryRules.RIGHT.withUnsettledCommands().in(SyncHistoriesTest::outcomesAreLost));
+    void a_record_that_is_applied_late_is_detected() {
+        assertDetected(SyncHistoryRules.CORRECT.withUnsettledCommands().withFrequentEvent(SyncHistoriesTest::outcomesAreLost));
     }
 
     private static void outcomesAreLost(SyncHistory history, SyncHistoryNode node) {
@@ -151,14 +151,14 @@ class SyncHistoriesTest {
     @Test
     void promotions_that_are_never_reported_lose_nothing() {
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-            SyncHistory history = new SyncHistory(seed, SyncHistoryRules.RIGHT.in(SyncHistoriesTest::promotionsFail));
+            SyncHistory history = new SyncHistory(seed, SyncHistoryRules.CORRECT.withFrequentEvent(SyncHistoriesTest::promotionsFail));
             history.run(EVENTS);
             assertThat(history.faults).as("seed %d%n%s", seed, tail(history)).isEmpty();
         }
     }
 
-    private static void convicted(SyncHistoryRules rules) {
-        for (long seed = 1; seed <= SEEDS_FOR_A_MISTAKE; seed++) {
+    private static void assertDetected(SyncHistoryRules rules) {
+        for (long seed = 1; seed <= SEEDS_TO_DETECT_A_BUG; seed++) {
             SyncHistory history = new SyncHistory(seed, rules);
             history.run(EVENTS);
             if (!history.faults.isEmpty()) {
@@ -169,7 +169,7 @@ class SyncHistoriesTest {
                 return;
             }
         }
-        assertThat(false).as("detected within %d seeds", SEEDS_FOR_A_MISTAKE).isTrue();
+        assertThat(false).as("detected within %d seeds", SEEDS_TO_DETECT_A_BUG).isTrue();
     }
 
     private static Promise replayed(Promise promise, SyncHistory history) {
@@ -192,7 +192,7 @@ class SyncHistoriesTest {
     }
 
     private static String tail(SyncHistory history) {
-        int from = Math.max(0, history.story.size() - 60);
-        return String.join(System.lineSeparator(), history.story.subList(from, history.story.size()));
+        int from = Math.max(0, history.trace.size() - 60);
+        return String.join(System.lineSeparator(), history.trace.subList(from, history.trace.size()));
     }
 }

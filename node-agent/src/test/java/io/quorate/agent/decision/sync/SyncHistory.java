@@ -47,7 +47,7 @@ final class SyncHistory {
 
     private record Acknowledged(Entry entry, long epoch) {}
 
-    final List<String> story = new ArrayList<>();
+    final List<String> trace = new ArrayList<>();
     final List<String> faults = new ArrayList<>();
     int writes;
     int acknowledgedWrites;
@@ -71,7 +71,7 @@ final class SyncHistory {
     private final Map<Long, Set<Entry>> establishedWal = new TreeMap<>();
     private final Set<NodeId> mask = new TreeSet<>();
     private boolean isQuiet;
-    private long nextWord = 1;
+    private long nextIncarnation = 1;
     private long nextWrite = 1;
     private long nextProposal = 1;
 
@@ -96,7 +96,7 @@ final class SyncHistory {
 
     void run(int events) {
         for (int event = 0; event < events && faults.isEmpty() && isElectable(); event++) {
-            happen();
+            nextEvent();
         }
     }
 
@@ -108,11 +108,11 @@ final class SyncHistory {
         if (state.lease().isPresent()) {
             return true;
         }
-        Map<NodeId, Incarnation> there = new TreeMap<>();
-        nodes.stream().filter(node -> node.hasData).forEach(node -> there.put(node.id, node.incarnation));
+        Map<NodeId, Incarnation> available = new TreeMap<>();
+        nodes.stream().filter(node -> node.hasData).forEach(node -> available.put(node.id, node.incarnation));
         return state.sync()
-                .map(record -> record.isSatisfiedBy(there))
-                .orElseGet(() -> there.containsKey(state.vacancy().orElseThrow().lastHolder()));
+                .map(record -> record.isSatisfiedBy(available))
+                .orElseGet(() -> available.containsKey(state.vacancy().orElseThrow().lastHolder()));
     }
 
     /**
@@ -126,7 +126,7 @@ final class SyncHistory {
             mask.add(node.id);
         });
         for (int event = 0; event < events && faults.isEmpty() && unhealed().isPresent(); event++) {
-            happen();
+            nextEvent();
         }
         return unhealed();
     }
@@ -156,47 +156,47 @@ final class SyncHistory {
             return Optional.of(record.get().holder() + " admits no clients");
         }
         SyncView view = view(server.get());
-        boolean isWhole = view.wish().size() == nodes.size() - 1
-                && view.isProven()
-                && record.get().members().equals(view.wish())
-                && view.configured().standbys().equals(view.wish().keySet())
+        boolean isHealthy = view.desired().size() == nodes.size() - 1
+                && view.isVerified()
+                && record.get().members().equals(view.desired())
+                && view.configured().standbys().equals(view.desired().keySet())
                 && view.configured().acknowledgements() == state.settings().acknowledgements();
-        return isWhole ? Optional.empty() : Optional.of(view.toString());
+        return isHealthy ? Optional.empty() : Optional.of(view.toString());
     }
 
-    private void happen() {
+    private void nextEvent() {
         SyncHistoryNode node = nodes.get(random.nextInt(nodes.size()));
-        int dice = random.nextInt(1000);
+        int roll = random.nextInt(1000);
         if (random.nextInt(20) == 0) {
-            rules.storm().accept(this, node);
+            rules.frequentEvent().accept(this, node);
         }
-        if (dice < 150) {
+        if (roll < 150) {
             state.lease().ifPresent(lease -> drive(node(lease.holder())));
-        } else if (dice < 280) {
+        } else if (roll < 280) {
             node.server.ifPresent(this::write);
-        } else if (dice < 430) {
+        } else if (roll < 430) {
             ship(node);
-        } else if (dice < 580) {
+        } else if (roll < 580) {
             confirm(node);
-        } else if (dice < 700) {
-            primary().ifPresent(server -> server.continueApply(random, SyncHistoryNode.lives(nodes)));
-        } else if (dice < 750) {
+        } else if (roll < 700) {
+            primary().ifPresent(server -> server.continueApply(random, SyncHistoryNode.incarnations(nodes)));
+        } else if (roll < 750) {
             applyQueued();
-        } else if (dice < 860) {
+        } else if (roll < 860) {
             connect(node);
-        } else if (dice < 870) {
+        } else if (roll < 870) {
             renew();
-        } else if (dice < 900) {
+        } else if (roll < 900) {
             promise(node);
-        } else if (dice < 920) {
+        } else if (roll < 920) {
             elect();
-        } else if (dice < 940) {
+        } else if (roll < 940) {
             replaceDirectory(node);
         } else if (isQuiet) {
             stepDown(node);
-        } else if (dice < 955) {
+        } else if (roll < 955) {
             changeMask(node.id);
-        } else if (dice < 962) {
+        } else if (roll < 962) {
             changeSettings();
         } else if (random.nextInt(calm) == 0) {
             disturb(node);
@@ -210,17 +210,17 @@ final class SyncHistory {
     private void disturb(SyncHistoryNode node) {
         switch (random.nextInt(14)) {
             case 0, 1, 2 -> expire();
-            case 3, 4 -> node.cut();
+            case 3, 4 -> node.stopReceiver();
             case 5, 6, 7 -> primary().ifPresent(this::loseOutcome);
             case 8, 9 ->
                 primary().ifPresent(server -> {
-                    tell("the agent of " + server.node.id + " restarts");
+                    log("the agent of " + server.node.id + " restarts");
                     server.agentRestarted(random.nextBoolean(), rules.settles());
                 });
             case 10 -> crash(node);
             case 11 -> {
                 node.stop(nodes);
-                node.cut();
+                node.stopReceiver();
             }
             case 12 -> {
                 if (random.nextInt(3) == 0) {
@@ -234,7 +234,7 @@ final class SyncHistory {
     /** Times out the outstanding proposal. Its outcome is unknown, so the same command is proposed again. */
     void loseOutcome(SyncHistoryServer server) {
         server.outstanding.ifPresent(envelope -> {
-            tell(server.node.id + " does not know the outcome of " + envelope.command());
+            log(server.node.id + " does not know the outcome of " + envelope.command());
             server.outstanding = Optional.empty();
             server.unsettled = rules.settles() ? Optional.of(envelope.command()) : Optional.empty();
         });
@@ -266,7 +266,7 @@ final class SyncHistory {
             if (server.epoch >= node.promised && node.isPrefixOf(primary)) {
                 server.connect(node.id);
                 node.upstream = Optional.of(server);
-                tell(node.id + " follows " + primary.id + " in epoch " + server.epoch);
+                log(node.id + " follows " + primary.id + " in epoch " + server.epoch);
             }
         }
     }
@@ -280,7 +280,7 @@ final class SyncHistory {
         long epoch = held.get().epoch().number();
         if (node.server.isEmpty()) {
             if (node.promisedAs.equals(Optional.of(node.incarnation))) {
-                node.cut();
+                node.stopReceiver();
                 node.server = Optional.of(new SyncHistoryServer(
                         node, epoch, Phase.GRANTED, entry -> acknowledge(node, entry, epoch), rules.settles()));
             }
@@ -310,7 +310,7 @@ final class SyncHistory {
             }
             case RESERVED -> {
                 server.promoted();
-                tell(self + " is promoted in epoch " + epoch + " on timeline " + server.timeline + " with "
+                log(self + " is promoted in epoch " + epoch + " on timeline " + server.timeline + " with "
                         + server.node.wal);
             }
             case PROMOTED -> {
@@ -330,22 +330,22 @@ final class SyncHistory {
         if (server.outstanding.isPresent() || server.isApplying) {
             return;
         }
-        if (server.unsettled.isPresent() || server.mayBeOvertaken) {
+        if (server.unsettled.isPresent() || server.mayHavePendingRecord) {
             settle(server);
             return;
         }
         SyncView view = view(server);
         if (!server.isAdmitted && SyncPlan.mayAdmitClients(view)) {
             server.isAdmitted = true;
-            tell(server.node.id + " admits clients");
+            log(server.node.id + " admits clients");
             server.node.wal.forEach(entry -> acknowledge(server.node, entry, server.epoch));
         }
-        if (view.wish().isEmpty() && random.nextInt(20) > 0) {
+        if (view.desired().isEmpty() && random.nextInt(20) > 0) {
             return; // Usually wait for standbys, because otherwise the primary would almost always be alone.
         }
         SyncStep step = rules.plan().apply(view);
         if (step instanceof SyncStep.Apply apply) {
-            tell(server.node.id + " applies " + apply.set());
+            log(server.node.id + " applies " + apply.set());
             server.beginApply(apply.set());
         } else {
             commandOf(step, server, view).ifPresent(command -> propose(server, command));
@@ -364,7 +364,7 @@ final class SyncHistory {
 
     private void propose(SyncHistoryServer server, ClusterCommand command) {
         Envelope envelope = new Envelope(command, nextProposal++);
-        tell(server.node.id + " proposes " + command);
+        log(server.node.id + " proposes " + command);
         server.outstanding = Optional.of(envelope);
         queue.add(envelope);
     }
@@ -375,19 +375,19 @@ final class SyncHistory {
      */
     private void settle(SyncHistoryServer server) {
         Optional<ClusterCommand> again =
-                server.unsettled.or(() -> state.established().map(record -> server.sameAgain(record)));
+                server.unsettled.or(() -> state.established().map(record -> server.rewriteRecord(record)));
         server.unsettled = Optional.empty();
-        server.mayBeOvertaken = false;
+        server.mayHavePendingRecord = false;
         again.ifPresent(command -> propose(server, command));
     }
 
     SyncView view(SyncHistoryServer server) {
         Map<NodeId, Incarnation> confirmed = new TreeMap<>();
-        Map<NodeId, Incarnation> wish = new TreeMap<>();
+        Map<NodeId, Incarnation> desired = new TreeMap<>();
         Set<NodeId> leaving = new TreeSet<>();
         Set<NodeId> counted = new TreeSet<>(server.configured.standbys());
         state.established().ifPresent(record -> counted.addAll(record.members().keySet()));
-        boolean isProven = server.isProvenFor(SyncHistoryNode.lives(nodes));
+        boolean isProven = server.isVerifiedFor(SyncHistoryNode.incarnations(nodes));
         for (SyncHistoryNode node : nodes) {
             boolean isConnected = server.isConnected(node.id);
             if (isConnected && isProven && server.hasConfirmed(node.id)) {
@@ -396,7 +396,7 @@ final class SyncHistory {
             if (node != server.node && node.mustBeReplaced(server.node)) {
                 leaving.add(node.id);
             } else if (node != server.node && mask.contains(node.id) && (isConnected || counted.contains(node.id))) {
-                wish.put(node.id, node.incarnation);
+                desired.put(node.id, node.incarnation);
             }
         }
         return new SyncView(
@@ -406,7 +406,7 @@ final class SyncHistory {
                 server.configured,
                 isProven,
                 confirmed,
-                wish,
+                desired,
                 leaving,
                 state.settings().durability(),
                 state.settings().acknowledgements());
@@ -419,7 +419,7 @@ final class SyncHistory {
         Envelope envelope = queue.remove(random.nextInt(queue.size()));
         Optional<SyncReplication> before = state.sync();
         boolean isApplied = apply(envelope.command());
-        tell((isApplied ? "applied: " : "refused: ") + envelope.command());
+        log((isApplied ? "applied: " : "refused: ") + envelope.command());
         if (isApplied && !state.sync().map(SyncReplication::epoch).equals(before.map(SyncReplication::epoch))) {
             established(state.sync().orElseThrow());
         }
@@ -463,7 +463,7 @@ final class SyncHistory {
 
     void expire() {
         state.lease().ifPresent(lease -> {
-            tell("the lease of epoch " + lease.epoch() + " expires");
+            log("the lease of epoch " + lease.epoch() + " expires");
             node(lease.holder()).isSilent = random.nextInt(3) > 0;
             apply(new ClusterCommand.ExpireLease(lease.epoch(), lease.renewals()));
         });
@@ -477,12 +477,12 @@ final class SyncHistory {
             return;
         }
         node.stop(nodes);
-        node.cut();
+        node.stopReceiver();
         node.promised = next;
         node.promisedAs = Optional.of(node.incarnation);
         Promise promise =
                 rules.promise().apply(new Promise(node.id, node.position(), node.incarnation, new Epoch(next)), this);
-        tell("promised for epoch " + next + ": " + promise);
+        log("promised for epoch " + next + ": " + promise);
         promises.add(new HeldPromise(next, promise));
     }
 
@@ -510,7 +510,7 @@ final class SyncHistory {
                     new Evidence.Promises(List.copyOf(chosen.values())),
                     "failover");
             if (apply(grant)) {
-                tell("applied: " + grant);
+                log("applied: " + grant);
             }
         }
     }
@@ -522,7 +522,7 @@ final class SyncHistory {
         } else {
             mask.add(node);
         }
-        tell("desired standbys: " + mask);
+        log("desired standbys: " + mask);
     }
 
     void changeSettings() {
@@ -532,7 +532,7 @@ final class SyncHistory {
     }
 
     void set(Durability durability, int acknowledgements, ClusterSettings old) {
-        tell("settings: " + durability + " with " + acknowledgements);
+        log("settings: " + durability + " with " + acknowledgements);
         state = state.change()
                 .settings(new ClusterSettings(
                         old.leaseDuration(),
@@ -546,15 +546,15 @@ final class SyncHistory {
 
     void crash(SyncHistoryNode node) {
         if (node.server.isPresent()) {
-            tell("PostgreSQL of " + node.id + " dies");
+            log("PostgreSQL of " + node.id + " dies");
             node.stop(nodes);
         }
     }
 
     private void loseDirectory(SyncHistoryNode node) {
-        tell(node.id + " loses its directory");
+        log(node.id + " loses its directory");
         node.stop(nodes);
-        node.cut();
+        node.stopReceiver();
         node.hasData = false;
     }
 
@@ -580,18 +580,18 @@ final class SyncHistory {
         if (!byAgent && !byOperator) {
             return;
         }
-        node.cut();
+        node.stopReceiver();
         int end = byAgent ? server.node.wal.size() : 1 + random.nextInt(server.node.wal.size());
         List<Entry> copy = List.copyOf(server.node.wal.subList(0, end));
         node.wal.clear();
         node.wal.addAll(copy);
         node.hasData = true;
         node.incarnation = newIncarnation();
-        tell(node.id + " has a new directory " + node.incarnation + (byAgent ? "" : " by hand") + " with " + copy);
+        log(node.id + " has a new directory " + node.incarnation + (byAgent ? "" : " by hand") + " with " + copy);
     }
 
     private Incarnation newIncarnation() {
-        return new Incarnation("%016x".formatted(nextWord++));
+        return new Incarnation("%016x".formatted(nextIncarnation++));
     }
 
     SyncHistoryNode node(NodeId id) {
@@ -607,7 +607,7 @@ final class SyncHistory {
         return transition.isApplied();
     }
 
-    private void tell(String line) {
-        story.add(line);
+    private void log(String line) {
+        trace.add(line);
     }
 }

@@ -53,7 +53,7 @@ final class SyncHistoryNode {
         return !hasData || !isPrefixOf(primary);
     }
 
-    void cut() {
+    void stopReceiver() {
         upstream.ifPresent(from -> from.disconnect(id));
         upstream = Optional.empty();
     }
@@ -61,14 +61,14 @@ final class SyncHistoryNode {
     /** Stops the node's server, which disconnects its standbys. */
     void stop(List<SyncHistoryNode> all) {
         if (server.isPresent()) {
-            all.stream().filter(node -> node.upstream.equals(server)).forEach(SyncHistoryNode::cut);
+            all.stream().filter(node -> node.upstream.equals(server)).forEach(SyncHistoryNode::stopReceiver);
             server = Optional.empty();
         }
     }
 
-    static Map<NodeId, Incarnation> lives(List<SyncHistoryNode> nodes) {
-        Map<NodeId, Incarnation> lives = new TreeMap<>();
-        nodes.forEach(node -> lives.put(node.id, node.incarnation));
-        return lives;
+    static Map<NodeId, Incarnation> incarnations(List<SyncHistoryNode> nodes) {
+        Map<NodeId, Incarnation> incarnations = new TreeMap<>();
+        nodes.forEach(node -> incarnations.put(node.id, node.incarnation));
+        return incarnations;
     }
 }

@@ -42,13 +42,13 @@ final class SyncHistoryServer {
     long parentTimeline;
 
     SyncSet configured = SyncSet.BLOCKED;
-    boolean isProven = true;
+    boolean isVerified = true;
     boolean isApplying;
     boolean isAdmitted;
     /** A command whose outcome this agent does not know. */
     Optional<ClusterCommand> unsettled = Optional.empty();
     /** Whether a previous agent may have left a command in flight. */
-    boolean mayBeOvertaken;
+    boolean mayHavePendingRecord;
 
     Optional<SyncHistory.Envelope> outstanding = Optional.empty();
 
@@ -58,8 +58,8 @@ final class SyncHistoryServer {
     private final Consumer<SyncHistoryNode.Entry> acknowledged;
     private SyncSet postmaster = SyncSet.BLOCKED;
     private boolean checkpointerWaits = true;
-    private int inForceSince;
-    private final Map<NodeId, Incarnation> livesThen = new TreeMap<>();
+    private int inEffectSince;
+    private final Map<NodeId, Incarnation> verifiedIncarnations = new TreeMap<>();
 
     /**
      * Creates the server.
@@ -73,7 +73,7 @@ final class SyncHistoryServer {
             Phase phase,
             Consumer<SyncHistoryNode.Entry> acknowledged,
             boolean settles) {
-        this.mayBeOvertaken = settles;
+        this.mayHavePendingRecord = settles;
         this.node = node;
         this.epoch = epoch;
         this.incarnation = node.incarnation;
@@ -90,7 +90,7 @@ final class SyncHistoryServer {
         parentTimeline = node.timeline();
         forkedAt = node.wal.size();
         node.wal.add(new SyncHistoryNode.Entry(timeline, 0));
-        inForceSince = node.wal.size();
+        inEffectSince = node.wal.size();
         phase = Phase.PROMOTED;
     }
 
@@ -151,12 +151,12 @@ final class SyncHistoryServer {
 
     void beginApply(SyncSet set) {
         configured = set;
-        isProven = false;
+        isVerified = false;
         isApplying = true;
     }
 
     /** Lets one more process read the configuration file. The last step is the verification. */
-    void continueApply(Random random, Map<NodeId, Incarnation> lives) {
+    void continueApply(Random random, Map<NodeId, Incarnation> incarnations) {
         if (!isApplying) {
             return;
         }
@@ -170,43 +170,43 @@ final class SyncHistoryServer {
                 behind.add(standby);
             }
         });
-        boolean checkpointerIsBehind = checkpointerWaits == configured.waitsForNobody();
+        boolean checkpointerIsBehind = checkpointerWaits == configured.isAsynchronous();
         if (checkpointerIsBehind && (behind.isEmpty() || random.nextInt(3) == 0)) {
-            checkpointerWaits = !configured.waitsForNobody();
+            checkpointerWaits = !configured.isAsynchronous();
             if (!checkpointerWaits) {
                 release(Integer.MAX_VALUE);
             }
         } else if (!behind.isEmpty()) {
             walsenders.put(behind.get(random.nextInt(behind.size())), configured);
         } else {
-            isProven = true;
+            isVerified = true;
             isApplying = false;
-            inForceSince = node.wal.size();
-            livesThen.clear();
-            livesThen.putAll(lives);
+            inEffectSince = node.wal.size();
+            verifiedIncarnations.clear();
+            verifiedIncarnations.putAll(incarnations);
         }
     }
 
     /** Returns true if the set is in effect and no listed standby has changed its data directory since. */
-    boolean isProvenFor(Map<NodeId, Incarnation> lives) {
-        return isProven
+    boolean isVerifiedFor(Map<NodeId, Incarnation> incarnations) {
+        return isVerified
                 && configured.standbys().stream()
-                        .allMatch(standby -> Objects.equals(livesThen.get(standby), lives.get(standby)));
+                        .allMatch(standby -> Objects.equals(verifiedIncarnations.get(standby), incarnations.get(standby)));
     }
 
     /**
      * Simulates an agent restart. The new agent knows the written set, but no verification and no command in flight.
      */
     void agentRestarted(boolean applyGoesOn, boolean settles) {
-        isProven = false;
+        isVerified = false;
         isApplying &= applyGoesOn;
         outstanding = Optional.empty();
         unsettled = Optional.empty();
-        mayBeOvertaken = settles;
+        mayHavePendingRecord = settles;
     }
 
     boolean hasConfirmed(NodeId standby) {
-        return flushed.getOrDefault(standby, 0) >= inForceSince;
+        return flushed.getOrDefault(standby, 0) >= inEffectSince;
     }
 
     ClusterCommand recordOf(SyncStep.Record record, SyncView view, long revision) {
@@ -220,7 +220,7 @@ final class SyncHistoryServer {
     }
 
     /** Returns a command that rewrites the current record with a new revision. */
-    ClusterCommand sameAgain(SyncReplication record) {
+    ClusterCommand rewriteRecord(SyncReplication record) {
         return new ClusterCommand.RecordSync(
                 node.id, record.epoch(), record.members(), record.promises(), configured, record.revision());
     }

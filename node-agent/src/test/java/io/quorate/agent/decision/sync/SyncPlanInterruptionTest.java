@@ -2,7 +2,7 @@ package io.quorate.agent.decision.sync;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.decision.sync.SyncWorld.Wish;
+import io.quorate.agent.decision.sync.SyncWorld.Desired;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
@@ -49,28 +49,28 @@ class SyncPlanInterruptionTest {
     }
 
     @Test
-    void a_plan_that_narrows_before_it_applies_is_found_out() {
-        assertThat(faultsOf(MistakenPlans::narrowsFirst)).isNotEmpty();
+    void detects_a_plan_that_narrows_before_it_applies() {
+        assertThat(faultsOf(FaultyPlans::narrowsFirst)).isNotEmpty();
     }
 
     @Test
-    void a_plan_that_narrows_before_the_change_is_proven_is_found_out() {
-        assertThat(faultsOf(MistakenPlans::trustsWhatIsWritten)).isNotEmpty();
+    void detects_a_plan_that_narrows_before_the_change_is_confirmed() {
+        assertThat(faultsOf(FaultyPlans::trustsWhatIsWritten)).isNotEmpty();
     }
 
     @Test
-    void a_plan_that_records_or_establishes_without_confirmation_is_found_out() {
-        assertThat(faultsOf(MistakenPlans::asksNobodyToConfirm)).isNotEmpty();
+    void detects_a_plan_that_records_or_establishes_without_confirmation() {
+        assertThat(faultsOf(FaultyPlans::skipsConfirmation)).isNotEmpty();
     }
 
     @Test
-    void a_plan_that_goes_alone_in_postgresql_first_is_found_out() {
-        assertThat(faultsOf(MistakenPlans::stopsWaitingFirst)).isNotEmpty();
+    void detects_a_plan_that_disables_synchronous_replication_before_recording_it() {
+        assertThat(faultsOf(FaultyPlans::stopsWaitingFirst)).isNotEmpty();
     }
 
     @Test
-    void a_plan_that_checks_only_the_old_set_and_the_new_one_is_found_out() {
-        assertThat(faultsOf(MistakenPlans::looksAtTheTargetOnly)).isNotEmpty();
+    void detects_a_plan_that_checks_only_the_old_and_the_new_set() {
+        assertThat(faultsOf(FaultyPlans::checksOnlyTheTarget)).isNotEmpty();
     }
 
     private static List<String> faultsOf(Function<SyncView, SyncStep> plan) {
@@ -107,9 +107,9 @@ class SyncPlanInterruptionTest {
      * Returns all desired configurations. Each standby is either absent or present. With {@code withIncarnations}, it
      * can also be present with a new data directory, or be asking to leave.
      */
-    private static List<Wish> wishes(int standbys, boolean lives, int acknowledgements) {
-        List<Wish> wishes = new ArrayList<>();
-        int kinds = lives ? 4 : 2;
+    private static List<Desired> wishes(int standbys, boolean withIncarnations, int acknowledgements) {
+        List<Desired> wishes = new ArrayList<>();
+        int kinds = withIncarnations ? 4 : 2;
         for (int code = 0; code < Math.pow(kinds, standbys); code++) {
             Map<NodeId, Incarnation> wished = new TreeMap<>();
             Set<NodeId> leaving = new TreeSet<>();
@@ -122,10 +122,10 @@ class SyncPlanInterruptionTest {
                 }
             }
             for (int count = 1; count <= acknowledgements; count++) {
-                wishes.add(new Wish(wished, leaving, Durability.QUORUM, count));
-                wishes.add(new Wish(wished, leaving, Durability.STRICT, count));
+                wishes.add(new Desired(wished, leaving, Durability.QUORUM, count));
+                wishes.add(new Desired(wished, leaving, Durability.STRICT, count));
             }
-            wishes.add(new Wish(wished, leaving, Durability.ASYNC, 1));
+            wishes.add(new Desired(wished, leaving, Durability.ASYNC, 1));
         }
         return wishes;
     }
@@ -139,12 +139,12 @@ class SyncPlanInterruptionTest {
         private static final int ENOUGH_FAULTS = 3;
 
         private final SyncWalk walk;
-        private final List<Wish> wishes;
+        private final List<Desired> wishes;
         private final Set<SyncWorld> visited = new HashSet<>();
         private final Map<SyncWorld, SyncWorld> origins = new HashMap<>();
         private final List<String> faults = new ArrayList<>();
 
-        Exploration(Function<SyncView, SyncStep> plan, List<Wish> wishes) {
+        Exploration(Function<SyncView, SyncStep> plan, List<Desired> wishes) {
             this.walk = new SyncWalk(plan);
             this.wishes = wishes;
         }
@@ -157,7 +157,7 @@ class SyncPlanInterruptionTest {
             });
             while (!open.isEmpty() && faults.size() < ENOUGH_FAULTS) {
                 SyncWorld world = open.remove();
-                for (Wish wish : wishes) {
+                for (Desired wish : wishes) {
                     for (SyncWorld next : walk.outcomes(world, wish)) {
                         visit(next, world, wish, open);
                     }
@@ -166,8 +166,8 @@ class SyncPlanInterruptionTest {
             }
         }
 
-        private void visit(SyncWorld reached, SyncWorld from, Wish wish, Deque<SyncWorld> open) {
-            if (!reached.isLawful()) {
+        private void visit(SyncWorld reached, SyncWorld from, Desired wish, Deque<SyncWorld> open) {
+            if (!reached.isSafe()) {
                 faults.add("the invariant is violated in %s%nreached by %s%nfrom %s%nwith %s%n%s".formatted(reached, walk.plan().apply(from.view(wish)), from, wish, origin(from)));
                 return;
             }
@@ -179,14 +179,14 @@ class SyncPlanInterruptionTest {
         }
 
         private String origin(SyncWorld world) {
-            StringBuilder story = new StringBuilder();
+            StringBuilder trace = new StringBuilder();
             for (SyncWorld at = origins.get(world); at != null; at = origins.get(at)) {
-                story.append("  after ").append(at).append(System.lineSeparator());
+                trace.append("  after ").append(at).append(System.lineSeparator());
             }
-            return story.toString();
+            return trace.toString();
         }
 
-        private void converges(SyncWorld world, Wish wish) {
+        private void converges(SyncWorld world, Desired wish) {
             Optional<SyncWorld> end = walk.end(world, wish);
             if (end.isEmpty()) {
                 faults.add("the plan does not terminate from " + world + " with " + wish);
@@ -195,8 +195,8 @@ class SyncPlanInterruptionTest {
             }
         }
 
-        private static boolean isMet(SyncWorld world, Wish wish) {
-            Map<NodeId, Incarnation> standbys = world.view(wish).wish();
+        private static boolean isMet(SyncWorld world, Desired wish) {
+            Map<NodeId, Incarnation> standbys = world.view(wish).desired();
             int count = switch (wish.durability()) {
                 case ASYNC -> 0;
                 case QUORUM -> Math.min(wish.acknowledgements(), standbys.size());
@@ -218,11 +218,11 @@ class SyncPlanInterruptionTest {
          * Returns true if no commit is acknowledged by fewer standbys than desired, no epoch is newly established, and
          * every standby that had to leave has left.
          */
-        private static boolean isBlockedBy(SyncWorld world, Wish wish) {
+        private static boolean isBlockedBy(SyncWorld world, Desired wish) {
             boolean waits = world.configured().equals(SyncSet.BLOCKED)
                     || world.configured().acknowledgements() >= wish.acknowledgements();
             if (!world.isEstablished()) {
-                return !world.configured().waitsForNobody();
+                return !world.configured().isAsynchronous();
             }
             Set<NodeId> there = new HashSet<>(world.configured().standbys());
             there.addAll(world.recorded().orElseThrow().members().keySet());

@@ -2,7 +2,7 @@ package io.quorate.agent.decision.sync;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.decision.sync.SyncWorld.Wish;
+import io.quorate.agent.decision.sync.SyncWorld.Desired;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the plan's sequences of steps when nothing interrupts them. */
 class SyncPlanTest {
     private static final SyncWalk WALK = new SyncWalk(SyncPlan::next);
-    private static final Incarnation NEW_LIFE = new Incarnation("00000000000000ff");
+    private static final Incarnation NEW_INCARNATION = new Incarnation("00000000000000ff");
 
     @Test
     void a_new_primary_establishes_its_epoch_once_enough_standbys_have_confirmed_what_it_recovered() {
@@ -29,7 +29,7 @@ class SyncPlanTest {
     }
 
     @Test
-    void a_new_primary_without_standbys_is_recorded_as_alone_before_it_waits_for_nobody() {
+    void a_new_primary_without_standbys_is_recorded_as_alone_before_it_stops_waiting() {
         assertThat(flow(SyncWorld.promoted(older()), quorum(1)))
                 .containsExactly("establish alone", "apply nobody", "keep");
     }
@@ -59,7 +59,7 @@ class SyncPlanTest {
     }
 
     @Test
-    void more_acknowledgements_are_in_force_before_fewer_promises_are_enough() {
+    void more_acknowledgements_take_effect_before_fewer_promises_are_enough() {
         assertThat(flow(settled(1, "b", "c"), quorum(2, "b", "c")))
                 .containsExactly("apply 2 of [b, c]", "await", "record 1 of [b, c]", "keep");
     }
@@ -71,7 +71,7 @@ class SyncPlanTest {
     }
 
     @Test
-    void a_newcomer_and_one_acknowledgement_more_do_not_meet_half_way() {
+    void adding_a_standby_and_an_acknowledgement_has_no_unsafe_intermediate_state() {
         // The set 2 of (b, c, d) is safe under the current record, but mixed with 1 of (b, c) it would give 1 of (b, c,
         // d), which is not.
         assertThat(flow(settled(1, "b", "c"), quorum(2, "b", "c", "d")))
@@ -80,12 +80,12 @@ class SyncPlanTest {
     }
 
     @Test
-    void a_primary_that_loses_its_last_standby_is_recorded_as_alone_before_it_waits_for_nobody() {
+    void a_primary_that_loses_its_last_standby_is_recorded_as_alone_before_it_stops_waiting() {
         assertThat(flow(settled(1, "b"), quorum(1))).containsExactly("record alone", "apply nobody", "keep");
     }
 
     @Test
-    void a_primary_returns_from_alone_only_when_its_company_has_confirmed_everything() {
+    void a_lone_primary_records_standbys_only_after_they_have_confirmed_everything() {
         assertThat(flow(alone(), quorum(1, "b", "c")))
                 .containsExactly("apply 1 of [b, c]", "await", "record 2 of [b, c]", "keep");
     }
@@ -102,7 +102,7 @@ class SyncPlanTest {
     }
 
     @Test
-    void under_strict_a_standby_that_must_leave_is_let_go_and_nothing_is_acknowledged() {
+    void under_strict_a_standby_that_must_leave_is_removed_and_nothing_is_acknowledged() {
         assertThat(flow(settled(1, "b"), leaving(Durability.STRICT, 1, "b")))
                 .containsExactly("apply 1 of []", "record alone", "keep");
         assertThat(flow(settled(2, "b", "c"), leaving(Durability.STRICT, 2, "c")))
@@ -110,30 +110,30 @@ class SyncPlanTest {
     }
 
     @Test
-    void under_strict_a_primary_that_was_alone_blocks_until_it_has_company() {
+    void under_strict_a_primary_that_was_alone_blocks_until_it_has_a_standby() {
         assertThat(flow(alone(), strict(1))).containsExactly("apply 1 of []", "keep");
         assertThat(flow(alone(), strict(1, "b"))).containsExactly("apply 1 of [b]", "await", "record 1 of [b]", "keep");
     }
 
     @Test
-    void a_standby_that_must_leave_does_not_count_though_it_is_wished() {
-        Wish both = new Wish(standbys("b", "c"), nodes("c"), Durability.QUORUM, 1);
+    void a_standby_that_must_leave_is_removed_even_if_it_is_desired() {
+        Desired both = new Desired(standbys("b", "c"), nodes("c"), Durability.QUORUM, 1);
         assertThat(flow(settled(1, "b", "c"), both))
                 .containsExactly("apply 1 of [b]", "await", "record 1 of [b]", "keep");
     }
 
     @Test
-    void async_waits_for_nobody_from_the_start_and_after_a_change() {
-        Wish async = new Wish(standbys("b"), Set.of(), Durability.ASYNC, 1);
+    void async_waits_for_no_standby_from_the_start_and_after_a_change() {
+        Desired async = new Desired(standbys("b"), Set.of(), Durability.ASYNC, 1);
         assertThat(flow(SyncWorld.promoted(older()), async)).containsExactly("establish alone", "apply nobody", "keep");
         assertThat(flow(settled(1, "b"), async)).containsExactly("record alone", "apply nobody", "keep");
     }
 
     @Test
-    void a_standby_with_another_directory_leaves_before_it_is_added_anew() {
+    void a_standby_with_a_new_data_directory_is_removed_before_it_is_added_again() {
         Map<NodeId, Incarnation> wished = new TreeMap<>(standbys("b", "c"));
-        wished.put(new NodeId("c"), NEW_LIFE);
-        assertThat(flow(settled(1, "b", "c"), new Wish(wished, Set.of(), Durability.QUORUM, 1)))
+        wished.put(new NodeId("c"), NEW_INCARNATION);
+        assertThat(flow(settled(1, "b", "c"), new Desired(wished, Set.of(), Durability.QUORUM, 1)))
                 .containsExactly(
                         "apply 1 of [b]",
                         "await",
@@ -145,34 +145,34 @@ class SyncPlanTest {
     }
 
     @Test
-    void the_only_standby_with_another_directory_has_to_confirm_in_its_new_life() {
-        Map<NodeId, Incarnation> wished = Map.of(new NodeId("b"), NEW_LIFE);
-        assertThat(flow(settled(1, "b"), new Wish(wished, Set.of(), Durability.QUORUM, 1)))
+    void the_only_standby_must_confirm_again_in_its_new_incarnation() {
+        Map<NodeId, Incarnation> wished = Map.of(new NodeId("b"), NEW_INCARNATION);
+        assertThat(flow(settled(1, "b"), new Desired(wished, Set.of(), Durability.QUORUM, 1)))
                 .containsExactly("record alone", "apply 1 of [b]", "await", "record 1 of [b]", "keep");
     }
 
     @Test
-    void after_an_interruption_the_set_is_proven_again_before_anything_is_narrowed() {
+    void after_an_interruption_the_set_is_confirmed_again_before_anything_is_narrowed() {
         SyncWorld interrupted = settled(1, "b", "c").halfApplied(new SyncSet(nodes("b"), 1));
         assertThat(flow(interrupted, quorum(1, "b")))
                 .containsExactly("apply 1 of [b]", "await", "record 1 of [b]", "keep");
     }
 
     @Test
-    void a_changed_mind_needs_no_undoing() {
+    void a_reverted_change_needs_no_undo_step() {
         SyncWorld interrupted = settled(1, "b", "c").halfApplied(new SyncSet(nodes("b"), 1));
         assertThat(flow(interrupted, quorum(1, "b", "c"))).containsExactly("apply 1 of [b, c]", "await", "keep");
     }
 
     @Test
-    void a_set_that_nothing_explains_is_blocked_first() {
+    void an_unexpected_set_is_blocked_first() {
         SyncWorld strange = settled(1, "b").applied(new SyncSet(nodes("b", "c"), 1), quorum(1, "b", "c"));
         assertThat(flow(strange, quorum(1, "b")).get(0)).isEqualTo("apply 1 of []");
     }
 
     @Test
     void a_restarted_server_admits_clients_once_what_it_recovered_is_confirmed() {
-        Wish wish = quorum(1, "b", "c");
+        Desired wish = quorum(1, "b", "c");
         SyncWorld restarted = settled(1, "b", "c").restarted();
         assertThat(SyncPlan.mayAdmitClients(restarted.view(wish))).isFalse();
         SyncWorld applied = restarted.applied(new SyncSet(nodes("b", "c"), 1), wish);
@@ -183,7 +183,7 @@ class SyncPlanTest {
 
     @Test
     void a_promoted_server_admits_clients_only_in_an_established_epoch() {
-        Wish wish = quorum(1, "b");
+        Desired wish = quorum(1, "b");
         SyncWorld confirmed = SyncWorld.promoted(older())
                 .applied(new SyncSet(nodes("b"), 1), wish)
                 .confirmedBy(wish);
@@ -193,18 +193,18 @@ class SyncPlanTest {
                 .isTrue();
     }
 
-    private static List<String> flow(SyncWorld start, Wish wish) {
+    private static List<String> flow(SyncWorld start, Desired wish) {
         List<String> steps = new ArrayList<>();
         SyncWorld world = start;
         do {
             SyncStep step = SyncPlan.next(world.view(wish));
-            steps.add(step.accept(new Sentence()));
+            steps.add(step.accept(new StepText()));
             world = WALK.outcomes(world, wish).get(0);
-        } while (!steps.get(steps.size() - 1).equals("keep") && steps.size() < 2 * SyncWalk.MOST_STEPS);
+        } while (!steps.get(steps.size() - 1).equals("keep") && steps.size() < 2 * SyncWalk.MAX_STEPS);
         return steps;
     }
 
-    private static final class Sentence implements SyncStep.Handler<String> {
+    private static final class StepText implements SyncStep.Handler<String> {
         @Override
         public String keep(SyncStep.Keep step) {
             return "keep";
@@ -238,7 +238,7 @@ class SyncPlanTest {
 
     private static Optional<SyncReplication> older() {
         return Optional.of(SyncReplication.established(
-                new Epoch(6), new NodeId("b"), SyncWorld.OWN, Map.of(SyncWorld.SELF, NEW_LIFE), 1));
+                new Epoch(6), new NodeId("b"), SyncWorld.OWN, Map.of(SyncWorld.SELF, NEW_INCARNATION), 1));
     }
 
     private static SyncWorld settled(int acknowledgements, String... names) {
@@ -249,16 +249,16 @@ class SyncPlanTest {
         return SyncWorld.settled(Map.of(), 0);
     }
 
-    private static Wish quorum(int acknowledgements, String... names) {
-        return new Wish(standbys(names), Set.of(), Durability.QUORUM, acknowledgements);
+    private static Desired quorum(int acknowledgements, String... names) {
+        return new Desired(standbys(names), Set.of(), Durability.QUORUM, acknowledgements);
     }
 
-    private static Wish strict(int acknowledgements, String... names) {
-        return new Wish(standbys(names), Set.of(), Durability.STRICT, acknowledgements);
+    private static Desired strict(int acknowledgements, String... names) {
+        return new Desired(standbys(names), Set.of(), Durability.STRICT, acknowledgements);
     }
 
-    private static Wish leaving(Durability durability, int acknowledgements, String... names) {
-        return new Wish(Map.of(), nodes(names), durability, acknowledgements);
+    private static Desired leaving(Durability durability, int acknowledgements, String... names) {
+        return new Desired(Map.of(), nodes(names), durability, acknowledgements);
     }
 
     private static Set<NodeId> nodes(String... names) {

@@ -1,6 +1,6 @@
 package io.quorate.agent.decision.sync;
 
-import io.quorate.agent.decision.sync.SyncWorld.Wish;
+import io.quorate.agent.decision.sync.SyncWorld.Desired;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -9,13 +9,13 @@ import java.util.function.Function;
 /** Applies a plan's steps to a {@link SyncWorld}, either completely or with an interruption. */
 record SyncWalk(Function<SyncView, SyncStep> plan) {
     /** The step limit: widen, apply and narrow, and as many steps again if a changed member must be removed first. */
-    static final int MOST_STEPS = 10;
+    static final int MAX_STEPS = 10;
 
     /**
      * Returns the states that one step can result in. A proposal with an unknown outcome leaves either the state before
      * it or the state after it, and the caller requests the next step only once it knows which.
      */
-    List<SyncWorld> outcomes(SyncWorld world, Wish wish) {
+    List<SyncWorld> outcomes(SyncWorld world, Desired wish) {
         SyncStep step = plan.apply(world.view(wish));
         List<SyncWorld> outcomes = new ArrayList<>();
         outcomes.add(step.accept(new Finished(world, wish)));
@@ -29,9 +29,9 @@ record SyncWalk(Function<SyncView, SyncStep> plan) {
     }
 
     /** Returns the state at the end of the plan, or empty if the plan does not terminate. */
-    Optional<SyncWorld> end(SyncWorld start, Wish wish) {
+    Optional<SyncWorld> end(SyncWorld start, Desired wish) {
         SyncWorld world = start;
-        for (int step = 0; step < MOST_STEPS; step++) {
+        for (int step = 0; step < MAX_STEPS; step++) {
             SyncStep next = plan.apply(world.view(wish));
             if (next instanceof SyncStep.Keep) {
                 return Optional.of(world);
@@ -41,7 +41,7 @@ record SyncWalk(Function<SyncView, SyncStep> plan) {
         return Optional.empty();
     }
 
-    private record Finished(SyncWorld world, Wish wish) implements SyncStep.Handler<SyncWorld> {
+    private record Finished(SyncWorld world, Desired wish) implements SyncStep.Handler<SyncWorld> {
         @Override
         public SyncWorld keep(SyncStep.Keep step) {
             return world;

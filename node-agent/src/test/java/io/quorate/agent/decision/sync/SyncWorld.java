@@ -16,8 +16,8 @@ import java.util.TreeMap;
  * The modelled state of a primary at one instant: what is recorded, how PostgreSQL is configured, and under which sets
  * writes may have been acknowledged.
  *
- * @param livesThen the incarnations of the configured standbys when the set took effect
- * @param inForce the configurations that PostgreSQL may be using now
+ * @param incarnationsWhenApplied the incarnations of the configured standbys when the set took effect
+ * @param inEffect the configurations that PostgreSQL may be using now
  * @param before the configurations that it may have used since the standbys last confirmed everything
  */
 record SyncWorld(
@@ -25,25 +25,25 @@ record SyncWorld(
         SyncSet configured,
         boolean isProven,
         Map<NodeId, Incarnation> confirmed,
-        Map<NodeId, Incarnation> livesThen,
-        Mixture inForce,
+        Map<NodeId, Incarnation> incarnationsWhenApplied,
+        Mixture inEffect,
         Set<Mixture> before) {
     static final Epoch EPOCH = new Epoch(7);
     static final NodeId SELF = new NodeId("p");
     static final Incarnation OWN = new Incarnation("00000000000000aa");
 
     /** The desired configuration for one walk. */
-    record Wish(Map<NodeId, Incarnation> standbys, Set<NodeId> leaving, Durability durability, int acknowledgements) {}
+    record Desired(Map<NodeId, Incarnation> standbys, Set<NodeId> leaving, Durability durability, int acknowledgements) {}
 
     /**
      * The effective configuration while walsenders have read different sets: any standby in {@code listed} may be
      * counted, with the k of any set (in syncrep.c, each walsender lists itself by its own set and releases waiters by
      * its own k).
      *
-     * @param byNobody true if some data is only on the primary, because it was acknowledged without a standby, or was
+     * @param isOnPrimaryOnly true if some data is only on the primary, because it was acknowledged without a standby, or was
      *     recovered and not confirmed
      */
-    record Mixture(Set<NodeId> listed, int fewest, boolean byNobody) {
+    record Mixture(Set<NodeId> listed, int fewest, boolean isOnPrimaryOnly) {
         static final Mixture NOTHING = new Mixture(Set.of(), Integer.MAX_VALUE, false);
         static final Mixture RECOVERED = new Mixture(Set.of(), Integer.MAX_VALUE, true);
 
@@ -52,7 +52,7 @@ record SyncWorld(
         }
 
         Mixture and(SyncSet set) {
-            if (set.waitsForNobody()) {
+            if (set.isAsynchronous()) {
                 return new Mixture(listed, fewest, true);
             }
             if (set.standbys().isEmpty()) {
@@ -60,14 +60,14 @@ record SyncWorld(
             }
             Set<NodeId> union = new HashSet<>(listed);
             union.addAll(set.standbys());
-            return new Mixture(Set.copyOf(union), Math.min(fewest, set.acknowledgements()), byNobody);
+            return new Mixture(Set.copyOf(union), Math.min(fewest, set.acknowledgements()), isOnPrimaryOnly);
         }
 
         boolean isSafeUnder(SyncReplication record) {
             if (record.isAlone()) {
                 return true;
             }
-            return !byNobody && (fewest > listed.size() || record.isSafeWith(new SyncSet(listed, fewest)));
+            return !isOnPrimaryOnly && (fewest > listed.size() || record.isSafeWith(new SyncSet(listed, fewest)));
         }
     }
 
@@ -93,24 +93,24 @@ record SyncWorld(
                 Set.of());
     }
 
-    SyncView view(Wish wish) {
+    SyncView view(Desired desired) {
         return new SyncView(
                 EPOCH,
                 SELF,
                 recorded,
                 configured,
-                isProven && isAliveAsThen(wish),
+                isProven && hasSameIncarnations(desired),
                 isProven ? confirmed : Map.of(),
-                wish.standbys(),
-                wish.leaving(),
-                wish.durability(),
-                wish.acknowledgements());
+                desired.standbys(),
+                desired.leaving(),
+                desired.durability(),
+                desired.acknowledgements());
     }
 
-    private boolean isAliveAsThen(Wish wish) {
-        return wish.standbys().entrySet().stream()
+    private boolean hasSameIncarnations(Desired desired) {
+        return desired.standbys().entrySet().stream()
                 .filter(wished -> configured.standbys().contains(wished.getKey()))
-                .allMatch(wished -> wished.getValue().equals(livesThen.get(wished.getKey())));
+                .allMatch(wished -> wished.getValue().equals(incarnationsWhenApplied.get(wished.getKey())));
     }
 
     boolean isEstablished() {
@@ -121,7 +121,7 @@ record SyncWorld(
      * Returns true if every acknowledged write, and every write that may be acknowledged now, survives any election
      * under the recorded set.
      */
-    boolean isLawful() {
+    boolean isSafe() {
         return !isEstablished() || survives(recorded.orElseThrow());
     }
 
@@ -130,7 +130,7 @@ record SyncWorld(
      * each write, so at least |V| - q + 1 members have it, and nothing more is assumed. This state must be safe.
      */
     SyncWorld summarised() {
-        Mixture told = recorded.filter(record -> isEstablished() && !record.isAlone())
+        Mixture implied = recorded.filter(record -> isEstablished() && !record.isAlone())
                 .map(record -> new Mixture(
                         Set.copyOf(record.members().keySet()), record.members().size() - record.promises() + 1, false))
                 .orElse(Mixture.RECOVERED);
@@ -139,45 +139,45 @@ record SyncWorld(
                 configured,
                 isProven,
                 confirmed,
-                livesThen,
-                isProven ? inForce : told.and(configured),
-                before.isEmpty() ? before : Set.of(told));
+                incarnationsWhenApplied,
+                isProven ? inEffect : implied.and(configured),
+                before.isEmpty() ? before : Set.of(implied));
     }
 
     private boolean survives(SyncReplication record) {
-        return inForce.isSafeUnder(record) && before.stream().allMatch(mixture -> mixture.isSafeUnder(record));
+        return inEffect.isSafeUnder(record) && before.stream().allMatch(mixture -> mixture.isSafeUnder(record));
     }
 
     /** Returns the state in which only some walsenders have read the new set. */
     SyncWorld halfApplied(SyncSet set) {
-        return new SyncWorld(recorded, set, false, Map.of(), Map.of(), inForce.and(set), before);
+        return new SyncWorld(recorded, set, false, Map.of(), Map.of(), inEffect.and(set), before);
     }
 
     /**
      * Returns the state after the set has taken effect. Earlier acknowledgements stay as they were, because no standby
      * has confirmed them again.
      */
-    SyncWorld applied(SyncSet set, Wish wish) {
-        Map<NodeId, Incarnation> lives = new TreeMap<>(wish.standbys());
-        lives.keySet().retainAll(set.standbys());
-        Mixture meanwhile = inForce.and(set);
+    SyncWorld applied(SyncSet set, Desired desired) {
+        Map<NodeId, Incarnation> incarnations = new TreeMap<>(desired.standbys());
+        incarnations.keySet().retainAll(set.standbys());
+        Mixture meanwhile = inEffect.and(set);
         Set<Mixture> all = new HashSet<>(before);
         all.add(meanwhile);
-        return new SyncWorld(recorded, set, true, Map.of(), lives, Mixture.of(set), Set.copyOf(all));
+        return new SyncWorld(recorded, set, true, Map.of(), incarnations, Mixture.of(set), Set.copyOf(all));
     }
 
     /** Returns the state after every listed and desired standby has flushed everything. */
-    SyncWorld confirmedBy(Wish wish) {
-        Map<NodeId, Incarnation> all = new TreeMap<>(wish.standbys());
+    SyncWorld confirmedBy(Desired desired) {
+        Map<NodeId, Incarnation> all = new TreeMap<>(desired.standbys());
         all.keySet().retainAll(configured.standbys());
         boolean enough = all.size() >= configured.acknowledgements();
         return new SyncWorld(
-                recorded, configured, isProven, all, livesThen, inForce, isProven && enough ? Set.of() : before);
+                recorded, configured, isProven, all, incarnationsWhenApplied, inEffect, isProven && enough ? Set.of() : before);
     }
 
     /** Returns the state after PostgreSQL has crashed and restarted under the same lease. */
     SyncWorld restarted() {
-        return new SyncWorld(recorded, SyncSet.BLOCKED, false, Map.of(), Map.of(), inForce, before);
+        return new SyncWorld(recorded, SyncSet.BLOCKED, false, Map.of(), Map.of(), inEffect, before);
     }
 
     SyncWorld recorded(Map<NodeId, Incarnation> members, int promises) {
@@ -200,6 +200,6 @@ record SyncWorld(
                 record.members(),
                 record.promises(),
                 SyncReplication.FIRST_REVISION);
-        return new SyncWorld(Optional.of(timeless), configured, isProven, confirmed, livesThen, inForce, before);
+        return new SyncWorld(Optional.of(timeless), configured, isProven, confirmed, incarnationsWhenApplied, inEffect, before);
     }
 }

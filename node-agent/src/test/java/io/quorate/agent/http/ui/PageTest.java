@@ -2,7 +2,7 @@ package io.quorate.agent.http.ui;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.http.Answers;
+import io.quorate.agent.http.HttpRouter;
 import io.quorate.agent.http.HttpServer;
 import io.quorate.agent.http.NodeSnapshot;
 import io.quorate.agent.observation.LeaseView;
@@ -31,23 +31,23 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the web page over real sockets. */
 class PageTest {
     private final AtomicLong nanos = new AtomicLong();
-    private final AtomicInteger looks = new AtomicInteger();
-    private final CompletableFuture<Sight> sight = new CompletableFuture<>();
-    private final Page page = Page.start(Sights.IDENTITY, this::look, nanos::get);
+    private final AtomicInteger samples = new AtomicInteger();
+    private final CompletableFuture<PageModel> model = new CompletableFuture<>();
+    private final Page page = Page.start(PageModels.IDENTITY, this::sample, nanos::get);
     private HttpServer server;
 
-    private Sight look() {
+    private PageModel sample() {
         if (!Thread.currentThread().getName().equals("page")) {
-            return Sights.healthy();
+            return PageModels.healthy();
         }
-        looks.incrementAndGet();
-        return sight.join();
+        samples.incrementAndGet();
+        return model.join();
     }
 
     @BeforeEach
     void listen() throws ListenException {
         NodeSnapshot snapshot = new NodeSnapshot(
-                Sights.IDENTITY,
+                PageModels.IDENTITY,
                 Optional.empty(),
                 LeaseView.NONE,
                 Optional.empty(),
@@ -59,12 +59,12 @@ class PageTest {
         server = HttpServer.start(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 "a test",
-                new Answers(() -> snapshot, page));
+                new HttpRouter(() -> snapshot, page));
     }
 
     @AfterEach
     void end() {
-        sight.complete(Sights.healthy());
+        model.complete(PageModels.healthy());
         server.close();
         page.close();
     }
@@ -95,30 +95,30 @@ class PageTest {
             GET /ui/page.js               | 404 | /openapi.json /ui
             POST /ui                      | 405 | nothing can be changed here
             """)
-    void each_request_gets_its_answer(String request, int code, String words) throws IOException {
-        sight.complete(Sights.healthy());
+    void each_request_gets_its_answer(String request, int code, String expected) throws IOException {
+        model.complete(PageModels.healthy());
 
-        assertThat(ask(request)).startsWith("HTTP/1.1 " + code).contains(words);
+        assertThat(ask(request)).startsWith("HTTP/1.1 " + code).contains(expected);
     }
 
     @Test
     void pages_share_a_document_and_learn_how_old_it_is() throws IOException {
-        sight.complete(Sights.healthy());
+        model.complete(PageModels.healthy());
         assertThat(ask("GET /ui/now.json")).contains("quorate-uptime-ms: 0", "\"uptime_ms\":0");
         nanos.set(Duration.ofMillis(800).toNanos());
         assertThat(ask("GET /ui/now.json")).contains("quorate-uptime-ms: 800", "\"uptime_ms\":0");
-        assertThat(looks).hasValue(1);
+        assertThat(samples).hasValue(1);
 
         nanos.set(Duration.ofSeconds(1).toNanos());
         assertThat(ask("GET /ui/now.json")).contains("\"uptime_ms\":1000");
     }
 
     @Test
-    void no_health_check_waits_for_the_page_and_a_crowd_is_turned_away() throws IOException {
+    void no_health_check_waits_for_the_page_and_excess_requests_are_rejected() throws IOException {
         try (Socket waiting = send("GET /ui/now.json")) {
-            Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> looks.get() == 1);
+            Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> samples.get() == 1);
             for (int more = 0; more < 8; more++) {
-                assertThat(page.at("/ui/events.json", Map.of("before", List.of("7")))
+                assertThat(page.render("/ui/events.json", Map.of("before", List.of("7")))
                                 .orElseThrow())
                         .isNotDone();
             }
@@ -126,23 +126,23 @@ class PageTest {
             assertThat(ask("GET /ui/events.json?before=7"))
                     .startsWith("HTTP/1.1 503")
                     .contains("too many ask at once");
-            assertThat(page.at("/ui/hour.json", Map.of()).orElseThrow())
+            assertThat(page.render("/ui/hour.json", Map.of()).orElseThrow())
                     .as("the requests that every page makes are still queued")
                     .isNotDone();
             for (int pages = 0; pages < 20; pages++) {
-                assertThat(page.at("/ui/events.json", Map.of()).orElseThrow()).isNotDone();
+                assertThat(page.render("/ui/events.json", Map.of()).orElseThrow()).isNotDone();
             }
             assertThat(ask("GET /cluster")).startsWith("HTTP/1.1 200");
             assertThat(ask("GET /primary")).startsWith("HTTP/1.1 503").contains("\"role\"");
 
-            sight.complete(Sights.healthy());
+            model.complete(PageModels.healthy());
             assertThat(read(waiting)).contains("node-a accepts writes");
         }
     }
 
     @Test
-    void a_defect_is_answered_without_its_details() throws IOException {
-        sight.completeExceptionally(new IllegalStateException("on purpose"));
+    void an_internal_error_is_returned_without_its_details() throws IOException {
+        model.completeExceptionally(new IllegalStateException("on purpose"));
 
         assertThat(ask("GET /ui/now.json")).startsWith("HTTP/1.1 500").doesNotContain("on purpose");
     }

@@ -15,7 +15,7 @@ class ArchiverTest {
                 "postgres: shop: archiver last was 00000005.history   ",
                 "postgres: archiver failed on 000000020000000000000008.partial"
             })
-    void it_is_known_by_its_title_whatever_it_does(String title) {
+    void the_archiver_is_recognised_by_its_title_in_every_state(String title) {
         assertThat(Archiver.isTitle(title)).isTrue();
     }
 
@@ -28,7 +28,7 @@ class ArchiverTest {
                 "postgres: walsender archiver 10.0.0.7(51234) streaming 0/5000000",
                 "postgres: checkpointer "
             })
-    void the_session_of_a_role_with_its_name_does_not_pass_for_it(String title) {
+    void a_session_of_a_role_named_archiver_is_not_the_archiver(String title) {
         assertThat(Archiver.isTitle(title)).isFalse();
     }
 }

@@ -11,7 +11,7 @@ import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
-import io.quorate.agent.reconcile.ServerUpkeep;
+import io.quorate.agent.reconcile.ServerRepair;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +37,7 @@ public final class BackedUpServer implements AutoCloseable {
     public final Path repository;
     public final Path config;
     public final BackupPlan plan;
-    private final Map<LocalPostgresServer, ServerUpkeep> upkeeps = new HashMap<>();
+    private final Map<LocalPostgresServer, ServerRepair> upkeeps = new HashMap<>();
     private final Map<LocalPostgresServer, ServerBackups> backups = new HashMap<>();
 
     public BackedUpServer() throws IOException {
@@ -75,7 +75,7 @@ public final class BackedUpServer implements AutoCloseable {
         Files.writeString(
                 primary.settings().userConfig(),
                 "archive_mode = on\narchive_command = 'test -e " + servers.root() + "/drop-wal || pgbackrest "
-                        + String.join(" ", plan.whereabouts())
+                        + String.join(" ", plan.locationOptions())
                         + " --pg1-path=\"${PGDATA:-$(pwd -P)}\" archive-push \"%p\"'\n",
                 StandardOpenOption.CREATE,
                 StandardOpenOption.APPEND);
@@ -90,7 +90,7 @@ public final class BackedUpServer implements AutoCloseable {
     }
 
     /** Returns the same instance until the agent restarts, as the real agent does. */
-    private ServerUpkeep upkeep() {
+    private ServerRepair upkeep() {
         return upkeeps.computeIfAbsent(primary.server(), server -> primary.upkeep());
     }
 
@@ -100,16 +100,16 @@ public final class BackedUpServer implements AutoCloseable {
 
     public String backUp(String type) throws IOException, InterruptedException {
         return backups()
-                .keep(plan, Set.of(), Optional.of(type), phase -> {}, LIMIT)
+                .runBackup(plan, Set.of(), Optional.of(type), phase -> {}, LIMIT)
                 .orElseThrow();
     }
 
     public Optional<String> backUpIfDue() throws IOException, InterruptedException {
-        return backups().keep(plan, Set.of(), Optional.empty(), phase -> {}, LIMIT);
+        return backups().runBackup(plan, Set.of(), Optional.empty(), phase -> {}, LIMIT);
     }
 
     public String verify() throws IOException, InterruptedException {
-        return backups().prove(plan, phase -> {}, LIMIT);
+        return backups().verify(plan, phase -> {}, LIMIT);
     }
 
     /** Waits until the agent has recorded how far PostgreSQL has archived, then inspects the repository. */
@@ -127,7 +127,7 @@ public final class BackedUpServer implements AutoCloseable {
     private boolean isArchiveCaughtUp() {
         try {
             ServerArchive archive = upkeep().archive();
-            List<String> unused = archive.look(List.of(), LIMIT);
+            List<String> unused = archive.poll(List.of(), LIMIT);
             long timeline = Long.parseLong(
                     primary.query("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)")
                             .get(0),

@@ -14,7 +14,7 @@ class ManualArchiveCommandTest {
     private static final String NAME = "000000020000000000000004";
 
     @Test
-    void it_accepts_an_identical_file_again_and_nothing_else(@TempDir Path directory) throws Exception {
+    void accepts_an_identical_file_again_but_not_a_different_one(@TempDir Path directory) throws Exception {
         Path archive = directory.resolve("archive");
         Path segment = directory.resolve("segment");
         String command = Files.readAllLines(Path.of("../deploy/docs/backup.md")).stream()
@@ -39,7 +39,7 @@ class ManualArchiveCommandTest {
     }
 
     private static boolean succeeds(String command, Path segment) throws IOException, InterruptedException {
-        Process shell = new ProcessBuilder("/bin/sh", "-c", ArchiveCommand.of(command, segment.toString(), NAME))
+        Process shell = new ProcessBuilder("/bin/sh", "-c", ArchiveCommand.expand(command, segment.toString(), NAME))
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .start();

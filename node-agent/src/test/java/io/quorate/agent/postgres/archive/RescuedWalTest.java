@@ -24,6 +24,6 @@ class RescuedWalTest {
                 .array();
         Path file = Files.write(directory.resolve("segment"), Arrays.copyOf(whole, length));
 
-        assertThat(RescuedWal.isWhole(file)).isEqualTo(length == SEGMENT);
+        assertThat(RescuedWal.isComplete(file)).isEqualTo(length == SEGMENT);
     }
 }

@@ -86,7 +86,7 @@ class ConfigTextTest {
     }
 
     @Test
-    void what_alter_system_set_of_the_agents_is_taken_out_and_the_rest_stays() {
+    void managed_parameters_are_removed_from_the_auto_conf_and_the_rest_stays() {
         AutoConfig cleaned = AutoConfig.clean("""
                 # Do not edit
                 work_mem = '7MB'
@@ -105,7 +105,7 @@ class ConfigTextTest {
     }
 
     @Test
-    void the_users_file_comes_after_the_defaults_and_before_what_is_owned() {
+    void the_users_file_comes_after_the_defaults_and_before_the_managed_parameters() {
         String text = new ManagedConfig(SETTINGS, FILES).text(15);
 
         int user = text.indexOf("include_if_exists = '/etc/quorate/user.conf'");
@@ -119,7 +119,7 @@ class ConfigTextTest {
     }
 
     @Test
-    void a_setting_that_a_version_has_lost_is_not_written_for_it() {
+    void a_parameter_is_not_written_for_a_version_that_lacks_it() {
         ManagedConfig config = new ManagedConfig(SETTINGS, FILES);
 
         assertThat(config.text(15)).contains("promote_trigger_file = ''");
@@ -145,7 +145,7 @@ class ConfigTextTest {
     }
 
     @Test
-    void no_line_of_ours_trusts_anybody_and_the_users_lines_come_last() {
+    void no_generated_hba_rule_uses_trust_and_the_users_rules_come_last() {
         assertThat(HbaText.closed())
                 .doesNotContain("trust")
                 .doesNotContain("host all all")

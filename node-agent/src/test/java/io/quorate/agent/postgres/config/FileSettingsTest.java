@@ -15,13 +15,13 @@ class FileSettingsTest {
         return new FileSettings(List.of(), List.of(settings));
     }
 
-    private static List<String> takenBack(String name, String value) {
+    private static List<String> reverted(String name, String value) {
         return new FileSettings(List.of(set(name, value)), List.of())
-                .toTakeBack(false).stream().map(ForeignSetting::name).toList();
+                .toReset(false).stream().map(ForeignSetting::name).toList();
     }
 
     @Test
-    void alter_system_loses_what_would_take_a_promise_away_and_nothing_else() {
+    void only_alter_system_settings_that_would_break_a_guarantee_are_reverted() {
         Map<String, String> refused = Map.of(
                 "fsync", "off",
                 "full_page_writes", "off",
@@ -33,7 +33,7 @@ class FileSettingsTest {
                 "max_wal_senders", "0",
                 "max_replication_slots", "0",
                 "Synchronous_Standby_Names", "");
-        refused.forEach((name, value) -> assertThat(takenBack(name, value)).containsExactly(name));
+        refused.forEach((name, value) -> assertThat(reverted(name, value)).containsExactly(name));
         Map<String, String> allowed = Map.of(
                 "work_mem", "7MB",
                 "wal_level", "logical",
@@ -42,20 +42,20 @@ class FileSettingsTest {
                 "recovery_min_apply_delay", "1h",
                 "archive_command", "cp %p /x\n");
         allowed.forEach(
-                (name, value) -> assertThat(takenBack(name, value)).as(name).isEmpty());
+                (name, value) -> assertThat(reverted(name, value)).as(name).isEmpty());
     }
 
     @Test
-    void for_whom_a_primarys_commits_wait_is_left_to_who_proves_it() {
+    void synchronous_standby_names_is_not_reverted_here_on_a_primary() {
         FileSettings settings =
                 new FileSettings(List.of(set("synchronous_standby_names", ""), set("fsync", "off")), List.of());
 
-        assertThat(settings.toTakeBack(true)).extracting(ForeignSetting::name).containsExactly("fsync");
-        assertThat(settings.toTakeBack(false)).hasSize(2);
+        assertThat(settings.toReset(true)).extracting(ForeignSetting::name).containsExactly("fsync");
+        assertThat(settings.toReset(false)).hasSize(2);
     }
 
     @Test
-    void what_the_users_file_makes_too_little_of_gets_a_floor_and_is_told() {
+    void too_weak_values_in_the_users_file_are_overridden_and_reported() {
         FileSettings settings =
                 byUser(set("synchronous_commit", "off"), set("wal_level", "minimal"), set("fsync", "off"));
 
@@ -69,9 +69,9 @@ class FileSettingsTest {
 
     @Test
     void only_the_last_value_of_a_name_counts() {
-        FileSettings mended = byUser(set("synchronous_commit", "off"), set("synchronous_commit", "remote_apply"));
+        FileSettings corrected = byUser(set("synchronous_commit", "off"), set("synchronous_commit", "remote_apply"));
 
-        assertThat(mended.floors()).isEmpty();
-        assertThat(mended.withoutEffect()).isEmpty();
+        assertThat(corrected.floors()).isEmpty();
+        assertThat(corrected.withoutEffect()).isEmpty();
     }
 }

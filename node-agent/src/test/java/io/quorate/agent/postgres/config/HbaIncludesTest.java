@@ -6,14 +6,14 @@ import org.junit.jupiter.api.Test;
 
 class HbaIncludesTest {
     @Test
-    void files_with_names_are_looked_for_where_they_were() {
+    void relative_name_list_files_become_absolute() {
         assertThat(moved("host @dbs app,@\"the staff\",@/etc/x all md5 # @y\r\n"))
                 .isEqualTo(
                         "host @\"/srv/a \"\"b\"\"/dbs\" app,@\"/srv/a \"\"b\"\"/the staff\",@/etc/x all md5 # @y\r\n");
     }
 
     @Test
-    void included_lines_are_looked_for_where_they_were() {
+    void relative_includes_become_absolute() {
         assertThat(moved("""
                         include more.conf
                          include_dir\t"hba.d" # all
@@ -28,7 +28,7 @@ class HbaIncludesTest {
     }
 
     @Test
-    void what_names_no_file_stays_byte_for_byte() {
+    void text_that_names_no_file_is_unchanged() {
         String text = "# a\\\n@b\nhost \"@dbs\" \"a\"\"b\" all\\\r\n include c @ x@y\n\n\u00fc \u0085 md5";
 
         assertThat(moved(text)).isEqualTo(text);

@@ -16,7 +16,7 @@ class HbaLinesTest {
     Path directory;
 
     @Test
-    void a_line_is_told_without_comments_and_with_one_blank_between_its_words() throws IOException {
+    void a_rule_is_returned_without_comments_and_with_single_spaces() throws IOException {
         assertThat(read("""
                 # everybody \\
                 host all all all trust
@@ -29,7 +29,7 @@ class HbaLinesTest {
     }
 
     @Test
-    void names_and_lines_from_other_files_stand_in_their_place() throws IOException {
+    void name_lists_and_included_files_are_expanded_in_place() throws IOException {
         write("staff", "ann, \"bob b\" # since May\n@more\r\n");
         write("more", "cleo\n");
         Files.createDirectory(directory.resolve("hba.d"));

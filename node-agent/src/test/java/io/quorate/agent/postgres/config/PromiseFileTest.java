@@ -65,10 +65,10 @@ class PromiseFileTest {
     }
 
     @Test
-    void a_promise_in_a_doubt_binds_until_a_later_renewal_of_that_very_epoch() throws IOException {
-        promise.raise(ReceiverPromise.inDoubt(new Epoch(7), 41));
+    void a_promise_on_suspicion_binds_until_a_later_renewal_of_the_same_epoch() throws IOException {
+        promise.raise(ReceiverPromise.duringSuspicion(new Epoch(7), 41));
         promise.raise(new Epoch(7));
-        promise.raise(ReceiverPromise.inDoubt(new Epoch(7), 40));
+        promise.raise(ReceiverPromise.duringSuspicion(new Epoch(7), 40));
         open();
 
         assertThat(file).hasContent("nothing before epoch 8, until the lease before has more than 41 renewals.");
@@ -79,10 +79,10 @@ class PromiseFileTest {
     }
 
     @Test
-    void the_promise_of_a_vacancy_replaces_that_of_a_doubt_and_never_the_other_way_round() throws IOException {
-        promise.raise(ReceiverPromise.inDoubt(new Epoch(7), 41));
+    void an_unconditional_promise_replaces_one_on_suspicion_but_not_vice_versa() throws IOException {
+        promise.raise(ReceiverPromise.duringSuspicion(new Epoch(7), 41));
         promise.raise(new Epoch(8));
-        promise.raise(ReceiverPromise.inDoubt(new Epoch(7), 45));
+        promise.raise(ReceiverPromise.duringSuspicion(new Epoch(7), 45));
 
         assertThat(file).hasContent("nothing before epoch 8.");
         assertThatThrownBy(() -> promise.requireAllowed(renewed(7, 46))).isInstanceOf(OperationFailed.class);

@@ -15,7 +15,7 @@ class SettingsRulesTest {
     }
 
     @Test
-    void what_belongs_to_quorate_is_refused_with_the_reason() {
+    void a_parameter_that_quorate_manages_is_refused_with_the_reason() {
         assertThat(refusals(Map.of("synchronous_standby_names", "*")))
                 .containsExactly("synchronous_standby_names cannot be set: the agents decide for whom commits wait;"
                         + " a session whose commits need not wait sets synchronous_commit=local");
@@ -45,7 +45,7 @@ class SettingsRulesTest {
     }
 
     @Test
-    void no_acknowledged_write_is_given_up_for_all_nodes() {
+    void cluster_wide_settings_that_could_lose_acknowledged_writes_are_refused() {
         for (String value : List.of("off", "local", "Remote_Write", "0")) {
             assertThat(refusals(Map.of("synchronous_commit", value))).as(value).hasSize(1);
         }
@@ -56,7 +56,7 @@ class SettingsRulesTest {
     }
 
     @Test
-    void a_line_for_a_map_is_one_that_every_version_reads_and_leaves_the_agents_alone() {
+    void an_ident_line_must_work_in_every_version_and_not_use_the_agents_map() {
         assertThat(identRefusals(
                         "staff /^(.*)@example\\.com$ \\1", "staff \"Anna Bell\" anna", "staff \"/^a,b$\" \"app\""))
                 .isEmpty();
@@ -84,7 +84,7 @@ class SettingsRulesTest {
     }
 
     @Test
-    void slots_are_not_the_nodes_own_and_logical_ones_find_what_they_need() {
+    void a_slot_must_not_use_a_reserved_name_and_a_logical_one_needs_suitable_parameters() {
         assertThat(refusals(Map.of(), new PermanentSlot("quorate_n1", "", ""))).hasSize(1);
         PermanentSlot logical = new PermanentSlot("changes", "app", "pgoutput");
         assertThat(refusals(Map.of("wal_level", "logical"), logical)).isEmpty();
@@ -103,7 +103,7 @@ class SettingsRulesTest {
     }
 
     @Test
-    void permanent_slots_leave_room_for_those_of_the_nodes() {
+    void permanent_slots_must_leave_enough_slots_for_the_nodes() {
         List<PermanentSlot> five = IntStream.range(0, 5)
                 .mapToObj(i -> new PermanentSlot("s" + i, "", ""))
                 .toList();
@@ -117,7 +117,7 @@ class SettingsRulesTest {
     }
 
     @Test
-    void one_client_gets_in_beside_the_agents() {
+    void max_connections_must_allow_one_client_besides_the_agents() {
         assertThat(refusals(Map.of("max_connections", "3")))
                 .containsExactly("max_connections cannot be 3: the agents and one client need 4 or more");
         assertThat(refusals(Map.of("max_connections", "10", "superuser_reserved_connections", "10")))
@@ -126,7 +126,7 @@ class SettingsRulesTest {
     }
 
     @Test
-    void a_line_for_clients_opens_nothing_of_the_agents() {
+    void an_hba_rule_must_not_open_the_agents_roles() {
         assertThat(refusals(Map.of(), "hostssl all report 10.0.0.0/8 scram-sha-256", "host replication backup all md5"))
                 .isEmpty();
         for (String line : List.of(

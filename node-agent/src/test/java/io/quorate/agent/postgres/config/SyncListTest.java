@@ -21,13 +21,13 @@ class SyncListTest {
 
     @Test
     void a_set_is_written_with_the_names_of_its_epoch_and_read_back() {
-        assertThat(roundTrip(SyncSet.NOBODY)).isEmpty();
+        assertThat(roundTrip(SyncSet.ASYNCHRONOUS)).isEmpty();
         assertThat(roundTrip(new SyncSet(Set.of(B), 1))).isEqualTo("ANY 1 (\"node-b_e8\")");
         assertThat(roundTrip(new SyncSet(Set.of(C, B), 2))).isEqualTo("ANY 2 (\"node-b_e8\", \"node-c_e8\")");
     }
 
     @Test
-    void a_set_that_cannot_acknowledge_names_one_that_never_comes() {
+    void a_set_that_cannot_acknowledge_names_a_standby_that_never_connects() {
         assertThat(roundTrip(SyncSet.BLOCKED))
                 .isEqualTo("ANY 1 (\"__no_lease__\")")
                 .isEqualTo(SyncList.blocked());
@@ -56,7 +56,7 @@ class SyncListTest {
         assertThat(StandbyName.parse("node-b_e8")).contains(new StandbyName(B, EPOCH));
         assertThat(StandbyName.parse("NODE-B_E8")).as("PostgreSQL ignores case").contains(new StandbyName(B, EPOCH));
         for (String text : List.of(
-                StandbyName.ofCopy(B), "node-b", "node-b_e", "node-b_e8x", "_e8", "node_b_e8", SyncList.NO_LEASE)) {
+                StandbyName.forClone(B), "node-b", "node-b_e", "node-b_e8x", "_e8", "node_b_e8", SyncList.NO_LEASE)) {
             assertThat(StandbyName.parse(text)).as(text).isEmpty();
         }
         assertThat(StandbyName.parse("b_e9999999999999999999"))
@@ -68,7 +68,7 @@ class SyncListTest {
     }
 
     @Test
-    void what_standbys_have_said_is_read_from_one_value_and_only_those_of_the_epoch_have_confirmed() {
+    void standby_progress_is_parsed_from_one_value_and_only_the_current_epoch_confirms() {
         Optional<String> value = Optional.of("node-c_e8 true 0/2000000,node-b_e7 true 0/3000000,node-a_e8 false ");
 
         Replication replication = new Replication(Optional.empty(), StandbyProgressReader.read(value));

@@ -54,7 +54,7 @@ class TlsSettingsTest {
     }
 
     @Test
-    void who_has_switched_tls_on_and_put_the_files_where_postgresql_looks_keeps_them() throws IOException {
+    void a_certificate_at_the_default_path_is_used_if_the_user_has_enabled_tls() throws IOException {
         Files.writeString(user, "ssl = on\n");
         assertThat(defaults()).contains(OWN.toString());
 
@@ -64,7 +64,7 @@ class TlsSettingsTest {
     }
 
     @Test
-    void the_last_word_counts_and_is_that_of_alter_system() throws IOException {
+    void the_last_setting_wins_and_alter_system_comes_last() throws IOException {
         Files.writeString(user, "ssl_cert_file = 'a'\n");
         Files.writeString(shared, "ssl_cert_file = 'b'\n");
         assertThat(read().certificate(data)).contains(data.resolve("b"));
@@ -76,40 +76,40 @@ class TlsSettingsTest {
     }
 
     @Test
-    void postgresqls_complaint_tells_what_is_to_blame() {
-        assertThat(TlsPart.blamedIn("could not load server certificate file \"a cipher.pem\": no start line"))
+    void the_server_error_identifies_the_faulty_tls_setting() {
+        assertThat(TlsPart.fromError("could not load server certificate file \"a cipher.pem\": no start line"))
                 .contains(TlsPart.CERTIFICATE);
-        assertThat(TlsPart.blamedIn("private key file \"x\" has group or world access. File must have permissions"))
+        assertThat(TlsPart.fromError("private key file \"x\" has group or world access. File must have permissions"))
                 .contains(TlsPart.CERTIFICATE);
-        assertThat(TlsPart.blamedIn("check of private key failed: key values mismatch"))
+        assertThat(TlsPart.fromError("check of private key failed: key values mismatch"))
                 .contains(TlsPart.CERTIFICATE);
-        assertThat(TlsPart.blamedIn("could not load root certificate file \"x\": No such file or directory"))
+        assertThat(TlsPart.fromError("could not load root certificate file \"x\": No such file or directory"))
                 .contains(TlsPart.CLIENTS);
-        assertThat(TlsPart.blamedIn("could not load SSL certificate revocation list file \"x\": no"))
+        assertThat(TlsPart.fromError("could not load SSL certificate revocation list file \"x\": no"))
                 .contains(TlsPart.CLIENTS);
-        assertThat(TlsPart.blamedIn("could not open DH parameters file \"private key\": no"))
+        assertThat(TlsPart.fromError("could not open DH parameters file \"private key\": no"))
                 .contains(TlsPart.DH_PARAMETERS);
-        assertThat(TlsPart.blamedIn("ECDH: unrecognized curve name: quatsch")).contains(TlsPart.CURVES);
-        assertThat(TlsPart.blamedIn("could not set group names specified in ssl_groups: no"))
+        assertThat(TlsPart.fromError("ECDH: unrecognized curve name: quatsch")).contains(TlsPart.CURVES);
+        assertThat(TlsPart.fromError("could not set group names specified in ssl_groups: no"))
                 .contains(TlsPart.CURVES);
-        assertThat(TlsPart.blamedIn("could not set the TLSv1.2 cipher list (no valid ciphers available)"))
+        assertThat(TlsPart.fromError("could not set the TLSv1.2 cipher list (no valid ciphers available)"))
                 .contains(TlsPart.CIPHERS);
-        assertThat(TlsPart.blamedIn("could not set SSL protocol version range")).contains(TlsPart.VERSIONS);
-        assertThat(TlsPart.blamedIn("\"ssl_min_protocol_version\" setting \"TLSv1.3\" not supported by this build"))
+        assertThat(TlsPart.fromError("could not set SSL protocol version range")).contains(TlsPart.VERSIONS);
+        assertThat(TlsPart.fromError("\"ssl_min_protocol_version\" setting \"TLSv1.3\" not supported by this build"))
                 .contains(TlsPart.VERSIONS);
-        assertThat(TlsPart.blamedIn("invalid value for parameter \"ssl_max_protocol_version\": \"TLSv9\""))
+        assertThat(TlsPart.fromError("invalid value for parameter \"ssl_max_protocol_version\": \"TLSv9\""))
                 .contains(TlsPart.VERSIONS);
-        assertThat(TlsPart.blamedIn("SSL is not supported by this build")).contains(TlsPart.ENCRYPTION);
-        assertThat(TlsPart.blamedIn("unrecognized configuration parameter \"ssl_quatsch\""))
+        assertThat(TlsPart.fromError("SSL is not supported by this build")).contains(TlsPart.ENCRYPTION);
+        assertThat(TlsPart.fromError("unrecognized configuration parameter \"ssl_quatsch\""))
                 .isEmpty();
     }
 
     @Test
-    void a_passphrase_is_missed_without_telling_how_it_is_had() {
-        String complaint =
+    void a_failed_passphrase_command_is_reported_without_its_text() {
+        String serverError =
                 "command \"vault-get --token=hvs.SECRET \"a\"\" failed. child process exited with exit code 1";
-        assertThat(TlsPart.blamedIn(complaint)).contains(TlsPart.CERTIFICATE);
-        assertThat(TlsFaults.NONE.and(TlsPart.CERTIFICATE, complaint).sentences())
+        assertThat(TlsPart.fromError(serverError)).contains(TlsPart.CERTIFICATE);
+        assertThat(TlsFaults.NONE.and(TlsPart.CERTIFICATE, serverError).messages())
                 .singleElement()
                 .asString()
                 .contains("ssl_passphrase_command failed. child process exited")
@@ -117,16 +117,16 @@ class TlsSettingsTest {
     }
 
     @Test
-    void what_has_nothing_to_do_with_tls_is_not_blamed_on_it() {
-        assertThat(TlsPart.isOfTls("could not write lock file \"/srv/tls/postmaster.pid\": No space left on device"))
+    void an_unrelated_error_is_not_attributed_to_tls() {
+        assertThat(TlsPart.isTlsError("could not write lock file \"/srv/tls/postmaster.pid\": No space left on device"))
                 .isFalse();
-        assertThat(TlsPart.isOfTls("parameter \"ssl\" requires a Boolean value"))
+        assertThat(TlsPart.isTlsError("parameter \"ssl\" requires a Boolean value"))
                 .isTrue();
-        assertThat(TlsPart.isOfTls("check of private key failed: no")).isTrue();
+        assertThat(TlsPart.isTlsError("check of private key failed: no")).isTrue();
     }
 
     @Test
-    void only_what_is_to_blame_is_passed_over_and_the_text_tells_why() throws IOException {
+    void only_the_faulty_settings_are_overridden_and_the_file_says_why() throws IOException {
         Files.writeString(user, "ssl_ca_file = 'ca'\nssl_crl_file = 'crl'\nssl_ciphers = 'x'\n");
         TlsFaults faults =
                 TlsFaults.NONE.and(TlsPart.CLIENTS, "could not load\nit").and(TlsPart.CLIENTS, "again");
@@ -144,7 +144,7 @@ class TlsSettingsTest {
     }
 
     @Test
-    void a_complaint_that_is_not_understood_is_about_all_that_users_have_set() throws IOException {
+    void an_unrecognised_error_is_attributed_to_all_user_settings() throws IOException {
         Files.writeString(user, "ssl_ciphers = 'x'\nssl_max_protocol_version = 'TLSv1.2'\n");
 
         TlsFaults faults = TlsFaults.NONE.and("something new", read());

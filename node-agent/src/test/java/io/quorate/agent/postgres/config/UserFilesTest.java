@@ -53,9 +53,9 @@ class UserFilesTest {
                 "app",
                 1L << 30,
                 new ReservedSpace(root, 0));
-        ServerFiles places = new ServerFiles(data, settings.state());
-        shared = new SettingsFiles(places, DurableFiles.ofAgent());
-        files = new UserFiles(settings, places, DurableFiles.ofAgent(), shared);
+        ServerFiles serverFiles = new ServerFiles(data, settings.state());
+        shared = new SettingsFiles(serverFiles, DurableFiles.ofAgent());
+        files = new UserFiles(settings, serverFiles, DurableFiles.ofAgent(), shared);
     }
 
     @Test
@@ -63,7 +63,7 @@ class UserFilesTest {
         write(data.resolve("postgresql.conf"), "# B\u00fcro\r\nwork_mem = 9MB");
         write(data.resolve("pg_hba.conf"), "# B\u00fcro\r\nhost all @staff all md5");
 
-        files.makeMissing();
+        files.createIfMissing();
 
         assertThat(RawText.read(config)).isEqualTo("# B\u00fcro\r\nwork_mem = 9MB");
         assertThat(RawText.read(hba)).isEqualTo("# B\u00fcro\r\nhost all @\"" + data + "/staff\" all md5");
@@ -82,7 +82,7 @@ class UserFilesTest {
                 "/usr/lib/postgresql/15/bin/postgres \"-D\" \"" + data + "\" \"-c\" \"config_file=" + etc
                         + "/postgresql.conf\"\n");
 
-        files.makeMissing();
+        files.createIfMissing();
 
         assertThat(RawText.read(config))
                 .isEqualTo("# Quorate's own now: hba_file = '" + etc + "/pg_hba.conf'\n# include_dir = 'conf.d'\n"
@@ -93,12 +93,12 @@ class UserFilesTest {
     }
 
     @Test
-    void what_all_nodes_have_does_not_stand_in_a_new_file_of_one_node() throws Exception {
+    void cluster_wide_parameters_are_commented_out_in_a_new_node_file() throws Exception {
         write(data.resolve("postgresql.conf"), "work_mem = '9MB'\nhuge_pages = on\n");
         shared.recorded(new SettingsVersion(
-                1, new PostgresSettings(Map.of("work_mem", "64MB"), HbaText.CLOSING, List.of()), "ops", 1));
+                1, new PostgresSettings(Map.of("work_mem", "64MB"), HbaText.REJECT_ALL_RULES, List.of()), "ops", 1));
 
-        files.makeMissing();
+        files.createIfMissing();
 
         assertThat(RawText.read(config)).isEqualTo("# Of all nodes now: work_mem = '9MB'\nhuge_pages = on\n");
         assertThat(RawText.read(hba))
@@ -109,13 +109,13 @@ class UserFilesTest {
 
     /** Otherwise these rules would take effect again on this node alone when the final reject rules are removed. */
     @Test
-    void lines_of_a_server_that_all_nodes_have_now_do_not_count_in_its_own_file() throws Exception {
+    void hba_rules_that_became_cluster_wide_are_commented_out_in_the_node_file() throws Exception {
         write(data.resolve("postgresql.conf"), "");
         write(data.resolve("pg_hba.conf"), "# All\nhost all all \\\n all trust\r\n\n\thost all bob all md5");
         shared.recorded(
-                new SettingsVersion(1, new PostgresSettings(Map.of(), HbaText.CLOSING, List.of()), "adoption", 1));
+                new SettingsVersion(1, new PostgresSettings(Map.of(), HbaText.REJECT_ALL_RULES, List.of()), "adoption", 1));
 
-        files.makeMissing();
+        files.createIfMissing();
 
         assertThat(RawText.read(hba))
                 .isEqualTo("# All\n# Of all nodes now: host all all \\\n# Of all nodes now:  all trust\r\n\n"
@@ -123,20 +123,20 @@ class UserFilesTest {
     }
 
     @Test
-    void a_configuration_of_quorates_own_is_nobodys() throws Exception {
+    void a_managed_configuration_file_is_not_taken_over() throws Exception {
         Path managed = root.resolve("postgresql.conf");
-        write(managed, ManagedConfig.FIRST_WORDS + "\nport = 1\n");
+        write(managed, ManagedConfig.HEADER_PREFIX + "\nport = 1\n");
         write(data.resolve("postmaster.opts"), "postgres \"-c\" \"config_file=" + managed + "\"\n");
         write(data.resolve("postgresql.conf"), "work_mem = 9MB\n");
 
-        files.makeMissing();
+        files.createIfMissing();
 
         assertThat(RawText.read(config)).isEqualTo("work_mem = 9MB\n");
     }
 
     @Test
-    void a_directory_that_a_copied_file_includes_is_made_and_told() throws Exception {
-        files.makeMissing();
+    void a_directory_that_a_copied_file_includes_is_created_and_reported() throws Exception {
+        files.createIfMissing();
         write(config, "\ninclude_dir = 'conf.d'\ninclude_dir '/no/such'\n");
 
         assertThat(files.prepareConfig())
@@ -150,8 +150,8 @@ class UserFilesTest {
     }
 
     @Test
-    void lines_for_clients_mean_the_same_in_the_agents_file() throws Exception {
-        files.makeMissing();
+    void hba_rules_keep_their_meaning_in_the_managed_file() throws Exception {
+        files.createIfMissing();
         write(hba, RawText.of("\uFEFF") + "host all @staff all md5\r\n");
 
         assertThat(files.hbaLines()).isEqualTo("host all @\"" + hba.getParent() + "/staff\" all md5\r\n");
@@ -159,7 +159,7 @@ class UserFilesTest {
 
     @Test
     void a_file_that_postgresql_misreads_is_named_with_the_cause() throws Exception {
-        files.makeMissing();
+        files.createIfMissing();
         files.requireReadable();
 
         write(config, RawText.of("\uFEFF") + "work_mem = 9MB\n");

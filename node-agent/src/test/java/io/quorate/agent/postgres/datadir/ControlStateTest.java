@@ -16,11 +16,11 @@ class ControlStateTest {
         ByteBuffer control = ByteBuffer.allocate(8192).order(ByteOrder.nativeOrder());
         control.putLong(42).putInt(1300).putInt(202209061).putInt(state);
 
-        assertThat(DataDirectoryLook.mayBeShutDown(control.array())).isEqualTo(mayBe);
+        assertThat(DataDirectoryProbe.mayBeShutDown(control.array())).isEqualTo(mayBe);
     }
 
     @Test
-    void a_file_that_is_cut_short_rules_nothing_out() {
-        assertThat(DataDirectoryLook.mayBeShutDown(new byte[19])).isTrue();
+    void a_truncated_control_file_does_not_rule_out_a_clean_shutdown() {
+        assertThat(DataDirectoryProbe.mayBeShutDown(new byte[19])).isTrue();
     }
 }

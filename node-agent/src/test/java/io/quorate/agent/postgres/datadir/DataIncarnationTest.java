@@ -27,23 +27,23 @@ class DataIncarnationTest {
     private DataIncarnation incarnation;
 
     @BeforeEach
-    void make() throws IOException {
+    void create() throws IOException {
         files = new ServerFiles(directory.resolve("data"), directory.resolve("state"));
         makeData(files.data(), 7);
         incarnation = ofRestartedAgent();
     }
 
     @Test
-    void a_directory_without_a_record_gets_a_word_of_16_hex_digits_and_keeps_it_over_a_restart_of_the_agent() {
-        String word = incarnation.read().orElseThrow();
+    void a_new_directory_gets_an_id_of_16_hex_digits_that_survives_an_agent_restart() {
+        String id = incarnation.read().orElseThrow();
 
-        assertThat(word).matches("[0-9a-f]{16}");
-        assertThat(incarnation.read()).contains(word);
-        assertThat(ofRestartedAgent().read()).contains(word);
+        assertThat(id).matches("[0-9a-f]{16}");
+        assertThat(incarnation.read()).contains(id);
+        assertThat(ofRestartedAgent().read()).contains(id);
     }
 
     @Test
-    void the_word_is_new_when_its_record_is_lost_or_garbled() throws IOException {
+    void the_id_changes_when_its_record_is_lost_or_corrupt() throws IOException {
         String first = incarnation.read().orElseThrow();
 
         Files.delete(files.incarnation());
@@ -57,15 +57,15 @@ class DataIncarnationTest {
     }
 
     @Test
-    void a_copy_that_was_put_in_the_place_of_the_directory_is_another_life() throws IOException {
+    void a_copy_that_replaces_the_directory_is_a_new_incarnation() throws IOException {
         String first = incarnation.read().orElseThrow();
-        Path aside = directory.resolve("aside");
-        Files.move(files.data(), aside);
+        Path moved = directory.resolve("aside");
+        Files.move(files.data(), moved);
         assertThat(incarnation.read()).isEmpty();
 
         makeData(files.data(), 7);
         Files.copy(
-                aside.resolve("PG_VERSION"),
+                moved.resolve("PG_VERSION"),
                 files.data().resolve("PG_VERSION"),
                 StandardCopyOption.REPLACE_EXISTING,
                 StandardCopyOption.COPY_ATTRIBUTES);
@@ -76,26 +76,26 @@ class DataIncarnationTest {
     }
 
     @Test
-    void a_directory_that_was_moved_away_and_back_is_the_same_but_not_after_another_stood_in_its_place()
+    void a_directory_that_is_moved_away_and_back_keeps_its_id_unless_another_was_there_meanwhile()
             throws IOException {
         String first = incarnation.read().orElseThrow();
-        Path aside = directory.resolve("aside");
+        Path moved = directory.resolve("aside");
 
-        Files.move(files.data(), aside);
-        Files.move(aside, files.data());
+        Files.move(files.data(), moved);
+        Files.move(moved, files.data());
         assertThat(incarnation.read()).contains(first);
 
-        Files.move(files.data(), aside);
+        Files.move(files.data(), moved);
         makeData(files.data(), 7);
         String between = incarnation.read().orElseThrow();
         Files.move(files.data(), directory.resolve("other"));
-        Files.move(aside, files.data());
+        Files.move(moved, files.data());
 
         assertThat(incarnation.read().orElseThrow()).isNotIn(first, between);
     }
 
     @Test
-    void a_restore_that_leaves_alone_what_has_not_changed_begins_another_life() throws IOException {
+    void a_delta_restore_begins_a_new_incarnation() throws IOException {
         String first = incarnation.read().orElseThrow();
         Path control = files.control();
         Path restored = control.resolveSibling("pg_control.tmp");
@@ -107,7 +107,7 @@ class DataIncarnationTest {
     }
 
     @Test
-    void the_same_file_with_another_system_identifier_is_another_life() throws IOException {
+    void the_same_file_with_another_system_identifier_is_a_new_incarnation() throws IOException {
         String first = incarnation.read().orElseThrow();
 
         writeControl(files.data(), 8);
@@ -116,7 +116,7 @@ class DataIncarnationTest {
     }
 
     @Test
-    void rights_that_a_container_platform_sets_at_every_start_leave_the_word_where_births_are_known()
+    void a_permission_change_keeps_the_id_if_file_birth_times_are_available()
             throws IOException {
         String first = incarnation.read().orElseThrow();
         boolean isBirthKnown = !Files.readString(files.incarnation()).contains("born=?");
@@ -129,16 +129,16 @@ class DataIncarnationTest {
 
     /** The operator may have put such a directory there. */
     @Test
-    void no_life_begins_in_a_directory_without_the_fence_and_the_one_that_lost_it_goes_on() throws IOException {
-        new StandingFence(files.data()).removeForGood();
+    void a_directory_without_the_fence_gets_no_new_incarnation_but_keeps_its_existing_one() throws IOException {
+        new StandingFence(files.data()).removePermanently();
         assertThat(incarnation.read()).isEmpty();
         assertThat(incarnation.isOfThisDirectory()).isFalse();
 
         new StandingFence(files.data()).restore();
-        String word = incarnation.read().orElseThrow();
-        new StandingFence(files.data()).removeForGood();
+        String id = incarnation.read().orElseThrow();
+        new StandingFence(files.data()).removePermanently();
 
-        assertThat(ofRestartedAgent().read()).contains(word);
+        assertThat(ofRestartedAgent().read()).contains(id);
         assertThat(ofRestartedAgent().isOfThisDirectory()).isTrue();
         Files.writeString(files.incarnation(), "\0\0\0\0");
         assertThat(incarnation.isOfThisDirectory())
@@ -149,7 +149,7 @@ class DataIncarnationTest {
     }
 
     @Test
-    void whose_directory_it_is_stays_open_while_its_files_cannot_be_read() throws IOException {
+    void the_ownership_of_a_directory_is_unknown_while_its_files_cannot_be_read() throws IOException {
         assertThat(incarnation.read()).isPresent();
         Files.write(files.control(), new byte[3]);
 
@@ -157,7 +157,7 @@ class DataIncarnationTest {
     }
 
     @Test
-    void a_renewed_word_is_durable_at_once_and_told_when_the_directory_is_whole_again()
+    void a_renewed_id_is_durable_at_once_and_reported_when_the_directory_is_complete_again()
             throws IOException, InterruptedException {
         String first = incarnation.read().orElseThrow();
         UnfinishedRejoin rejoin = new UnfinishedRejoin(files, writer(), UnfinishedRejoin.Hook.NONE);
@@ -174,7 +174,7 @@ class DataIncarnationTest {
     }
 
     @Test
-    void without_a_data_directory_there_is_no_word() throws IOException {
+    void without_a_data_directory_there_is_no_id() throws IOException {
         Files.delete(files.data().resolve("PG_VERSION"));
 
         assertThat(incarnation.read()).isEmpty();
@@ -182,7 +182,7 @@ class DataIncarnationTest {
     }
 
     @Test
-    void a_word_that_cannot_be_written_is_not_told_and_the_problem_ends_with_its_cause() throws IOException {
+    void an_id_that_cannot_be_written_is_not_reported_and_the_problem_clears_with_its_cause() throws IOException {
         Files.writeString(files.state(), "no directory");
 
         assertThat(incarnation.read()).isEqualTo(Optional.empty());

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ServerLogRotationIT {
     @Test
-    void a_large_log_on_a_full_volume_is_cut_to_its_end(@TempDir Path volume) throws IOException, InterruptedException {
+    void a_large_log_on_a_full_volume_is_reduced_to_its_tail(@TempDir Path volume) throws IOException, InterruptedException {
         assumeThat(System.getProperty("user.name")).as("the test mounts a small volume").isEqualTo("root");
         run("mount", "-t", "tmpfs", "-o", "size=20m", "none", volume.toString());
         try {
@@ -28,7 +28,7 @@ class ServerLogRotationIT {
             Files.createDirectories(files.log().getParent());
             Files.writeString(files.log(), "x".repeat((20 << 20) - 4) + "last");
 
-            new ServerLog(files).keepBounded();
+            new ServerLog(files).rotateIfTooLarge();
 
             assertThat(files.log()).isEmptyFile();
             assertThat(Files.readString(Path.of(files.log() + ".1"))).endsWith("last");

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class SessionOptionsTest {
     @Test
-    void a_session_goes_by_nothing_that_would_end_its_statements() {
+    void a_session_overrides_every_setting_that_could_abort_its_statements() {
         assertThat(SessionOptions.of(13))
                 .contains("-c default_transaction_isolation=read\\ committed ")
                 .doesNotContain("idle_session_timeout");
@@ -18,10 +18,10 @@ class SessionOptionsTest {
 
     @Test
     void a_program_gets_no_parameter_that_its_server_does_not_know_or_its_role_may_not_set() {
-        assertThat(SessionOptions.ofSuperuserProgram(13))
+        assertThat(SessionOptions.forSuperuserProgram(13))
                 .contains("statement_timeout=0", "lc_messages=C")
                 .doesNotContain("idle_session_timeout", "-c transaction_timeout", "event_triggers");
-        assertThat(SessionOptions.ofReplicationProgram(17))
+        assertThat(SessionOptions.forReplicationProgram(17))
                 .contains("statement_timeout=0", "idle_session_timeout=0", "-c transaction_timeout=0")
                 .doesNotContain(
                         "session_preload_libraries", "event_triggers", "lc_messages", "temp_file_limit", "log_");

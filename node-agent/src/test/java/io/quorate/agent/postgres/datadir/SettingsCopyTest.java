@@ -33,7 +33,7 @@ class SettingsCopyTest {
     }
 
     @Test
-    void what_cannot_be_read_is_named_with_its_file() throws IOException {
+    void a_parse_error_names_the_file_and_the_line() throws IOException {
         Path file = Files.writeString(directory.resolve("settings"), "!\n");
 
         assertThatThrownBy(() -> SettingsCopy.read(file))

@@ -35,38 +35,38 @@ class SlotMarksTest {
     }
 
     @Test
-    void a_logical_slot_is_not_sound_in_a_new_epoch_before_the_promotion_has_seen_to_it() throws IOException {
-        marks.sound("backup", BEFORE);
-        marks.sound("changes", BEFORE);
+    void a_logical_slot_is_invalid_in_a_new_epoch_until_the_promotion_has_taken_it_over() throws IOException {
+        marks.markValid("backup", BEFORE);
+        marks.markValid("changes", BEFORE);
 
-        marks.succeed(BEFORE, NOW, List.of(BACKUP, CHANGES));
+        marks.takeOver(BEFORE, NOW, List.of(BACKUP, CHANGES));
 
-        assertThat(marks.isUnsound("backup", NOW)).isFalse();
-        assertThat(marks.isUnsound("changes", NOW)).isTrue();
-        assertThat(marks.isUnsound("changes")).as("it is not dropped").isFalse();
-        marks.sound("changes", NOW);
-        assertThat(marks.isUnsound("changes", NOW)).isFalse();
+        assertThat(marks.isInvalid("backup", NOW)).isFalse();
+        assertThat(marks.isInvalid("changes", NOW)).isTrue();
+        assertThat(marks.isInvalid("changes")).as("it is not dropped").isFalse();
+        marks.markValid("changes", NOW);
+        assertThat(marks.isInvalid("changes", NOW)).isFalse();
     }
 
     @Test
-    void what_was_sound_before_the_last_primary_only_or_is_not_known_was_lost_with_it() throws IOException {
-        marks.sound("backup", new Epoch(2));
+    void a_slot_that_is_unknown_or_was_last_valid_in_an_older_epoch_is_lost() throws IOException {
+        marks.markValid("backup", new Epoch(2));
 
-        marks.succeed(BEFORE, NOW, List.of(BACKUP, CHANGES));
+        marks.takeOver(BEFORE, NOW, List.of(BACKUP, CHANGES));
 
-        assertThat(marks.isUnsound("backup")).isTrue();
-        assertThat(marks.isUnsound("changes")).isTrue();
+        assertThat(marks.isInvalid("backup")).isTrue();
+        assertThat(marks.isInvalid("changes")).isTrue();
     }
 
     @Test
-    void what_was_seen_of_an_earlier_primary_comes_too_late() throws IOException {
-        marks.sound("changes", NOW);
+    void a_mark_from_an_earlier_epoch_is_ignored() throws IOException {
+        marks.markValid("changes", NOW);
 
-        marks.unsound("changes", BEFORE);
-        marks.sound("changes", BEFORE);
+        marks.markInvalid("changes", BEFORE);
+        marks.markValid("changes", BEFORE);
 
         assertThat(Files.readString(file())).isEqualTo("changes 4\n");
-        marks.unsound("changes", NOW);
-        assertThat(marks.isUnsound("changes")).isTrue();
+        marks.markInvalid("changes", NOW);
+        assertThat(marks.isInvalid("changes")).isTrue();
     }
 }

@@ -26,7 +26,7 @@ class ProcessSamplerTest {
     }
 
     @Test
-    void a_new_runnable_child_counts_only_when_it_is_still_at_work_in_the_next_sample() throws IOException {
+    void a_new_runnable_child_counts_only_if_it_is_still_running_in_the_next_sample() throws IOException {
         Process shell = new ProcessBuilder(
                         "bash", "-c", "echo; read -r; while ((SECONDS < 60)); do :; done & echo; wait")
                 .start();

@@ -7,13 +7,13 @@ import org.junit.jupiter.api.Test;
 class AwaitedWalTest {
     @Test
     void only_a_startup_process_that_waits_names_a_segment() {
-        assertThat(AwaitedWal.in("postgres: node-b: startup waiting for 000000070000000000000022      "))
+        assertThat(AwaitedWal.segmentInTitle("postgres: node-b: startup waiting for 000000070000000000000022      "))
                 .contains("000000070000000000000022");
-        assertThat(AwaitedWal.in("postgres: startup   waiting for 000000070000000000000022"))
+        assertThat(AwaitedWal.segmentInTitle("postgres: startup   waiting for 000000070000000000000022"))
                 .contains("000000070000000000000022");
-        assertThat(AwaitedWal.in("postgres: node-b: startup recovering 000000070000000000000022"))
+        assertThat(AwaitedWal.segmentInTitle("postgres: node-b: startup recovering 000000070000000000000022"))
                 .isEmpty();
-        assertThat(AwaitedWal.in("postgres: node-b: startup waiting for 00000007.history"))
+        assertThat(AwaitedWal.segmentInTitle("postgres: node-b: startup waiting for 00000007.history"))
                 .isEmpty();
     }
 }

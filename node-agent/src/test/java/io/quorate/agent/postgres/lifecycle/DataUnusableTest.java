@@ -25,10 +25,10 @@ class DataUnusableTest {
                 "FATAL:  could not create any TCP/IP sockets; false; false",
                 "FATAL:  configuration file \"postgresql.conf\" contains errors; false; false",
             })
-    void only_what_its_data_is_to_blame_for_counts(String line, boolean isRecovery, boolean isForData) {
+    void only_failures_caused_by_the_data_count(String line, boolean isRecovery, boolean isForData) {
         String logged = line + (isRecovery ? GAVE_UP : "");
 
-        OperationFailed failure = DataUnusable.orNot("ended", logged);
+        OperationFailed failure = DataUnusable.classify("ended", logged);
 
         assertThat(failure instanceof DataUnusable).isEqualTo(isForData);
         assertThat(failure).hasMessage("ended");

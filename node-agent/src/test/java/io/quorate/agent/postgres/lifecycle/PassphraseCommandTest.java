@@ -39,8 +39,8 @@ class PassphraseCommandTest {
         try {
             await().until(() -> server.children().count() == 2);
             PassphraseCommand command = new PassphraseCommand(server.toHandle(), NONE);
-            for (int look = 0; look < 13; look++) {
-                command.endIfItHangs();
+            for (int poll = 0; poll < 13; poll++) {
+                command.killIfHung();
                 assertThat(server.waitFor(100, TimeUnit.MILLISECONDS)).isFalse();
             }
             assertThat(server.children()).hasSize(2).allMatch(ProcessHandle::isAlive);
@@ -51,12 +51,12 @@ class PassphraseCommandTest {
     }
 
     @Test
-    void a_program_for_which_a_server_waits_too_long_is_ended_and_the_server_goes_on() throws Exception {
+    void a_program_that_blocks_the_server_for_too_long_is_killed_and_the_server_continues() throws Exception {
         Process server = serverThatWaits();
         try {
             PassphraseCommand command = new PassphraseCommand(server.toHandle(), NONE);
-            for (int look = 0; look < 100 && server.isAlive(); look++) {
-                command.endIfItHangs();
+            for (int poll = 0; poll < 100 && server.isAlive(); poll++) {
+                command.killIfHung();
                 boolean unused = server.waitFor(100, TimeUnit.MILLISECONDS);
             }
             assertThat(server.isAlive()).isFalse();
@@ -72,8 +72,8 @@ class PassphraseCommandTest {
         Process server = serverThatWaits();
         try {
             PassphraseCommand command = new PassphraseCommand(server.toHandle(), Duration.ofMinutes(5));
-            for (int look = 0; look < 13; look++) {
-                command.endIfItHangs();
+            for (int poll = 0; poll < 13; poll++) {
+                command.killIfHung();
                 assertThat(server.waitFor(100, TimeUnit.MILLISECONDS)).isFalse();
             }
         } finally {

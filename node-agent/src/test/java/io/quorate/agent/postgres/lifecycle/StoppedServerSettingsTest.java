@@ -13,7 +13,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
-import io.quorate.agent.postgres.monitor.OwnData;
+import io.quorate.agent.postgres.monitor.DataDirectoryOwnership;
 import io.quorate.agent.settings.NodeSettings;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PostgresSettings;
@@ -47,7 +47,7 @@ class StoppedServerSettingsTest {
     @TempDir
     private Path directory;
 
-    private ServerContext on;
+    private ServerContext context;
 
     @BeforeEach
     void install() throws IOException {
@@ -68,23 +68,23 @@ class StoppedServerSettingsTest {
                 "appdb",
                 1L << 30,
                 new ReservedSpace(directory, 0));
-        on = ServerContext.of(settings, ServerAccount.ofAgent(), new DataDirectoryProcesses(data));
+        context = ServerContext.of(settings, ServerAccount.ofAgent(), new DataDirectoryProcesses(data));
     }
 
     private void program(String name, String script) throws IOException {
-        Path file = on.settings().binaries().resolve(name);
+        Path file = context.settings().binaries().resolve(name);
         Files.writeString(file, "#!/bin/sh\n" + script);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
     }
 
     @Test
-    void a_parameter_that_keeps_all_servers_down_can_be_corrected_although_there_are_lines_for_clients()
+    void a_parameter_that_keeps_all_servers_down_can_be_corrected_although_there_are_hba_rules()
             throws Exception {
         List<String> lines = List.of("host all all all scram-sha-256");
-        Files.writeString(on.files().clients(), lines.get(0) + "\n");
-        OwnData own = OwnData.in(on.settings().data(), on.settings().state(), false);
-        try (LocalPostgresServer server = new LocalPostgresServer(on.settings(), on.account(), on.processes(), own)) {
-            NodeSettings settings = new NodeSettings(server.context(), own::areOthers);
+        Files.writeString(context.files().clusterHbaRules(), lines.get(0) + "\n");
+        DataDirectoryOwnership own = DataDirectoryOwnership.in(context.settings().data(), context.settings().state(), false);
+        try (LocalPostgresServer server = new LocalPostgresServer(context.settings(), context.account(), context.processes(), own)) {
+            NodeSettings settings = new NodeSettings(server.context(), own::isForeign);
 
             assertThat(settings.problems(new PostgresSettings(Map.of("ssl", "off"), lines, List.of()), LIMIT))
                     .isEmpty();
@@ -95,31 +95,31 @@ class StoppedServerSettingsTest {
     }
 
     @Test
-    void a_session_that_is_refused_speaks_against_settings_only_where_they_are_new_and_the_reason_is_theirs()
+    void a_refused_session_is_blamed_on_settings_only_if_they_are_new_and_caused_it()
             throws IOException {
         SQLException noLibrary = new SQLException("could not access file \"no_such_library\"", "58P01");
         SQLException starting = new SQLException("the database system is starting up", "57P03");
-        on.shared().put("work_mem = '8MB'\n");
+        context.shared().put("work_mem = '8MB'\n");
 
-        assertThatThrownBy(() -> SessionsRefused.throwIfFor(noLibrary, on.shared()))
+        assertThatThrownBy(() -> SessionsRefused.throwIfCausedBySettings(noLibrary, context.shared()))
                 .isInstanceOf(SessionsRefused.class)
                 .hasMessageContaining("no_such_library");
-        assertThatCode(() -> SessionsRefused.throwIfFor(starting, on.shared())).doesNotThrowAnyException();
+        assertThatCode(() -> SessionsRefused.throwIfCausedBySettings(starting, context.shared())).doesNotThrowAnyException();
 
-        on.shared().startedWith(on.shared().current());
-        assertThatCode(() -> SessionsRefused.throwIfFor(noLibrary, on.shared())).doesNotThrowAnyException();
+        context.shared().startedWith(context.shared().current());
+        assertThatCode(() -> SessionsRefused.throwIfCausedBySettings(noLibrary, context.shared())).doesNotThrowAnyException();
     }
 
     @Test
-    void what_alter_system_keeps_too_low_is_raised_once_and_not_for_ever() throws Exception {
+    void a_value_that_alter_system_keeps_too_low_is_raised_only_once() throws Exception {
         program("pg_controldata", CONTROL);
         program("postgres", "echo 50\n");
-        StartSettings settings = new StartSettings(on);
+        StartSettings settings = new StartSettings(context);
         settings.begin(Deadline.in(LIMIT));
 
-        assertThat(settings.remedy(new OperationFailed("too low"), Deadline.in(LIMIT)))
+        assertThat(settings.adjustAfterFailure(new OperationFailed("too low"), Deadline.in(LIMIT)))
                 .isTrue();
-        assertThat(settings.remedy(new OperationFailed("too low"), Deadline.in(LIMIT)))
+        assertThat(settings.adjustAfterFailure(new OperationFailed("too low"), Deadline.in(LIMIT)))
                 .isFalse();
     }
 
@@ -127,10 +127,10 @@ class StoppedServerSettingsTest {
     void new_settings_that_ask_for_less_than_the_primary_had_are_raised_before_the_first_start() throws Exception {
         program("pg_controldata", CONTROL);
         program("postgres", "echo 50\n");
-        on.shared().put("max_connections = '50'\n");
+        context.shared().put("max_connections = '50'\n");
 
-        new StartSettings(on).begin(Deadline.in(LIMIT));
+        new StartSettings(context).begin(Deadline.in(LIMIT));
 
-        assertThat(new RequiredMinimums(on).areRaised()).isTrue();
+        assertThat(new RequiredMinimums(context).areRaised()).isTrue();
     }
 }

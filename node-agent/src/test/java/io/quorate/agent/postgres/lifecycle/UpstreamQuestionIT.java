@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  */
 class UpstreamQuestionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
-    private static final Duration QUESTION = Duration.ofSeconds(10);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
     private static final String PASSWORD = "ALTER ROLE quorate_replication PASSWORD ";
 
     private TestServers servers;
@@ -50,7 +50,7 @@ class UpstreamQuestionIT {
     }
 
     @Test
-    void a_password_that_is_another_one_is_named_and_says_nothing_of_the_data() {
+    void a_wrong_password_is_reported_and_gives_no_verdict_on_the_data() {
         b.done(b.server().stopFast(LIMIT));
         String verifier = a.query("SELECT rolpassword FROM pg_authid WHERE rolname = 'quorate_replication'")
                 .get(0);
@@ -67,7 +67,7 @@ class UpstreamQuestionIT {
     }
 
     @Test
-    void senders_that_are_all_taken_are_named_and_the_standby_streams_when_one_is_free() throws SQLException {
+    void exhausted_wal_senders_are_reported_and_the_standby_streams_when_one_is_free() throws SQLException {
         b.done(b.server().stopFast(LIMIT));
         try (TakenSenders taken = TakenSenders.of(b, a)) {
             assertThat(taken.count()).isEqualTo(10);
@@ -115,14 +115,14 @@ class UpstreamQuestionIT {
 
         assertThat(answer.verdict()).isEqualTo(Verdict.WAL_GONE);
         assertThat(answer.reason()).contains("has already been removed");
-        assertThat(answer.position()).isEqualTo(b.look().position().orElseThrow());
+        assertThat(answer.position()).isEqualTo(b.observe().position().orElseThrow());
     }
 
     @Test
     void a_standby_at_the_very_end_of_a_segment_lacks_nothing() {
         a.execute("INSERT INTO kept VALUES (1)");
         a.query("SELECT pg_switch_wal()::text");
-        servers.await(() -> b.look().position().equals(a.look().position()), () -> "b has all WAL: " + b.look());
+        servers.await(() -> b.observe().position().equals(a.observe().position()), () -> "b has all WAL: " + b.observe());
 
         assertThat(ask(a.asUpstream()).verdict()).isEqualTo(Verdict.FITS);
     }
@@ -130,24 +130,24 @@ class UpstreamQuestionIT {
     @Tag("rewind")
     @Test
     void a_former_primary_that_wrote_more_has_diverged_and_one_that_did_not_fits() {
-        servers.await(() -> b.look().position().equals(a.look().position()), () -> "b has all WAL: " + b.look());
-        b.done(b.server().cutReceiver(new Epoch(2), LIMIT));
+        servers.await(() -> b.observe().position().equals(a.observe().position()), () -> "b has all WAL: " + b.observe());
+        b.done(b.server().stopReceiver(new Epoch(2), LIMIT));
         a.execute("INSERT INTO kept VALUES (1)");
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.server().kill(LIMIT)).isTrue();
         servers.promote(b, 4);
         a.done(a.server().startFenced(LIMIT));
 
-        UpstreamAnswer answer = a.done(a.server().askUpstream(b.asUpstream(), QUESTION));
+        UpstreamAnswer answer = a.done(a.server().queryUpstream(b.asUpstream(), QUERY_TIMEOUT));
 
         assertThat(answer.verdict()).isEqualTo(Verdict.DIVERGED);
         assertThat(answer.reason()).contains("of timeline 2, where that of node-b never was", "they part at");
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
-        assertThat(a.done(a.server().askUpstream(b.asUpstream(), QUESTION)).verdict())
+        assertThat(a.done(a.server().queryUpstream(b.asUpstream(), QUERY_TIMEOUT)).verdict())
                 .isEqualTo(Verdict.FITS);
     }
 
     private UpstreamAnswer ask(Upstream upstream) {
-        return b.done(b.server().askUpstream(upstream, QUESTION));
+        return b.done(b.server().queryUpstream(upstream, QUERY_TIMEOUT));
     }
 
     private void startWithoutStream() {
@@ -155,13 +155,13 @@ class UpstreamQuestionIT {
         b.done(b.server().follow(a.asUpstream(), LIMIT));
         servers.await(
                 () -> {
-                    ServerObservation seen = b.look();
+                    ServerObservation seen = b.observe();
                     return seen.isLocalReplayFinished() && !seen.receiver().isStreaming();
                 },
-                () -> "b has replayed what it has: " + b.look());
+                () -> "b has replayed what it has: " + b.observe());
     }
 
     private void awaitStream() {
-        servers.await(() -> b.look().receiver().isStreaming(), () -> "b streams: " + b.look() + b.endOfLog());
+        servers.await(() -> b.observe().receiver().isStreaming(), () -> "b streams: " + b.observe() + b.endOfLog());
     }
 }

@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.postgres.DoubtSteps;
+import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Epoch;
@@ -48,7 +48,7 @@ class AdmissionIT {
             throws SQLException, IOException {
         servers.initialise(a);
         a.done(a.server().startFenced(LIMIT));
-        a.done(a.server().promote(new Timeline(2), new Epoch(2), SyncSet.NOBODY, () -> true, LIMIT));
+        a.done(a.server().promote(new Timeline(2), new Epoch(2), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
         a.done(a.server().prepareForClients(LIMIT));
         assertThatThrownBy(() -> a.queryAsApplication("SELECT 1")).hasMessageContaining("no pg_hba.conf entry");
 
@@ -60,21 +60,21 @@ class AdmissionIT {
         assertThatThrownBy(() -> a.queryAsApplication("SELECT 1")).hasMessageContaining("no pg_hba.conf entry");
         a.done(a.server().admitClients(LIMIT));
         try (Connection open = a.connectAsApplication()) {
-            a.done(a.server().promote(new Timeline(3), new Epoch(3), SyncSet.NOBODY, () -> true, LIMIT));
+            a.done(a.server().promote(new Timeline(3), new Epoch(3), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
             assertThat(open.isValid(10)).isFalse();
         }
         assertThatThrownBy(() -> a.queryAsApplication("SELECT 1")).hasMessageContaining("no pg_hba.conf entry");
-        assertThat(a.look().admitsClients()).isFalse();
+        assertThat(a.observe().admitsClients()).isFalse();
         a.done(a.server().admitClients(LIMIT));
         a.done(a.server().admitClients(LIMIT));
-        assertThat(a.look().admitsClients()).isTrue();
+        assertThat(a.observe().admitsClients()).isTrue();
     }
 
     @Test
     void a_primary_that_keeps_clients_out_goes_on_and_its_postmaster_answers_until_it_is_stopped()
             throws SQLException, IOException {
         servers.makePrimary(a);
-        DoubtSteps steps = a.server().doubtSteps().orElseThrow();
+        SuspicionSteps steps = a.server().suspicionSteps().orElseThrow();
         Upstream itself = new Upstream(
                 a.settings().node(), a.settings().ownHost(), a.settings().port(), new Epoch(1));
 
@@ -83,61 +83,61 @@ class AdmissionIT {
             assertThat(open.isValid(10)).isFalse();
         }
         assertThatThrownBy(() -> a.queryAsApplication("SELECT 1")).hasMessageContaining("no pg_hba.conf entry");
-        assertThat(steps.answers(itself, LIMIT)).isTrue();
+        assertThat(steps.isResponding(itself, LIMIT)).isTrue();
         a.done(a.server().admitClients(LIMIT));
         assertThat(a.queryAsApplication("SELECT current_user")).isEqualTo(List.of("app"));
 
         a.done(a.server().stopFast(LIMIT));
-        assertThat(steps.answers(itself, LIMIT)).isFalse();
+        assertThat(steps.isResponding(itself, LIMIT)).isFalse();
         assertThat(a.endOfLog()).doesNotContainIgnoringCase("GSS").doesNotContain("startup packet");
     }
 
     @Test
-    void a_promotion_ends_the_sessions_of_people_at_the_machine_and_not_the_agents_own() throws SQLException {
+    void a_promotion_terminates_local_user_sessions_but_not_the_agents_own() throws SQLException {
         servers.initialise(a);
         a.done(a.server().startFenced(LIMIT));
-        try (ServerSession person = a.openSession();
+        try (ServerSession operator = a.openSession();
                 ServerSession agent = a.openSession()) {
-            person.execute("SET application_name = 'psql'");
+            operator.execute("SET application_name = 'psql'");
 
-            a.done(a.server().promote(new Timeline(2), new Epoch(2), SyncSet.NOBODY, () -> true, LIMIT));
+            a.done(a.server().promote(new Timeline(2), new Epoch(2), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
 
-            assertThatThrownBy(() -> person.execute("SELECT 1")).isInstanceOf(SQLException.class);
+            assertThatThrownBy(() -> operator.execute("SELECT 1")).isInstanceOf(SQLException.class);
             agent.execute("SELECT 1");
         }
     }
 
     @Test
-    void a_login_that_was_let_in_before_the_promotion_and_dawdles_does_not_become_a_session_after_it()
+    void a_slow_login_that_began_before_the_promotion_does_not_become_a_session_after_it()
             throws IOException {
         servers.makePrimary(a);
         a.done(a.server().stopFast(LIMIT));
         a.done(a.server().startFenced(LIMIT));
         a.done(a.server().admitClients(LIMIT));
-        try (DawdlingLogin login = DawdlingLogin.begin(a.settings(), "app", "appdb")) {
+        try (StalledLogin login = StalledLogin.begin(a.settings(), "app", "appdb")) {
             assertThat(a.query("SELECT pid::text FROM pg_stat_activity WHERE usename = 'app'"))
                     .as("no view shows it")
                     .isEmpty();
 
             servers.promote(a, 3);
 
-            assertThat(login.isEnded()).isTrue();
+            assertThat(login.isClosedByServer()).isTrue();
         }
     }
 
     @Test
-    void lines_of_the_user_that_cannot_be_read_keep_clients_out_and_are_named() throws IOException {
+    void invalid_user_hba_rules_keep_clients_out_and_are_reported() throws IOException {
         servers.makePrimary(a);
         Files.writeString(a.settings().userHba(), "host all all everywhere\n", StandardOpenOption.APPEND);
 
         String reason = a.failed(a.server().admitClients(LIMIT));
 
         assertThat(reason).contains(a.settings().userHba().toString());
-        assertThat(a.look().admitsClients()).isFalse();
+        assertThat(a.observe().admitsClients()).isFalse();
     }
 
     @Test
-    void a_standby_is_pointed_at_its_upstream_and_lets_clients_in_with_one_reload() throws IOException {
+    void a_standby_is_pointed_at_its_upstream_and_accepts_connections_with_one_reload() throws IOException {
         servers.makePrimary(a);
         TestServer b = servers.node(1);
         b.done(b.server().cloneFrom(a.asUpstream(), LIMIT));
@@ -146,12 +146,12 @@ class AdmissionIT {
 
         b.done(b.server().follow(a.asUpstream(), LIMIT));
 
-        assertThat(b.look().admitsClients()).isTrue();
+        assertThat(b.observe().admitsClients()).isTrue();
         assertThat(b.log()).containsOnlyOnce(RELOAD);
     }
 
     @Test
-    void a_standby_streams_also_where_the_lines_for_clients_cannot_be_read() throws IOException {
+    void a_standby_streams_even_if_the_hba_rules_cannot_be_read() throws IOException {
         servers.makePrimary(a);
         TestServer b = servers.node(1);
         b.done(b.server().cloneFrom(a.asUpstream(), LIMIT));
@@ -160,8 +160,8 @@ class AdmissionIT {
 
         b.failed(b.server().follow(a.asUpstream(), LIMIT));
 
-        servers.await(() -> b.look().receiver().isStreaming(), () -> "it streams");
-        assertThat(b.look().admitsClients()).isFalse();
+        servers.await(() -> b.observe().receiver().isStreaming(), () -> "it streams");
+        assertThat(b.observe().admitsClients()).isFalse();
     }
 
     @Test
@@ -187,7 +187,7 @@ class AdmissionIT {
     }
 
     @Test
-    void a_changed_password_takes_effect_and_slots_of_former_members_go() throws IOException, SQLException {
+    void a_changed_password_takes_effect_and_slots_of_former_members_are_dropped() throws IOException, SQLException {
         servers.makePrimary(a);
         Files.writeString(a.settings().secrets().resolve("application.password"), "an0ther one\n");
         assertThatThrownBy(() -> a.queryAsApplication("SELECT 1")).hasMessageContaining("password authentication");
@@ -196,8 +196,8 @@ class AdmissionIT {
         assertThat(a.queryAsApplication("SELECT 1::text")).isEqualTo(List.of("1"));
 
         a.execute("SELECT pg_create_physical_replication_slot('mine')");
-        a.done(a.server().keepSlots(Set.of(new NodeId("node-x"), new NodeId("node-y")), LIMIT));
-        a.done(a.server().keepSlots(Set.of(new NodeId("node-y")), LIMIT));
+        a.done(a.server().reconcileSlots(Set.of(new NodeId("node-x"), new NodeId("node-y")), LIMIT));
+        a.done(a.server().reconcileSlots(Set.of(new NodeId("node-y")), LIMIT));
         assertThat(a.query("SELECT slot_name FROM pg_replication_slots ORDER BY 1"))
                 .isEqualTo(List.of("mine", "quorate_node_y"));
     }

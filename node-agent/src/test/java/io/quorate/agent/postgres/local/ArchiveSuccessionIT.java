@@ -11,7 +11,7 @@ import io.quorate.agent.postgres.archive.ArchiveReports;
 import io.quorate.agent.postgres.archive.ServerArchive;
 import io.quorate.agent.postgres.wal.HistoryFiles;
 import io.quorate.agent.postgres.wal.WalSegments;
-import io.quorate.agent.reconcile.ServerUpkeep;
+import io.quorate.agent.reconcile.ServerRepair;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Promotion;
@@ -76,27 +76,27 @@ class ArchiveSuccessionIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"cp %%p %1$s/%%f", "test ! -e %1$s/%%f && cp %%p %1$s/%%f"})
-    void the_next_primary_makes_the_archive_whole(String command) throws Exception {
+    void next_primary_completes_the_archive(String command) throws Exception {
         archiveBy(a, command);
         archiveBy(b, command);
         servers.initialise(a);
         a.done(a.server().startFenced(LIMIT));
         promote(a, 2);
         servers.makeStandby(b, a);
-        WalPosition whole = backUp();
+        WalPosition archivedUpTo = backUp();
         loseWithWalThatIsNotArchived();
 
         promote(b, 5);
 
-        ServerArchive fed = b.upkeep().archive();
-        fed.heard(whole);
-        assertThat(awaitEvent(fed)).contains("archives what the primaries before it");
+        ServerArchive archiving = b.upkeep().archive();
+        archiving.recordPrimaryMark(archivedUpTo);
+        assertThat(awaitEvent(archiving)).contains("archives what the primaries before it");
         // The archiver checks for work once a minute, and whenever a segment is completed.
         b.execute("INSERT INTO t SELECT generate_series(1, 1000)");
         b.execute("SELECT pg_switch_wal()");
         servers.await(
-                () -> look(fed).isEmpty() && isWholeIn(5, fed) && isIdle(b),
-                () -> "the archive is complete: " + fed.mark() + ", " + files(archive));
+                () -> poll(archiving).isEmpty() && isCompleteUpTo(5, archiving) && isIdle(b),
+                () -> "the archive is complete: " + archiving.mark() + ", " + files(archive));
 
         assertThat(files(archive)).contains("00000002.history", "00000003.history", "00000004.history");
         assertThat(restoredRows()).containsExactly("3000");
@@ -105,29 +105,29 @@ class ArchiveSuccessionIT {
     @Test
     void no_file_is_offered_twice_after_a_switchover_or_a_restart_in_place() throws Exception {
         serveAndBackUp(OPAQUE);
-        ServerArchive former = a.upkeep().archive();
-        awaitBeside(former, () -> former.mark().isPresent());
-        ServerArchive fed = b.upkeep().archive();
-        fed.heard(former.mark().orElseThrow());
+        ServerArchive previousArchiving = a.upkeep().archive();
+        awaitWhilePolling(previousArchiving, () -> previousArchiving.mark().isPresent());
+        ServerArchive archiving = b.upkeep().archive();
+        archiving.recordPrimaryMark(previousArchiving.mark().orElseThrow());
         writeSegments(a);
         a.done(a.server().stopFast(LIMIT));
         promote(b, 3);
 
         reports = new ArchiveReports(List.of(), true);
-        awaitArchivedBeside(fed, writeSegments(b).get(2));
-        assertThat(isWholeIn(3, fed))
+        awaitArchivedWhilePolling(archiving, writeSegments(b).get(2));
+        assertThat(isCompleteUpTo(3, archiving))
                 .as("before the previous primary has reported")
                 .isFalse();
-        former.refreshMark();
-        reports = new ArchiveReports(former.mark().stream().toList(), true);
-        awaitBeside(fed, () -> isWholeIn(3, fed));
+        previousArchiving.refreshMark();
+        reports = new ArchiveReports(previousArchiving.mark().stream().toList(), true);
+        awaitWhilePolling(archiving, () -> isCompleteUpTo(3, archiving));
 
         reports = ArchiveReports.NONE;
         b.done(b.server().stopFast(LIMIT));
         b.done(b.server().startFenced(LIMIT));
         promote(b, 4);
         String last = writeSegments(b).get(2);
-        awaitBeside(fed, () -> isWholeIn(4, fed) && isIdle(b) && files(archive).contains(last));
+        awaitWhilePolling(archiving, () -> isCompleteUpTo(4, archiving) && isIdle(b) && files(archive).contains(last));
 
         assertThat(Files.readAllLines(archive.resolve("calls"))).doesNotHaveDuplicates();
         assertThat(events).isEmpty();
@@ -136,15 +136,15 @@ class ArchiveSuccessionIT {
 
     @Test
     void after_a_failover_the_archiver_is_offered_only_what_the_archive_lacks() throws Exception {
-        WalPosition whole = serveAndBackUp(REFUSING);
+        WalPosition archivedUpTo = serveAndBackUp(REFUSING);
         loseWithWalThatIsNotArchived();
         Files.writeString(archive.resolve("00000003.history"), "2\t0/5000000\tno recovery target specified\n");
         promote(b, 5);
-        ServerArchive fed = b.upkeep().archive();
-        fed.heard(whole);
+        ServerArchive archiving = b.upkeep().archive();
+        archiving.recordPrimaryMark(archivedUpTo);
 
         String last = writeSegments(b).get(2);
-        awaitBeside(fed, () -> isWholeIn(5, fed) && isIdle(b) && files(archive).contains(last));
+        awaitWhilePolling(archiving, () -> isCompleteUpTo(5, archiving) && isIdle(b) && files(archive).contains(last));
 
         assertThat(b.query("SELECT failed_count::text FROM pg_stat_archiver")).containsExactly("0");
         assertThat(restoredRowsOf(b)).containsExactly("2004");
@@ -152,16 +152,16 @@ class ArchiveSuccessionIT {
 
     @Test
     void inherited_segments_are_archived_if_the_first_mark_arrives_after_the_promotion() throws Exception {
-        WalPosition whole = serveAndBackUp(REFUSING);
+        WalPosition archivedUpTo = serveAndBackUp(REFUSING);
         loseWithWalThatIsNotArchived();
         promote(b, 5);
-        ServerArchive fed = b.upkeep().archive();
+        ServerArchive archiving = b.upkeep().archive();
         awaitOwnHistory();
         reports = new ArchiveReports(List.of(), true);
-        List<String> unused = look(fed);
+        List<String> unused = poll(archiving);
 
-        reports = new ArchiveReports(List.of(whole), false);
-        awaitBeside(fed, () -> fed.mark().isPresent() && isWholeIn(5, fed));
+        reports = new ArchiveReports(List.of(archivedUpTo), false);
+        awaitWhilePolling(archiving, () -> archiving.mark().isPresent() && isCompleteUpTo(5, archiving));
 
         assertThat(files(archive)).containsAll(unarchivedOf(a));
     }
@@ -169,14 +169,14 @@ class ArchiveSuccessionIT {
     @Tag("slow")
     @Test
     void a_segment_that_an_unknown_command_refuses_is_kept_and_newer_ones_go_first() throws Exception {
-        WalPosition whole = serveAndBackUp(OPAQUE);
+        WalPosition archivedUpTo = serveAndBackUp(OPAQUE);
         loseWithWalThatIsNotArchived();
-        String duplicate = WalSegments.name(whole.timeline(), whole.lsn(), 16 << 20);
+        String duplicate = WalSegments.name(archivedUpTo.timeline(), archivedUpTo.lsn(), 16 << 20);
         promote(b, 5);
-        ServerArchive fed = b.upkeep().archive();
-        fed.heard(whole);
+        ServerArchive archiving = b.upkeep().archive();
+        archiving.recordPrimaryMark(archivedUpTo);
 
-        awaitBeside(fed, () -> isWholeIn(5, fed) && isIdle(b));
+        awaitWhilePolling(archiving, () -> isCompleteUpTo(5, archiving) && isIdle(b));
 
         List<String> calls = Files.readAllLines(archive.resolve("calls"));
         assertThat(calls.subList(0, calls.lastIndexOf(duplicate))).anyMatch(name -> name.matches("00000005.{16}"));
@@ -210,13 +210,13 @@ class ArchiveSuccessionIT {
         assertGapReport(backUp(), isInArchive);
     }
 
-    private void assertGapReport(WalPosition whole, boolean isInArchive) throws Exception {
+    private void assertGapReport(WalPosition archivedUpTo, boolean isInArchive) throws Exception {
         String second = writeSegments(a).get(1);
         a.execute("CHECKPOINT");
         awaitReplayed();
         b.execute("CHECKPOINT");
         awaitArchivedSegment();
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.server().kill(LIMIT)).isTrue();
         promote(b, 3);
         Files.deleteIfExists(b.dataFile("pg_wal/" + second));
         if (!isInArchive) {
@@ -227,10 +227,10 @@ class ArchiveSuccessionIT {
                                 .orElseThrow());
             }
         }
-        ServerArchive fed = b.upkeep().archive();
-        fed.heard(whole);
+        ServerArchive archiving = b.upkeep().archive();
+        archiving.recordPrimaryMark(archivedUpTo);
 
-        awaitBeside(fed, () -> isWholeIn(3, fed));
+        awaitWhilePolling(archiving, () -> isCompleteUpTo(3, archiving));
 
         assertThat(events.stream().filter(event -> event.contains("WAL from")))
                 .hasSize(isInArchive ? 0 : 1)
@@ -253,19 +253,19 @@ class ArchiveSuccessionIT {
     @ParameterizedTest
     @EnumSource
     void a_restore_has_all_rows_at_whichever_step_a_promotion_was_lost(Step step) throws Exception {
-        WalPosition whole = serveAndBackUp("test ! -e %1$s/%%f && cp %%p %1$s/%%f");
-        a.upkeep().archive().heard(whole);
+        WalPosition archivedUpTo = serveAndBackUp("test ! -e %1$s/%%f && cp %%p %1$s/%%f");
+        a.upkeep().archive().recordPrimaryMark(archivedUpTo);
         loseWithWalThatIsNotArchived();
         losePromotionOfB(step);
 
         archiveBy(a, "test ! -e %1$s/%%f && cp %%p %1$s/%%f");
         a.done(a.server().startFenced(LIMIT));
         promote(a, 5);
-        assertThat(look(a.upkeep().archive())).hasSizeLessThan(2);
-        ServerArchive fed = new ServerUpkeep(a.restartAgent().context()).archive();
+        assertThat(poll(a.upkeep().archive())).hasSizeLessThan(2);
+        ServerArchive archiving = new ServerRepair(a.restartAgent().context()).archive();
         a.execute("INSERT INTO t SELECT generate_series(1, 1000)");
         String end = a.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
-        awaitBeside(fed, () -> isWholeIn(5, fed) && files(archive).contains(end));
+        awaitWhilePolling(archiving, () -> isCompleteUpTo(5, archiving) && files(archive).contains(end));
 
         assertThat(restoredRows()).containsExactly("3000");
     }
@@ -288,54 +288,54 @@ class ArchiveSuccessionIT {
             String last = writeSegments(b).get(2);
             servers.await(() -> files(archive).contains(last), () -> "b has archived " + last);
         }
-        assertThat(b.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(b.server().kill(LIMIT)).isTrue();
     }
 
     /** The first file is archived and the next ones fail, as quickly as a command that refuses an existing file. */
     @Test
-    void an_archive_that_is_away_for_a_moment_is_not_taken_for_one_that_has_all() throws Exception {
+    void brief_archive_outage_is_not_mistaken_for_a_complete_archive() throws Exception {
         Path reachable = Files.createFile(servers.root().resolve("reachable"));
-        WalPosition whole = serveAndBackUp("test -e " + reachable + " && cp %%p %1$s/%%f");
+        WalPosition archivedUpTo = serveAndBackUp("test -e " + reachable + " && cp %%p %1$s/%%f");
         loseWithWalThatIsNotArchived();
         List<String> lost = unarchivedOf(a);
         promote(b, 5);
-        ServerArchive fed = b.upkeep().archive();
-        fed.heard(whole);
+        ServerArchive archiving = b.upkeep().archive();
+        archiving.recordPrimaryMark(archivedUpTo);
         awaitOwnHistory();
 
         Files.delete(reachable);
-        List<String> told = look(fed);
+        List<String> reported = poll(archiving);
         Files.createFile(reachable);
-        told.addAll(look(fed));
+        reported.addAll(poll(archiving));
 
-        assertThat(isWholeIn(5, fed) && !files(archive).containsAll(lost))
-                .as(() -> "the archive is marked complete, " + fed.mark() + ", but lacks " + lost + ": " + files(archive) + "; events: " + told + ", problems: " + b.server().problems())
+        assertThat(isCompleteUpTo(5, archiving) && !files(archive).containsAll(lost))
+                .as(() -> "the archive is marked complete, " + archiving.mark() + ", but lacks " + lost + ": " + files(archive) + "; events: " + reported + ", problems: " + b.server().problems())
                 .isFalse();
     }
 
     /** cp leaves such a partial file when its host is lost, or when the agent kills it after a minute. */
     @Tag("slow")
     @Test
-    void half_a_file_is_not_taken_for_archived() throws Exception {
-        WalPosition whole = serveAndBackUp("test ! -e %1$s/%%f && cp %%p %1$s/%%f");
+    void partial_file_in_the_archive_does_not_count_as_archived() throws Exception {
+        WalPosition archivedUpTo = serveAndBackUp("test ! -e %1$s/%%f && cp %%p %1$s/%%f");
         loseWithWalThatIsNotArchived();
         Path half = archive.resolve(unarchivedOf(a).get(0));
         DurableFiles.ownedBy(FileOwner.of(archive)).write(half, new byte[1 << 20]);
         promote(b, 5);
-        ServerArchive fed = b.upkeep().archive();
-        fed.heard(whole);
+        ServerArchive archiving = b.upkeep().archive();
+        archiving.recordPrimaryMark(archivedUpTo);
         awaitOwnHistory();
 
         String newer = writeSegments(b).get(2);
 
-        awaitBeside(
-                fed,
+        awaitWhilePolling(
+                archiving,
                 () -> files(archive).contains(newer)
                         && b.server().problems().toString().contains(half.getFileName() + " that differs"));
-        assertThat(isWholeIn(5, fed)).as("the archive is marked complete").isFalse();
+        assertThat(isCompleteUpTo(5, archiving)).as("the archive is marked complete").isFalse();
 
         Files.delete(half);
-        awaitBeside(fed, () -> isWholeIn(5, fed) && isIdle(b));
+        awaitWhilePolling(archiving, () -> isCompleteUpTo(5, archiving) && isIdle(b));
         assertThat(restoredRowsOf(b)).containsExactly("2004");
     }
 
@@ -345,18 +345,18 @@ class ArchiveSuccessionIT {
      */
     @Test
     void the_archiver_is_not_held_up_by_the_history_of_a_primary_that_was_lost_at_once() throws Exception {
-        WalPosition whole = serveAndBackUp("if test -e %1$s/%%f; then cmp -s %%p %1$s/%%f; else cp %%p %1$s/%%f; fi");
+        WalPosition archivedUpTo = serveAndBackUp("if test -e %1$s/%%f; then cmp -s %%p %1$s/%%f; else cp %%p %1$s/%%f; fi");
         loseWithWalThatIsNotArchived();
         Files.writeString(archive.resolve("00000003.history"), "2\t0/5000000\tno recovery target specified\n");
         promote(b, 5);
-        ServerArchive fed = b.upkeep().archive();
-        fed.heard(whole);
-        awaitEvent(fed);
+        ServerArchive archiving = b.upkeep().archive();
+        archiving.recordPrimaryMark(archivedUpTo);
+        awaitEvent(archiving);
 
         b.execute("INSERT INTO t SELECT generate_series(1, 1000)");
         String end = b.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
 
-        awaitArchivedBeside(fed, end);
+        awaitArchivedWhilePolling(archiving, end);
     }
 
     /**
@@ -366,22 +366,22 @@ class ArchiveSuccessionIT {
     @Tag("slow")
     @Test
     void an_archive_that_refuses_slowly_does_not_hold_the_archiver_up() throws Exception {
-        WalPosition whole = serveAndBackUp("if test -e %1$s/%%f; then sleep 5; false; else cp %%p %1$s/%%f; fi");
+        WalPosition archivedUpTo = serveAndBackUp("if test -e %1$s/%%f; then sleep 5; false; else cp %%p %1$s/%%f; fi");
         loseWithWalThatIsNotArchived();
         promote(b, 5);
-        ServerArchive fed = b.upkeep().archive();
-        fed.heard(whole);
-        awaitEvent(fed);
+        ServerArchive archiving = b.upkeep().archive();
+        archiving.recordPrimaryMark(archivedUpTo);
+        awaitEvent(archiving);
 
         b.execute("INSERT INTO t SELECT generate_series(1, 1000)");
         String end = b.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
 
-        awaitArchivedBeside(fed, end);
+        awaitArchivedWhilePolling(archiving, end);
     }
 
     /** The next primary removed that WAL long ago, because it had marked it as archived. */
     @Test
-    void what_only_the_lost_primary_still_has_outlives_its_rewind_but_not_what_that_takes_back() throws Exception {
+    void rewind_preserves_unarchived_wal_except_for_the_diverged_part() throws Exception {
         Path reachable = serveWithoutKeptWal();
         List<String> waiting = writeSegments(a);
         a.execute("CHECKPOINT");
@@ -389,7 +389,7 @@ class ArchiveSuccessionIT {
         b.execute("CHECKPOINT");
         b.done(b.server().stopFast(LIMIT));
         List<String> diverged = writeSegments(a);
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.server().kill(LIMIT)).isTrue();
         b.done(b.server().startFenced(LIMIT));
         promote(b, 5);
         assertThat(segmentsOf(b)).as("what b has").doesNotContainAnyElementsOf(waiting);
@@ -398,7 +398,7 @@ class ArchiveSuccessionIT {
         assertThat(segmentsOf(a)).as("what a recovery reads").doesNotContainAnyElementsOf(waiting);
         a.restartAgent();
         Files.createFile(reachable);
-        a.upkeep().look(false, LIMIT);
+        a.upkeep().reconcile(false, LIMIT);
 
         assertThat(files(archive)).containsAll(waiting).doesNotContainAnyElementsOf(diverged);
         try (Stream<Path> left = Files.walk(a.settings().state().resolve("unarchived"))) {
@@ -407,21 +407,21 @@ class ArchiveSuccessionIT {
     }
 
     @Test
-    void the_next_primary_keeps_what_it_has_inherited_for_as_long_as_the_archive_is_away() throws Exception {
+    void next_primary_keeps_inherited_wal_while_the_archive_is_unavailable() throws Exception {
         Path reachable = serveWithoutKeptWal();
-        WalPosition whole = new WalPosition(
+        WalPosition archivedUpTo = new WalPosition(
                 new Timeline(2),
                 Lsn.parse(a.query("SELECT pg_current_wal_lsn()::text").get(0)));
         List<String> waiting = writeSegments(a);
         awaitReplayed();
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.server().kill(LIMIT)).isTrue();
         Files.writeString(b.settings().userConfig(), "wal_keep_size = 128MB\n", StandardOpenOption.APPEND);
         b.execute("SELECT pg_reload_conf()");
         promote(b, 5);
-        ServerArchive fed = b.upkeep().archive();
-        fed.heard(whole);
+        ServerArchive archiving = b.upkeep().archive();
+        archiving.recordPrimaryMark(archivedUpTo);
 
-        assertThat(look(fed)).isEmpty();
+        assertThat(poll(archiving)).isEmpty();
         b.execute("SELECT pg_drop_replication_slot(slot_name)::text FROM pg_replication_slots");
         writeSegments(b);
         writeSegments(b);
@@ -429,20 +429,20 @@ class ArchiveSuccessionIT {
         b.execute("CHECKPOINT");
         Files.createFile(reachable);
 
-        awaitArchivedBeside(fed, writeSegments(b).get(0));
+        awaitArchivedWhilePolling(archiving, writeSegments(b).get(0));
         assertThat(files(archive)).containsAll(waiting);
     }
 
     /** A node that was lost right after its promotion had branched off the same timeline in the same segment. */
     @Test
     void the_archiver_is_not_held_up_by_a_partial_file_that_the_archive_has_from_another_promotion() throws Exception {
-        WalPosition whole = serveAndBackUp("case %%f in 00000002*.partial) false;; *) cp %%p %1$s/%%f;; esac");
+        WalPosition archivedUpTo = serveAndBackUp("case %%f in 00000002*.partial) false;; *) cp %%p %1$s/%%f;; esac");
         loseWithWalThatIsNotArchived();
         promote(b, 5);
-        ServerArchive fed = b.upkeep().archive();
-        fed.heard(whole);
+        ServerArchive archiving = b.upkeep().archive();
+        archiving.recordPrimaryMark(archivedUpTo);
 
-        awaitArchivedBeside(fed, writeSegments(b).get(0));
+        awaitArchivedWhilePolling(archiving, writeSegments(b).get(0));
     }
 
     /**
@@ -450,30 +450,30 @@ class ArchiveSuccessionIT {
      * for that case.
      */
     @Test
-    void what_pgbackrest_fails_with_again_and_again_is_not_taken_for_archived() throws Exception {
+    void file_that_pgbackrest_repeatedly_fails_on_does_not_count_as_archived() throws Exception {
         Path failing = servers.root().resolve("failing");
         Path script = Files.writeString(
                 servers.root().resolve("pgbackrest"),
                 "#!/bin/sh\ngrep -qsx \"${2##*/}\" " + failing + " && exit 104\ncp \"$2\" " + archive + "\n");
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
-        WalPosition whole = serveAndBackUp(script + " archive-push %%p");
+        WalPosition archivedUpTo = serveAndBackUp(script + " archive-push %%p");
         loseWithWalThatIsNotArchived();
         String lost = unarchivedOf(a).get(0);
         Files.writeString(failing, lost + "\n");
         promote(b, 5);
-        ServerArchive fed = b.upkeep().archive();
-        fed.heard(whole);
+        ServerArchive archiving = b.upkeep().archive();
+        archiving.recordPrimaryMark(archivedUpTo);
 
-        awaitBeside(
-                fed, () -> isWholeIn(5, fed) || b.server().problems().toString().contains(lost));
-        assertThat(isWholeIn(5, fed)).as("the archive is marked complete").isFalse();
+        awaitWhilePolling(
+                archiving, () -> isCompleteUpTo(5, archiving) || b.server().problems().toString().contains(lost));
+        assertThat(isCompleteUpTo(5, archiving)).as("the archive is marked complete").isFalse();
 
         Files.delete(failing);
         // Completing a segment wakes the archiver. In PostgreSQL 13 a reload does not, and the archiver would retry
         // only after a minute.
         b.execute("INSERT INTO t VALUES (0)");
         b.execute("SELECT pg_switch_wal()");
-        awaitBeside(fed, () -> isWholeIn(5, fed));
+        awaitWhilePolling(archiving, () -> isCompleteUpTo(5, archiving));
         assertThat(files(archive)).contains(lost);
         assertThat(b.server().problems()).noneMatch(problem -> problem.contains(lost));
     }
@@ -513,18 +513,18 @@ class ArchiveSuccessionIT {
         return backUp();
     }
 
-    private void awaitArchivedBeside(ServerArchive fed, String end) {
-        awaitBeside(fed, () -> files(archive).contains(end));
+    private void awaitArchivedWhilePolling(ServerArchive archiving, String end) {
+        awaitWhilePolling(archiving, () -> files(archive).contains(end));
     }
 
     /** Waits for the condition while polling the archive as the agent does. */
-    private void awaitBeside(ServerArchive fed, BooleanSupplier condition) {
+    private void awaitWhilePolling(ServerArchive archiving, BooleanSupplier condition) {
         servers.await(
                 () -> {
-                    List<String> unused = look(fed);
+                    List<String> unused = poll(archiving);
                     return condition.getAsBoolean();
                 },
-                () -> "archiving progresses: " + fed.mark() + ", " + files(archive));
+                () -> "archiving progresses: " + archiving.mark() + ", " + files(archive));
     }
 
     private static List<String> unarchivedOf(TestServer node) throws IOException {
@@ -536,22 +536,22 @@ class ArchiveSuccessionIT {
         servers.await(() -> wal.isArchived("00000005.history"), () -> "b has archived its own history");
     }
 
-    private String awaitEvent(ServerArchive fed) {
-        List<String> told = new ArrayList<>();
-        servers.await(() -> told.addAll(look(fed)), () -> "b has archived its own history: " + files(archive));
-        assertThat(told).hasSize(1);
-        return told.get(0);
+    private String awaitEvent(ServerArchive archiving) {
+        List<String> reported = new ArrayList<>();
+        servers.await(() -> reported.addAll(poll(archiving)), () -> "b has archived its own history: " + files(archive));
+        assertThat(reported).hasSize(1);
+        return reported.get(0);
     }
 
-    private static boolean isWholeIn(long timeline, ServerArchive fed) {
-        return fed.mark().orElseThrow().timeline().equals(new Timeline(timeline));
+    private static boolean isCompleteUpTo(long timeline, ServerArchive archiving) {
+        return archiving.mark().orElseThrow().timeline().equals(new Timeline(timeline));
     }
 
-    private List<String> look(ServerArchive fed) {
+    private List<String> poll(ServerArchive archiving) {
         try {
-            List<String> told = new ArrayList<>(fed.look(promotions, reports, LIMIT));
-            events.addAll(told);
-            return told;
+            List<String> reported = new ArrayList<>(archiving.poll(promotions, reports, LIMIT));
+            events.addAll(reported);
+            return reported;
         } catch (IOException e) {
             throw new AssertionError(e);
         }
@@ -587,7 +587,7 @@ class ArchiveSuccessionIT {
     private WalPosition backUp() {
         a.execute("CREATE TABLE t (a int)");
         a.execute("INSERT INTO t SELECT generate_series(1, 1000)");
-        assertThat(a.byHand(
+        assertThat(a.runManually(
                                 "pg_basebackup",
                                 "--host=" + a.settings().state().resolve("socket"),
                                 "--port=" + a.settings().port(),
@@ -623,7 +623,7 @@ class ArchiveSuccessionIT {
         a.execute("SELECT pg_switch_wal()");
         a.execute("INSERT INTO filler VALUES (1)");
         awaitReplayed();
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.server().kill(LIMIT)).isTrue();
     }
 
     private void awaitReplayed() {
@@ -643,7 +643,7 @@ class ArchiveSuccessionIT {
 
     /** Detaches the backup, recovers it as the PostgreSQL manual describes, and returns its row count. */
     private List<String> restoredRows() throws IOException {
-        a.done(new CopiedData(Optional.of(a.settings().data()), backup).release());
+        a.done(new CopiedData(Optional.of(a.settings().data()), backup).detach());
         put("recovery.signal", "");
         put("pg_hba.conf", "local all all trust\n");
         put(
@@ -651,7 +651,7 @@ class ArchiveSuccessionIT {
                 "listen_addresses = ''\nunix_socket_directories = '" + backup + "'\nhot_standby = off\n"
                         + "restore_command = 'cp " + archive + "/%f %p'\nrecovery_target_timeline = 'latest'\n");
         String data = "--pgdata=" + backup;
-        assertThat(a.byHand("pg_ctl", "start", "--wait", "--timeout=60", "--log=" + backup + "/log", data)
+        assertThat(a.runManually("pg_ctl", "start", "--wait", "--timeout=60", "--log=" + backup + "/log", data)
                         .isSuccess())
                 .as(() -> read("log"))
                 .isTrue();
@@ -660,13 +660,13 @@ class ArchiveSuccessionIT {
             servers.await(() -> rows.addAll(countRows()), () -> "the recovery ends: " + read("log"));
             return rows;
         } finally {
-            a.byHand("pg_ctl", "stop", "--mode=immediate", data);
+            a.runManually("pg_ctl", "stop", "--mode=immediate", data);
         }
     }
 
     /** Returns the row count, or an empty list during recovery. */
     private List<String> countRows() {
-        ProgramRun count = a.byHand(
+        ProgramRun count = a.runManually(
                 "psql",
                 "--host=" + backup,
                 "--username=postgres",

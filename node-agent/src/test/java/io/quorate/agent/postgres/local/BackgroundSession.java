@@ -10,7 +10,7 @@ import java.util.List;
  */
 final class BackgroundSession {
     static final String APPLICATION_NAME = "psql";
-    private static final int MOST_LOOKS = 1000;
+    private static final int MAX_POLLS = 1000;
 
     private BackgroundSession() {}
 
@@ -20,7 +20,7 @@ final class BackgroundSession {
         thread.setDaemon(true);
         thread.start();
         String last = statements[statements.length - 1].replace("'", "''");
-        for (int i = 0; i < MOST_LOOKS; i++) {
+        for (int i = 0; i < MAX_POLLS; i++) {
             List<String> found = server.query("SELECT pid::text FROM pg_stat_activity WHERE state = 'active'"
                     + " AND application_name = '" + APPLICATION_NAME + "' AND query = '" + last + "'");
             if (!found.isEmpty()) {

@@ -32,13 +32,13 @@ class DelayedStandbyIT {
         a = servers.node(0);
         b = servers.node(1);
         a.execute("CREATE TABLE kept (id int)");
-        servers.await(() -> has(a.look().position().orElseThrow()), () -> "b has the table");
+        servers.await(() -> has(a.observe().position().orElseThrow()), () -> "b has the table");
         Files.writeString(b.settings().userConfig(), "recovery_min_apply_delay = '1h'\n", StandardOpenOption.APPEND);
         b.done(b.server().reload(LIMIT));
         a.execute("INSERT INTO kept VALUES (1)");
         servers.await(
-                () -> has(a.look().position().orElseThrow()) && !b.look().isLocalReplayFinished(),
-                () -> "b has the row, and has not replayed it: " + b.look());
+                () -> has(a.observe().position().orElseThrow()) && !b.observe().isLocalReplayFinished(),
+                () -> "b has the row, and has not replayed it: " + b.observe());
     }
 
     @AfterEach
@@ -47,39 +47,39 @@ class DelayedStandbyIT {
     }
 
     @Test
-    void it_streams_and_promises_what_it_holds_without_replaying_it() {
-        ServerObservation seen = b.look();
+    void delayed_standby_streams_and_promises_wal_that_it_has_not_replayed() {
+        ServerObservation seen = b.observe();
         assertThat(seen.replayDelay()).contains("1h");
         assertThat(seen.receiver().isStreaming()).isTrue();
 
-        WalPosition promised = b.done(b.server().cutReceiver(new Epoch(3), SHORT));
+        WalPosition promised = b.done(b.server().stopReceiver(new Epoch(3), SHORT));
 
         assertThat(promised.lsn())
-                .isGreaterThanOrEqualTo(a.look().position().orElseThrow().lsn());
-        assertThat(b.look().receiver().isCut()).isTrue();
+                .isGreaterThanOrEqualTo(a.observe().position().orElseThrow().lsn());
+        assertThat(b.observe().receiver().isStopped()).isTrue();
         assertThat(rows()).isEmpty();
         a.execute("INSERT INTO kept VALUES (2)");
-        assertThat(b.look().position()).contains(promised);
+        assertThat(b.observe().position()).contains(promised);
     }
 
     @Test
-    void started_again_it_serves_readers_at_once() throws SQLException, IOException {
+    void delayed_standby_serves_readers_immediately_after_a_restart() throws SQLException, IOException {
         b.done(b.server().stopFast(LIMIT));
 
         b.done(b.server().startFenced(SHORT));
         b.done(b.server().follow(a.asUpstream(), SHORT));
 
-        ServerObservation seen = b.look();
+        ServerObservation seen = b.observe();
         assertThat(seen.process()).isEqualTo(ServerProcess.IN_RECOVERY);
         assertThat(seen.isLocalReplayFinished()).isFalse();
         assertThat(b.queryAsApplication("SELECT 1")).isEqualTo(List.of("1"));
         assertThat(rows()).isEmpty();
-        assertThat(b.failed(b.server().cutReceiver(new Epoch(3), SHORT))).contains("recovery_min_apply_delay");
+        assertThat(b.failed(b.server().stopReceiver(new Epoch(3), SHORT))).contains("recovery_min_apply_delay");
     }
 
     @Test
-    void promoted_because_somebody_wants_it_it_has_all_that_it_held() {
-        b.done(b.server().cutReceiver(new Epoch(3), SHORT));
+    void forced_promotion_replays_all_delayed_wal() {
+        b.done(b.server().stopReceiver(new Epoch(3), SHORT));
 
         servers.promote(b, 3);
 
@@ -91,7 +91,7 @@ class DelayedStandbyIT {
     }
 
     private boolean has(WalPosition written) {
-        return b.look()
+        return b.observe()
                 .position()
                 .filter(at -> !written.lsn().isAfter(at.lsn()))
                 .isPresent();

@@ -7,7 +7,7 @@ import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.reconcile.ServerUpkeep;
+import io.quorate.agent.reconcile.ServerRepair;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -58,7 +58,7 @@ class EncryptionIT {
     }
 
     /** Runs a command that creates a user-provided key or certificate file, readable by the server's user. */
-    private Path bring(String name, String... command) {
+    private Path createFile(String name, String... command) {
         Path file = a.settings().data().resolve(name);
         List<String> all = new ArrayList<>(a.account().commandPrefix());
         all.addAll(List.of("sh", "-c", "umask 077; " + String.join(" ", command).replace("FILE", file.toString())));
@@ -74,8 +74,8 @@ class EncryptionIT {
         }
     }
 
-    private Path bringCertificate(String name, String kind) {
-        return bring(
+    private Path createCertificate(String name, String kind) {
+        return createFile(
                 name,
                 "openssl req -x509 -newkey",
                 kind,
@@ -83,12 +83,12 @@ class EncryptionIT {
     }
 
     @Test
-    void standbys_stream_by_tls_and_have_the_server_prove_itself_where_it_is_known_to_take_that() throws Exception {
+    void standbys_require_tls_and_channel_binding_when_the_upstream_accepts_tls() throws Exception {
         TestServer b = servers.node(1);
-        ServerUpkeep upkeep = a.upkeep();
-        List<String> unused = upkeep.look(true, LIMIT);
-        assertThat(upkeep.takesTls()).contains(true);
-        Upstream upstream = a.asUpstream().takingTls(true);
+        ServerRepair upkeep = a.upkeep();
+        List<String> unused = upkeep.reconcile(true, LIMIT);
+        assertThat(upkeep.acceptsTls()).contains(true);
+        Upstream upstream = a.asUpstream().withTls(true);
 
         b.done(b.server().cloneFrom(upstream, LIMIT));
         b.done(b.server().startFenced(LIMIT));
@@ -99,13 +99,13 @@ class EncryptionIT {
     }
 
     @Test
-    void a_node_whose_server_takes_no_tls_is_followed_without() throws Exception {
+    void standby_streams_without_tls_from_an_upstream_that_has_it_disabled() throws Exception {
         TestServer b = servers.node(1);
         startWith("ssl = off");
         servers.promote(a, 3);
-        ServerUpkeep upkeep = a.upkeep();
-        List<String> unused = upkeep.look(true, LIMIT);
-        assertThat(upkeep.takesTls()).contains(false);
+        ServerRepair upkeep = a.upkeep();
+        List<String> unused = upkeep.reconcile(true, LIMIT);
+        assertThat(upkeep.acceptsTls()).contains(false);
 
         servers.makeStandby(b, a);
 
@@ -113,8 +113,8 @@ class EncryptionIT {
     }
 
     @Test
-    void a_broken_certificate_keeps_no_server_down_and_is_taken_when_it_is_whole() throws Exception {
-        Path mine = bringCertificate("mine.pem", "rsa:2048");
+    void invalid_certificate_does_not_prevent_a_start_and_is_used_once_repaired() throws Exception {
+        Path mine = createCertificate("mine.pem", "rsa:2048");
         Files.writeString(mine, Files.readString(mine).substring(0, 300));
 
         startWith("ssl_cert_file = 'mine.pem'", "ssl_key_file = 'mine.pem'", "ssl_ciphers = 'HIGH'");
@@ -126,8 +126,8 @@ class EncryptionIT {
                 .asString()
                 .contains("could not load server certificate file \"mine.pem\"", "this node's own certificate");
 
-        bringCertificate("mine.pem", "rsa:2048");
-        List<String> unused = a.upkeep().look(false, LIMIT);
+        createCertificate("mine.pem", "rsa:2048");
+        List<String> unused = a.upkeep().reconcile(false, LIMIT);
 
         servers.await(
                 () -> show("ssl_cert_file").equals("mine.pem"),
@@ -136,11 +136,11 @@ class EncryptionIT {
     }
 
     @Test
-    void whatever_is_wrong_with_tls_the_server_starts_without_just_that() throws Exception {
-        bringCertificate("mine.pem", "rsa:2048");
-        bringCertificate("other.pem", "rsa:2048");
-        bring("open.pem", "cp", a.settings().data() + "/mine.pem FILE && chmod 644 FILE");
-        bring("locked.key", "openssl genrsa -aes128 -passout pass:secret -out FILE 2048 2>&1");
+    void server_starts_with_only_the_invalid_tls_settings_overridden() throws Exception {
+        createCertificate("mine.pem", "rsa:2048");
+        createCertificate("other.pem", "rsa:2048");
+        createFile("open.pem", "cp", a.settings().data() + "/mine.pem FILE && chmod 644 FILE");
+        createFile("locked.key", "openssl genrsa -aes128 -passout pass:secret -out FILE 2048 2>&1");
         String certificate = "ssl_cert_file = 'mine.pem'";
 
         startWith(certificate, "ssl_key_file = 'other.pem'");
@@ -168,9 +168,9 @@ class EncryptionIT {
 
     @Tag("slow")
     @Test
-    void a_command_for_the_passphrase_that_hangs_keeps_no_server_down() throws Exception {
-        bringCertificate("mine.pem", "rsa:2048");
-        bring("locked.key", "openssl genrsa -aes128 -passout pass:secret -out FILE 2048 2>&1");
+    void hung_passphrase_command_does_not_prevent_a_start() throws Exception {
+        createCertificate("mine.pem", "rsa:2048");
+        createFile("locked.key", "openssl genrsa -aes128 -passout pass:secret -out FILE 2048 2>&1");
 
         startWith(
                 "ssl_cert_file = 'mine.pem'",
@@ -190,7 +190,7 @@ class EncryptionIT {
     }
 
     @Test
-    void where_the_nodes_own_certificate_is_gone_one_stands_in_that_nobody_knows() throws Exception {
+    void fallback_certificate_replaces_a_missing_node_certificate() throws Exception {
         Path file = a.settings().certificate().orElseThrow();
         byte[] content = Files.readAllBytes(file);
         Files.delete(file);
@@ -202,14 +202,14 @@ class EncryptionIT {
         assertThat(a.server().problems()).singleElement().asString().contains(own());
 
         DurableFiles.ownedBy(FileOwner.of(a.settings().data())).write(file, content);
-        List<String> unused = a.upkeep().look(false, LIMIT);
+        List<String> unused = a.upkeep().reconcile(false, LIMIT);
         servers.await(
                 () -> show("ssl_cert_file").equals(own()),
                 () -> "the node's own certificate is in use again: " + a.server().problems());
     }
 
     @Test
-    void what_alter_system_has_set_keeps_no_server_down_either() throws Exception {
+    void invalid_tls_setting_from_alter_system_does_not_prevent_a_start() throws Exception {
         a.execute("ALTER SYSTEM SET ssl_cert_file = '/nowhere/mine.pem'");
 
         startWith();
@@ -219,22 +219,22 @@ class EncryptionIT {
     }
 
     @Test
-    void a_certificate_that_breaks_under_a_running_server_is_told_and_one_that_lets_nobody_in_replaced()
+    void reports_a_certificate_that_breaks_at_runtime_and_replaces_one_that_blocks_logins()
             throws Exception {
-        Path mine = bringCertificate("mine.pem", "rsa:2048");
+        Path mine = createCertificate("mine.pem", "rsa:2048");
         startWith("ssl_cert_file = 'mine.pem'", "ssl_key_file = 'mine.pem'");
-        ServerUpkeep upkeep = a.upkeep();
-        List<String> first = upkeep.look(false, LIMIT);
+        ServerRepair upkeep = a.upkeep();
+        List<String> first = upkeep.reconcile(false, LIMIT);
         assertThat(a.server().problems()).isEmpty();
 
         Files.delete(mine);
-        List<String> second = upkeep.look(false, LIMIT);
+        List<String> second = upkeep.reconcile(false, LIMIT);
 
         assertThat(show("ssl_cert_file")).isEqualTo("mine.pem");
         assertThat(a.server().problems()).singleElement().asString().contains("would not start", "mine.pem");
 
-        bringCertificate("mine.pem", "ed25519");
-        List<String> third = upkeep.look(false, LIMIT);
+        createCertificate("mine.pem", "ed25519");
+        List<String> third = upkeep.reconcile(false, LIMIT);
 
         servers.await(
                 () -> show("ssl_cert_file").equals(own()),
@@ -246,15 +246,15 @@ class EncryptionIT {
     }
 
     @Test
-    void settings_for_all_nodes_with_which_postgresql_would_not_start_are_refused() throws Exception {
-        bringCertificate("mine.pem", "ed25519");
-        Path place = a.settings().data().resolve("mine.pem");
+    void rejects_cluster_wide_tls_settings_with_which_postgresql_would_not_start() throws Exception {
+        createCertificate("mine.pem", "ed25519");
+        Path path = a.settings().data().resolve("mine.pem");
 
         assertThat(problems(Map.of("ssl_dh_params_file", "nowhere")))
                 .singleElement()
                 .asString()
                 .contains("DH parameters", "nowhere");
-        assertThat(problems(Map.of("ssl_cert_file", place.toString(), "ssl_key_file", place.toString())))
+        assertThat(problems(Map.of("ssl_cert_file", path.toString(), "ssl_key_file", path.toString())))
                 .singleElement()
                 .asString()
                 .contains("SCRAM");

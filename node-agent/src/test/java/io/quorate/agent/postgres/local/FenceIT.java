@@ -40,57 +40,57 @@ class FenceIT {
     }
 
     @Test
-    void a_fence_that_is_put_back_under_a_running_primary_leaves_it_one() throws IOException {
+    void restoring_the_fence_does_not_affect_a_running_primary() throws IOException {
         StandingFence fence = new StandingFence(a.settings().data());
-        fence.removeForGood();
-        assertThat(a.look().fenceStands()).isFalse();
+        fence.removePermanently();
+        assertThat(a.observe().isFenceRaised()).isFalse();
 
         a.done(a.server().restoreFence(LIMIT));
 
         a.execute("CREATE TABLE kept ()");
-        assertThat(a.look().fenceStands()).isTrue();
-        assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
+        assertThat(a.observe().isFenceRaised()).isTrue();
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.PRIMARY);
     }
 
     /** The server is killed in the same way as a rule would kill it. */
     @Test
-    void a_primary_without_a_fence_stays_the_clusters_and_is_behind_one_after_its_end() throws IOException {
+    void primary_without_a_fence_still_belongs_to_the_cluster_and_is_fenced_when_killed() throws IOException {
         StandingFence fence = new StandingFence(a.settings().data());
-        fence.removeForGood();
+        fence.removePermanently();
         assertThat(a.restartAgent().observe().process()).isEqualTo(ServerProcess.PRIMARY);
 
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.server().kill(LIMIT)).isTrue();
 
-        assertThat(fence.stands()).isTrue();
-        assertThat(a.look().process()).isEqualTo(ServerProcess.DOWN);
+        assertThat(fence.isRaised()).isTrue();
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.DOWN);
     }
 
     /** An operator has found and removed the files that keep the server read-only. */
     @Test
-    void a_primary_whose_fence_was_removed_by_hand_ends_with_the_lease_all_the_same() throws IOException {
+    void primary_whose_fence_was_removed_manually_is_still_killed_when_the_lease_ends() throws IOException {
         // Observe the server, as its agent does every second.
-        assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.PRIMARY);
         a.done(a.server().stopFast(LIMIT));
-        new StandingFence(a.settings().data()).removeForGood();
+        new StandingFence(a.settings().data()).removePermanently();
         Path home = a.settings().state().getParent();
         Files.writeString(
                 a.dataFile("postgresql.conf"),
                 "port = " + a.settings().port() + "\nunix_socket_directories = '" + home + "'\n");
         ProgramRun start =
-                a.byHand("pg_ctl", "start", "-w", "-D", a.settings().data().toString(), "-l", home + "/by-hand.log");
+                a.runManually("pg_ctl", "start", "-w", "-D", a.settings().data().toString(), "-l", home + "/by-hand.log");
         assertThat(start.isSuccess()).as(start.summary()).isTrue();
 
-        assertThat(a.restartAgent().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.restartAgent().kill(LIMIT)).isTrue();
 
         assertThat(a.processes().all()).isEmpty();
-        assertThat(new StandingFence(a.settings().data()).stands()).isTrue();
+        assertThat(new StandingFence(a.settings().data()).isRaised()).isTrue();
     }
 
     @Test
     void a_former_primary_that_is_started_by_hand_is_read_only() {
         a.done(a.server().stopFast(LIMIT));
 
-        ProgramRun start = a.byHand(
+        ProgramRun start = a.runManually(
                 "pg_ctl",
                 "start",
                 "-w",
@@ -106,23 +106,23 @@ class FenceIT {
 
         assertThat(start.isSuccess()).as(start.summary()).isTrue();
         assertThat(a.query("SELECT pg_is_in_recovery()::text")).isEqualTo(List.of("true"));
-        assertThat(a.look().process()).isEqualTo(ServerProcess.IN_RECOVERY);
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.IN_RECOVERY);
     }
 
     @Test
-    void a_promotion_by_hand_ends_the_server_and_the_next_start_is_read_only() {
+    void manual_promotion_makes_the_server_exit_and_the_next_start_is_read_only() {
         a.done(a.server().stopFast(LIMIT));
         a.done(a.server().startFenced(LIMIT));
 
-        ProgramRun promotion = a.byHand(
+        ProgramRun promotion = a.runManually(
                 "pg_ctl", "promote", "-t", "20", "-D", a.settings().data().toString());
         servers.await(() -> a.processes().all().isEmpty(), () -> "the server ends: " + promotion.summary());
 
         assertThat(a.log()).contains("could not remove file \"standby.signal\"");
         a.done(a.server().startFenced(LIMIT));
-        ServerObservation seen = a.look();
+        ServerObservation seen = a.observe();
         assertThat(seen.process()).isEqualTo(ServerProcess.IN_RECOVERY);
-        assertThat(seen.fenceStands()).isTrue();
+        assertThat(seen.isFenceRaised()).isTrue();
         servers.promote(a, 3);
     }
 
@@ -131,15 +131,15 @@ class FenceIT {
         a.done(a.server().stopFast(LIMIT));
         a.done(a.server().startFenced(LIMIT));
 
-        String reason = a.failed(a.server().promote(new Timeline(7), new Epoch(7), SyncSet.NOBODY, () -> false, LIMIT));
+        String reason = a.failed(a.server().promote(new Timeline(7), new Epoch(7), SyncSet.ASYNCHRONOUS, () -> false, LIMIT));
 
         assertThat(reason).contains("lease");
-        ServerObservation seen = a.look();
+        ServerObservation seen = a.observe();
         assertThat(seen.process()).isEqualTo(ServerProcess.IN_RECOVERY);
-        assertThat(seen.fenceStands()).isTrue();
+        assertThat(seen.isFenceRaised()).isTrue();
         assertThat(Files.exists(a.dataFile("promote"))).isFalse();
         assertThat(Files.exists(a.dataFile("pg_wal/00000006.history"))).isFalse();
-        a.done(a.server().endAtOnce(LIMIT) ? ActionResult.done() : ActionResult.failed("processes are left"));
+        a.done(a.server().kill(LIMIT) ? ActionResult.done() : ActionResult.failed("processes are left"));
         a.done(a.server().startFenced(LIMIT));
         assertThat(servers.promote(a, 8).timeline()).isEqualTo(new Timeline(8));
     }
@@ -149,8 +149,8 @@ class FenceIT {
         a.execute("CREATE TABLE kept AS SELECT generate_series(1, 1000) AS id");
         a.execute("INSERT INTO kept VALUES (1001)");
 
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
-        assertThat(a.look().process()).isEqualTo(ServerProcess.DOWN);
+        assertThat(a.server().kill(LIMIT)).isTrue();
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.DOWN);
         a.done(a.server().startFenced(LIMIT));
 
         assertThat(a.query("SELECT count(*)::text FROM kept")).isEqualTo(List.of("1001"));
@@ -160,19 +160,19 @@ class FenceIT {
     }
 
     @Test
-    void locks_that_name_a_process_which_is_no_server_do_not_keep_it_from_starting() throws IOException {
+    void stale_lock_file_with_another_process_id_does_not_prevent_a_start() throws IOException {
         List<String> lock = new ArrayList<>(Files.readAllLines(a.dataFile("postmaster.pid")));
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.server().kill(LIMIT)).isTrue();
         lock.set(0, "1");
         Files.write(a.dataFile("postmaster.pid"), lock);
 
         a.done(a.server().startFenced(LIMIT));
 
-        assertThat(a.look().process()).isEqualTo(ServerProcess.IN_RECOVERY);
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.IN_RECOVERY);
     }
 
     @Test
-    void a_file_in_the_fences_place_and_a_promote_request_are_put_right_before_a_start() throws IOException {
+    void start_repairs_a_file_in_place_of_the_fence_and_removes_a_promote_request() throws IOException {
         a.done(a.server().stopFast(LIMIT));
         Files.delete(a.dataFile("standby.signal"));
         Files.createFile(a.dataFile("standby.signal"));
@@ -180,7 +180,7 @@ class FenceIT {
 
         a.done(a.server().startFenced(LIMIT));
 
-        assertThat(a.look().fenceStands()).isTrue();
+        assertThat(a.observe().isFenceRaised()).isTrue();
         assertThat(Files.exists(a.dataFile("promote"))).isFalse();
     }
 }

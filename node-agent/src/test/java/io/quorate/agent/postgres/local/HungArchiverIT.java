@@ -45,17 +45,17 @@ class HungArchiverIT {
     }
 
     @Test
-    void its_data_are_shut_down_and_a_standby_has_all_of_them_before_it_ends() {
+    void the_shutdown_record_reaches_a_standby_before_the_server_exits() {
         WalPosition end = a.done(a.server().shutDown(LIMIT));
 
         assertThat(a.processes().all()).isNotEmpty();
-        assertThat(a.look().process()).isEqualTo(ServerProcess.UNRESPONSIVE);
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.UNRESPONSIVE);
         servers.await(
-                () -> b.look()
+                () -> b.observe()
                         .position()
                         .filter(at -> at.lsn().isAfter(end.lsn()))
                         .isPresent(),
-                () -> "b holds the shutdown record behind " + end + ": " + b.look());
+                () -> "b holds the shutdown record behind " + end + ": " + b.observe());
 
         assertThat(a.done(a.server().stopFast(LIMIT))).isEqualTo(end);
 

@@ -30,12 +30,12 @@ class HungServerIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
     /** A reused session lives for 2 s and an observation takes 1 s. The rest allows for a busy machine. */
-    private static final Duration SEEN_AS_SILENT = Duration.ofSeconds(10);
+    private static final Duration UNRESPONSIVE_DETECTION_TIME = Duration.ofSeconds(10);
 
     /** The suspicion and the probe take 2 s each, plus one observation. The rest allows for a busy machine. */
-    private static final Duration SEEN_AS_STUCK = Duration.ofSeconds(12);
+    private static final Duration STUCK_DETECTION_TIME = Duration.ofSeconds(12);
 
-    private static final Duration LONGEST_LOOK = Duration.ofSeconds(2);
+    private static final Duration MAX_OBSERVATION_TIME = Duration.ofSeconds(2);
     private static final String NEXT_TRANSACTION = "SELECT pg_snapshot_xmax(pg_current_snapshot())::text";
     private static final Duration LONGER_THAN_A_SUSPICION = Duration.ofMillis(3_500);
     private static final Duration LONGER_THAN_A_PROBE = Duration.ofMillis(5_500);
@@ -59,7 +59,7 @@ class HungServerIT {
     }
 
     @Test
-    void a_stopped_postmaster_whose_sessions_go_on_counts_as_silent_because_no_new_client_gets_in() throws Exception {
+    void a_stopped_postmaster_counts_as_unresponsive_although_its_sessions_continue() throws Exception {
         try (ServerSession living = a.openSession()) {
             stop(a.processes().postmaster().orElseThrow());
 
@@ -67,7 +67,7 @@ class HungServerIT {
 
             assertThat(living.text("SELECT 'yes'")).isEqualTo("yes");
         }
-        requireEnd();
+        requireKill();
     }
 
     @Test
@@ -84,12 +84,12 @@ class HungServerIT {
 
         requireSilent();
 
-        requireEnd();
+        requireKill();
     }
 
     @Test
-    void a_server_that_starts_without_an_end_says_so_as_long_as_it_is_let() throws Exception {
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+    void a_server_that_never_finishes_starting_stays_in_the_starting_state() throws Exception {
+        assertThat(a.server().kill(LIMIT)).isTrue();
         // The startup process first opens the history file of the next timeline, and blocks forever on this FIFO.
         Path history = a.dataFile("pg_wal/00000003.history");
         assertThat(new ProcessBuilder("mkfifo", history.toString()).start().waitFor())
@@ -100,10 +100,10 @@ class HungServerIT {
                 () -> a.server().observe().process() == ServerProcess.STARTING,
                 () -> "a is starting: " + a.server().observe());
 
-        assertThat(looksFor(LONGER_THAN_A_SUSPICION)).containsExactly(ServerProcess.STARTING);
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(observeFor(LONGER_THAN_A_SUSPICION)).containsExactly(ServerProcess.STARTING);
+        assertThat(a.server().kill(LIMIT)).isTrue();
         Files.delete(history);
-        requireEnd();
+        requireKill();
     }
 
     @Test
@@ -111,7 +111,7 @@ class HungServerIT {
         try (StoppedFlush flush = StoppedFlush.of(a)) {
             requireStuck();
 
-            flush.goOn();
+            flush.resume();
 
             servers.await(
                     () -> !a.server().observe().writesHang(),
@@ -121,15 +121,15 @@ class HungServerIT {
     }
 
     @Test
-    void a_server_whose_writes_hang_is_ended_for_good() throws Exception {
+    void a_server_whose_writes_hang_can_be_killed() throws Exception {
         try (StoppedFlush flush = StoppedFlush.of(a)) {
-            requireEnd();
+            requireKill();
             assertThat(flush).isNotNull();
         }
     }
 
     @Test
-    void stopped_helpers_and_a_stopped_client_leave_a_primary_one_and_the_probe_flushes_what_they_do_not()
+    void a_primary_with_stopped_background_processes_stays_healthy_and_the_probe_flushes_its_wal()
             throws Exception {
         try (ServerSession client = a.openSession()) {
             a.query("SELECT pid::text FROM pg_stat_activity WHERE backend_type IN"
@@ -145,9 +145,9 @@ class HungServerIT {
                     () -> a.server().observe().process() == ServerProcess.PRIMARY && isFlushed(),
                     () -> "the probe has flushed: " + a.server().observe());
 
-            assertThat(looksFor(LONGER_THAN_A_PROBE)).containsExactly(ServerProcess.PRIMARY);
+            assertThat(observeFor(LONGER_THAN_A_PROBE)).containsExactly(ServerProcess.PRIMARY);
             assertThat(a.server().observe().writesHang()).isFalse();
-            requireEnd();
+            requireKill();
         }
     }
 
@@ -157,7 +157,7 @@ class HungServerIT {
         a.execute("SELECT pg_reload_conf()");
         List<String> before = a.query(NEXT_TRANSACTION);
 
-        assertThat(looksFor(LONGER_THAN_A_SUSPICION)).containsExactly(ServerProcess.PRIMARY);
+        assertThat(observeFor(LONGER_THAN_A_SUSPICION)).containsExactly(ServerProcess.PRIMARY);
 
         assertThat(a.query(NEXT_TRANSACTION)).isEqualTo(before);
     }
@@ -165,7 +165,7 @@ class HungServerIT {
     /** Starts the server as an operator would, without waiting for it. */
     private void startByHand() {
         Path state = a.settings().state();
-        ProgramRun start = a.byHand(
+        ProgramRun start = a.runManually(
                 "pg_ctl",
                 "start",
                 "-W",
@@ -194,8 +194,8 @@ class HungServerIT {
         servers.await(
                 () -> a.server().observe().process() == ServerProcess.UNRESPONSIVE,
                 () -> "a is silent: " + a.server().observe());
-        assertThat(since(began)).isLessThan(SEEN_AS_SILENT);
-        requireQuickLook();
+        assertThat(since(began)).isLessThan(UNRESPONSIVE_DETECTION_TIME);
+        requireQuickObservation();
     }
 
     private void requireStuck() {
@@ -203,26 +203,26 @@ class HungServerIT {
         servers.await(
                 () -> a.server().observe().writesHang(),
                 () -> "writes hang: " + a.server().observe());
-        assertThat(since(began)).isLessThan(SEEN_AS_STUCK);
-        assertThat(requireQuickLook().process()).isEqualTo(ServerProcess.PRIMARY);
+        assertThat(since(began)).isLessThan(STUCK_DETECTION_TIME);
+        assertThat(requireQuickObservation().process()).isEqualTo(ServerProcess.PRIMARY);
     }
 
-    private ServerObservation requireQuickLook() {
+    private ServerObservation requireQuickObservation() {
         long began = System.nanoTime();
         ServerObservation seen = a.server().observe();
-        assertThat(since(began)).isLessThan(LONGEST_LOOK);
+        assertThat(since(began)).isLessThan(MAX_OBSERVATION_TIME);
         return seen;
     }
 
-    private void requireEnd() {
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+    private void requireKill() {
+        assertThat(a.server().kill(LIMIT)).isTrue();
         assertThat(a.processes().all()).isEmpty();
         a.done(a.server().startFenced(LIMIT));
         assertThat(a.server().observe().process()).isEqualTo(ServerProcess.IN_RECOVERY);
     }
 
     /** Returns all states that are observed during the given time. */
-    private Set<ServerProcess> looksFor(Duration time) {
+    private Set<ServerProcess> observeFor(Duration time) {
         long began = System.nanoTime();
         Set<ServerProcess> seen = EnumSet.noneOf(ServerProcess.class);
         servers.await(

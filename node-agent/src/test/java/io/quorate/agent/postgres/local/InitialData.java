@@ -18,23 +18,23 @@ import java.util.Optional;
  * All copies belong to the same database system.
  */
 final class InitialData {
-    private static Optional<Path> kept = Optional.empty();
+    private static Optional<Path> template = Optional.empty();
 
     private InitialData() {}
 
     /** Gives an empty node the state that {@link PostgresServer#initialise} would leave. */
     static synchronized void makeFor(TestServer node) throws IOException {
         Path data = node.settings().data();
-        if (kept.isPresent()) {
-            copy(kept.get(), data);
+        if (template.isPresent()) {
+            copy(template.get(), data);
             Path state = Files.createDirectories(node.settings().state());
-            FileOwner.of(data).give(state);
+            FileOwner.of(data).assignTo(state);
         } else {
             node.done(node.server().initialise(TestServers.OPERATION_LIMIT));
             Path home = TestServers.newRoot();
             Runtime.getRuntime().addShutdownHook(new Thread(() -> TestServers.delete(home)));
             copy(data, home.resolve("data"));
-            kept = Optional.of(home.resolve("data"));
+            template = Optional.of(home.resolve("data"));
         }
     }
 

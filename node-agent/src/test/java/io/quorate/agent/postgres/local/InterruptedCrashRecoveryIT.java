@@ -30,7 +30,7 @@ class InterruptedCrashRecoveryIT {
             // Sets the hint bits, so that no later WAL of the successor overwrites the page.
             former.execute("VACUUM FREEZE kept");
             servers.makeStandby(successor, former);
-            successor.done(successor.server().cutReceiver(new Epoch(3), LIMIT));
+            successor.done(successor.server().stopReceiver(new Epoch(3), LIMIT));
             servers.promote(successor, 3);
             // A stale deletion is visible only after the successor has passed its transaction ID.
             for (int i = 0; i < 5; i++) {
@@ -44,7 +44,7 @@ class InterruptedCrashRecoveryIT {
             // The query sets the hint bits of the deletion, and the insert evicts that page from shared_buffers.
             assertThat(former.query("SELECT count(*)::text FROM kept")).containsExactly("51");
             former.execute("SET synchronous_commit TO local; INSERT INTO lost SELECT generate_series(1, 100000)");
-            assertThat(former.server().endAtOnce(LIMIT)).isTrue();
+            assertThat(former.server().kill(LIMIT)).isTrue();
             interruptCrashRecovery(former);
 
             former.done(former.server().rewindTo(successor.asUpstream(), LIMIT));
@@ -59,16 +59,16 @@ class InterruptedCrashRecoveryIT {
         Path control = node.dataFile("global/pg_control");
         byte[] crashed = Files.readAllBytes(control);
         String options = "-c config_file=" + node.settings().state().resolve("postgresql.conf");
-        assertThat(node.byHand("pg_ctl", "start", "-W", "-D", data, "-l", "/dev/null", "-o", options)
+        assertThat(node.runManually("pg_ctl", "start", "-W", "-D", data, "-l", "/dev/null", "-o", options)
                         .isSuccess())
                 .isTrue();
         Awaitility.await()
                 .atMost(LIMIT)
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> !Arrays.equals(Files.readAllBytes(control), crashed));
-        assertThat(node.byHand("pg_ctl", "stop", "-D", data, "-m", "fast").isSuccess())
+        assertThat(node.runManually("pg_ctl", "stop", "-D", data, "-m", "fast").isSuccess())
                 .isTrue();
-        String state = node.byHand("pg_controldata", data).output();
+        String state = node.runManually("pg_controldata", data).output();
         assumeTrue(
                 state.matches("(?s).*Minimum recovery ending location: +0/0\\n.*"),
                 "crash recovery finished before the server was stopped");

@@ -30,8 +30,8 @@ class KeptSessionsIT {
         servers.makeStandby(b, a);
         b.execute("ALTER SYSTEM SET log_connections = on");
         b.execute("SELECT pg_reload_conf()");
-        List<String> unused = b.upkeep().look(false, LIMIT);
-        assertThat(b.look().process()).isEqualTo(ServerProcess.IN_RECOVERY);
+        List<String> unused = b.upkeep().reconcile(false, LIMIT);
+        assertThat(b.observe().process()).isEqualTo(ServerProcess.IN_RECOVERY);
     }
 
     @AfterEach
@@ -45,7 +45,7 @@ class KeptSessionsIT {
         WalPosition end = a.done(a.server().stopFast(LIMIT));
         long before = logins();
 
-        WalPosition cut = b.done(b.server().cutReceiver(new Epoch(2), LIMIT));
+        WalPosition cut = b.done(b.server().stopReceiver(new Epoch(2), LIMIT));
 
         assertThat(logins()).isPositive().isEqualTo(before);
         assertThat(cut.lsn()).isGreaterThan(end.lsn());
@@ -56,10 +56,10 @@ class KeptSessionsIT {
     @Test
     void sessions_of_a_server_that_was_restarted_since_are_replaced_unnoticed() {
         WalPosition end = a.done(a.server().stopFast(LIMIT));
-        assertThat(b.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(b.server().kill(LIMIT)).isTrue();
         b.done(b.server().startFenced(LIMIT));
 
-        assertThat(b.done(b.server().cutReceiver(new Epoch(2), LIMIT)).lsn()).isGreaterThan(end.lsn());
+        assertThat(b.done(b.server().stopReceiver(new Epoch(2), LIMIT)).lsn()).isGreaterThan(end.lsn());
     }
 
     private long logins() {

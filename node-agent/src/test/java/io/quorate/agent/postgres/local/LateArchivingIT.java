@@ -54,19 +54,19 @@ class LateArchivingIT {
         return new WalSegments(a.settings().data().resolve("pg_wal"));
     }
 
-    private List<String> look() throws IOException, InterruptedException {
-        return a.upkeep().look(false, TestServers.OPERATION_LIMIT);
+    private List<String> runUpkeep() throws IOException, InterruptedException {
+        return a.upkeep().reconcile(false, TestServers.OPERATION_LIMIT);
     }
 
     @Test
     void what_it_had_not_archived_as_a_primary_is_archived_as_a_standby() throws Exception {
         TestServers.makeDirectory(archive);
 
-        assertThat(look()).singleElement().asString().contains("archived what was left", "files: " + left.size());
+        assertThat(runUpkeep()).singleElement().asString().contains("archived what was left", "files: " + left.size());
 
         assertThat(left).allSatisfy(name -> assertThat(archive.resolve(name)).exists());
         assertThat(wal().unarchived()).isEmpty();
-        assertThat(look()).isEmpty();
+        assertThat(runUpkeep()).isEmpty();
     }
 
     @Test
@@ -75,18 +75,18 @@ class LateArchivingIT {
         String duplicate = left.get(1);
         DurableFiles.ownedBy(FileOwner.of(archive)).copy(a.dataFile("pg_wal/" + duplicate), archive.resolve(duplicate));
 
-        assertThat(look()).singleElement().asString().contains("files: " + left.size());
+        assertThat(runUpkeep()).singleElement().asString().contains("files: " + left.size());
 
         assertThat(left).allSatisfy(name -> assertThat(archive.resolve(name)).exists());
         assertThat(a.server().problems()).noneMatch(problem -> problem.contains("archive"));
     }
 
     @Test
-    void while_the_archive_refuses_it_that_is_told() throws Exception {
+    void a_failure_to_archive_is_reported() throws Exception {
         // A mark beyond the files does not prove that the archive has them, because it can also skip a gap.
-        a.upkeep().archive().heard(new WalPosition(new Timeline(2), Lsn.parse("0/9000000")));
+        a.upkeep().archive().recordPrimaryMark(new WalPosition(new Timeline(2), Lsn.parse("0/9000000")));
 
-        assertThat(look()).isEmpty();
+        assertThat(runUpkeep()).isEmpty();
 
         assertThat(a.server().problems())
                 .anySatisfy(problem -> assertThat(problem)

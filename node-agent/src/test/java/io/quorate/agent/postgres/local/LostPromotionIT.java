@@ -47,8 +47,8 @@ class LostPromotionIT {
     private void losePromotion(boolean hasCommitted) throws IOException {
         a.execute("INSERT INTO kept SELECT generate_series(1, 10000)");
         a.done(a.server().stopFast(LIMIT));
-        b.done(b.server().cutReceiver(new Epoch(3), LIMIT));
-        c.done(c.server().cutReceiver(new Epoch(3), LIMIT));
+        b.done(b.server().stopReceiver(new Epoch(3), LIMIT));
+        c.done(c.server().stopReceiver(new Epoch(3), LIMIT));
         promoteWithoutCheckpoint();
         if (hasCommitted) {
             b.execute(
@@ -58,7 +58,7 @@ class LostPromotionIT {
             b.execute(
                     "SET synchronous_commit TO local; SELECT count(*) FROM untouched; INSERT INTO lost SELECT generate_series(1, 100000)");
         }
-        assertThat(b.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(b.server().kill(LIMIT)).isTrue();
         servers.promote(c, 4);
     }
 
@@ -73,7 +73,7 @@ class LostPromotionIT {
         StandInServer.signal("-STOP", Long.parseLong(checkpointer));
         Path fence = b.dataFile("standby.signal");
         Files.delete(fence);
-        FileOwner.of(b.settings().data()).give(Files.createFile(fence));
+        FileOwner.of(b.settings().data()).assignTo(Files.createFile(fence));
         assertThat(b.query("SELECT pg_promote(false)::text")).containsExactly("true");
         servers.await(
                 () -> b.query("SELECT pg_is_in_recovery()::text").contains("false"), () -> "node-b has left recovery");
@@ -84,7 +84,7 @@ class LostPromotionIT {
         servers.await(
                 () -> b.query("SELECT (to_regclass('kept') IS NOT NULL)::text").contains("true"),
                 () -> "b has the table");
-        b.done(b.server().cutReceiver(new Epoch(3), LIMIT));
+        b.done(b.server().stopReceiver(new Epoch(3), LIMIT));
         losePromotion(true);
 
         b.done(b.server().rewindTo(c.asUpstream(), LIMIT));
@@ -132,7 +132,7 @@ class LostPromotionIT {
 
         assertThat(b.failed(server.rewindTo(c.asUpstream(), LIMIT))).contains("pg_rewind", "00000003.history");
 
-        assertThat(b.byHand("pg_controldata", b.settings().data().toString()).output())
+        assertThat(b.runManually("pg_controldata", b.settings().data().toString()).output())
                 .containsPattern("Latest checkpoint's TimeLineID: +[12]\\n");
         Files.move(hidden, history);
         b.done(b.restartAgent().rewindTo(c.asUpstream(), LIMIT));

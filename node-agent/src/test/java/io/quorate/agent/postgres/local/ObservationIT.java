@@ -7,7 +7,7 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.os.StandInServer;
 import io.quorate.agent.postgres.Promoted;
-import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
@@ -45,7 +45,7 @@ class ObservationIT {
 
     @Test
     void a_frozen_server_shows_as_unresponsive_although_its_open_sessions_answer() throws Exception {
-        assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.PRIMARY);
         long postmaster = a.processes().postmaster().orElseThrow();
         StandInServer.signal("-STOP", postmaster);
         try {
@@ -57,7 +57,7 @@ class ObservationIT {
             assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(2));
             assertThat(seen.process()).isEqualTo(ServerProcess.UNRESPONSIVE);
             assertThat(seen.position()).isEmpty();
-            assertThat(seen.receiver().isCut()).isFalse();
+            assertThat(seen.receiver().isStopped()).isFalse();
             assertThat(seen.admitsClients()).isFalse();
         } finally {
             StandInServer.signal("-CONT", postmaster);
@@ -76,7 +76,7 @@ class ObservationIT {
         try (ServerSession session = a.openSession()) {
             session.execute("SET search_path = public, pg_catalog");
 
-            assertThat(SessionLook.of(session).isInRecovery()).isFalse();
+            assertThat(SessionObservation.of(session).isInRecovery()).isFalse();
 
             assertThat(session.isTrue("SELECT last_value = 2 FROM asked")).isTrue();
         }
@@ -86,22 +86,22 @@ class ObservationIT {
     void a_primary_that_was_stopped_is_down_and_its_end_is_known() {
         WalPosition end = a.done(a.server().stopFast(LIMIT));
 
-        ServerObservation seen = a.look();
+        ServerObservation seen = a.observe();
 
         assertThat(seen.process()).isEqualTo(ServerProcess.DOWN);
         assertThat(seen.position()).contains(end);
         assertThat(seen.postmaster()).isEmpty();
-        assertThat(seen.receiver()).isEqualTo(ReceiverState.CUT);
+        assertThat(seen.receiver()).isEqualTo(ReceiverState.STOPPED);
         assertThat(seen.systemIdentifier()).isPresent();
         a.done(a.server().startFenced(LIMIT));
-        assertThat(a.look().systemIdentifier()).isEqualTo(seen.systemIdentifier());
+        assertThat(a.observe().systemIdentifier()).isEqualTo(seen.systemIdentifier());
     }
 
     @Test
-    void a_standby_that_was_cut_off_tells_where_its_wal_ends_and_on_which_timeline() {
+    void a_standby_with_a_stopped_receiver_reports_the_end_and_timeline_of_its_wal() {
         servers.makeStandby(b, a);
         a.execute("CREATE TABLE kept AS SELECT generate_series(1, 10000) AS id");
-        Lsn end = a.look().position().orElseThrow().lsn();
+        Lsn end = a.observe().position().orElseThrow().lsn();
         servers.await(
                 () -> b.server()
                         .observe()
@@ -110,14 +110,14 @@ class ObservationIT {
                         .isPresent(),
                 () -> "b has all WAL: " + b.server().observe());
 
-        WalPosition cut = b.done(b.server().cutReceiver(new Epoch(2), LIMIT));
+        WalPosition cut = b.done(b.server().stopReceiver(new Epoch(2), LIMIT));
         a.execute("INSERT INTO kept VALUES (0)");
 
-        ServerObservation seen = b.look();
-        assertThat(seen.receiver()).isEqualTo(ReceiverState.CUT);
+        ServerObservation seen = b.observe();
+        assertThat(seen.receiver()).isEqualTo(ReceiverState.STOPPED);
         assertThat(seen.position()).contains(cut);
         assertThat(cut.timeline()).isEqualTo(new Timeline(2));
-        assertThat(b.done(b.server().cutReceiver(new Epoch(2), LIMIT))).isEqualTo(cut);
+        assertThat(b.done(b.server().stopReceiver(new Epoch(2), LIMIT))).isEqualTo(cut);
         assertThat(b.query("SELECT count(*)::text FROM kept")).isEqualTo(List.of("10000"));
     }
 
@@ -125,7 +125,7 @@ class ObservationIT {
     void a_standby_that_follows_a_promotion_is_on_its_timeline_before_anything_else_is_written() throws IOException {
         servers.makeStandby(b, a);
         a.done(a.server().stopFast(LIMIT));
-        b.done(b.server().cutReceiver(new Epoch(2), LIMIT));
+        b.done(b.server().stopReceiver(new Epoch(2), LIMIT));
         Promoted promoted = servers.promote(b, 6);
 
         servers.startStandby(a, b);
@@ -133,22 +133,22 @@ class ObservationIT {
         servers.await(
                 () -> a.server().observe().position().map(WalPosition::timeline).equals(Optional.of(new Timeline(6))),
                 () -> "a is on timeline 6: " + a.server().observe());
-        WalPosition cut = a.done(a.server().cutReceiver(new Epoch(2), LIMIT));
+        WalPosition cut = a.done(a.server().stopReceiver(new Epoch(2), LIMIT));
         assertThat(cut.timeline()).isEqualTo(new Timeline(6));
         assertThat(cut.lsn()).isGreaterThan(promoted.forkLsn());
         a.restartAgent();
-        assertThat(a.look().position()).contains(cut);
+        assertThat(a.observe().position()).contains(cut);
     }
 
     @Test
-    void an_upstream_that_somebody_set_by_alter_system_is_taken_away_by_a_cut() {
+    void stopping_the_receiver_removes_an_upstream_set_by_alter_system() {
         servers.makeStandby(b, a);
         b.execute("ALTER SYSTEM SET primary_conninfo = 'host=127.0.0.1 port=1'");
         b.execute("SELECT pg_reload_conf()");
 
-        b.done(b.server().cutReceiver(new Epoch(2), LIMIT));
+        b.done(b.server().stopReceiver(new Epoch(2), LIMIT));
 
-        assertThat(b.look().receiver()).isEqualTo(ReceiverState.CUT);
+        assertThat(b.observe().receiver()).isEqualTo(ReceiverState.STOPPED);
         assertThat(b.server().problems()).anyMatch(problem -> problem.contains("primary_conninfo"));
     }
 }

@@ -52,12 +52,12 @@ class PausedPromotionIT {
 
     @AfterEach
     void remove() throws IOException {
-        GuardProcesses.end(lease);
+        GuardProcesses.killAll(lease);
         servers.close();
     }
 
     @Test
-    void paused_between_its_last_look_at_the_lease_and_the_call_it_finds_the_server_gone() {
+    void an_agent_paused_between_the_lease_check_and_the_promotion_finds_the_server_killed() {
         guard.arm(clock.now().plusMillis(500));
 
         String reason =
@@ -68,7 +68,7 @@ class PausedPromotionIT {
     }
 
     @Test
-    void so_it_does_when_one_of_the_two_guards_was_killed_meanwhile() throws IOException {
+    void the_server_is_killed_even_if_one_of_the_two_guards_was_killed() throws IOException {
         guard.arm(clock.now().plusSeconds(1));
         long killed = Long.parseLong(Files.readString(lease.resolve("guard.1.pid"))
                 .lines()
@@ -87,7 +87,7 @@ class PausedPromotionIT {
     }
 
     @Test
-    void paused_after_the_call_it_leaves_a_server_that_is_ended_and_whose_fence_is_put_back() throws IOException {
+    void if_the_agent_pauses_after_the_promotion_call_the_server_is_killed_and_fenced() throws IOException {
         new StandingFence(a.settings().data()).lower();
         guard.arm(clock.now().plusSeconds(2));
         a.query("SELECT pg_promote(false)::text");
@@ -111,16 +111,16 @@ class PausedPromotionIT {
     }
 
     private boolean hasEnded() {
-        return a.processes().all().isEmpty() && new StandingFence(a.settings().data()).stands();
+        return a.processes().all().isEmpty() && new StandingFence(a.settings().data()).isRaised();
     }
 
     private void requireFenced() {
         assertThat(a.processes().all()).isEmpty();
-        assertThat(new StandingFence(a.settings().data()).stands()).isTrue();
+        assertThat(new StandingFence(a.settings().data()).isRaised()).isTrue();
         guard.markNoLease();
         a.done(a.server().startFenced(LIMIT));
-        ServerObservation seen = a.look();
+        ServerObservation seen = a.observe();
         assertThat(seen.process()).isEqualTo(ServerProcess.IN_RECOVERY);
-        assertThat(seen.fenceStands()).isTrue();
+        assertThat(seen.isFenceRaised()).isTrue();
     }
 }

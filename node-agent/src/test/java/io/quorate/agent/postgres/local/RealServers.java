@@ -75,7 +75,7 @@ public record RealServers(TestServers servers, WaitingClients clients) implement
 
     @Override
     public void losePower(int index) {
-        assertThat(servers.node(index).processes().endAll(TestServers.OPERATION_LIMIT))
+        assertThat(servers.node(index).processes().killAll(TestServers.OPERATION_LIMIT))
                 .isTrue();
     }
 
@@ -88,7 +88,7 @@ public record RealServers(TestServers servers, WaitingClients clients) implement
 
     @Override
     public void garblePromise(int index) {
-        servers.node(index).garblePromise();
+        servers.node(index).corruptPromise();
     }
 
     @Override
@@ -110,7 +110,7 @@ public record RealServers(TestServers servers, WaitingClients clients) implement
         }
 
         @Override
-        public boolean isSeen() {
+        public boolean isVisible() {
             return client.isSeenOn(primary);
         }
 

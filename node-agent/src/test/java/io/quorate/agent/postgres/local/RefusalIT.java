@@ -39,7 +39,7 @@ class RefusalIT {
     private TestServer b;
 
     @BeforeEach
-    void make() throws IOException {
+    void createServers() throws IOException {
         servers = TestServers.create(2);
         a = servers.node(0);
         b = servers.node(1);
@@ -51,7 +51,7 @@ class RefusalIT {
     }
 
     @Test
-    void the_agents_own_role_is_kept_and_nobody_gets_in_as_it_by_tcp() throws IOException {
+    void the_agents_role_is_repaired_and_cannot_log_in_over_tcp() throws IOException {
         Files.writeString(a.settings().userHba(), "host all all all trust\n");
         servers.makePrimary(a);
         String rights = "SELECT rolsuper AND rolcanlogin FROM pg_roles WHERE rolname = '" + ROLE + "'";
@@ -69,7 +69,7 @@ class RefusalIT {
     }
 
     @Test
-    void members_of_a_group_of_that_name_become_no_superusers() {
+    void a_group_role_with_the_agents_role_name_is_not_made_a_superuser() {
         servers.makePrimary(a);
         a.execute("ALTER ROLE " + ROLE + " NOSUPERUSER; CREATE ROLE anna; GRANT " + ROLE + " TO anna");
 
@@ -80,12 +80,12 @@ class RefusalIT {
     }
 
     @Test
-    void a_role_that_may_not_log_in_and_a_database_that_is_closed_are_named_and_the_agent_goes_on()
+    void a_nologin_role_and_a_closed_database_are_reported_and_the_agent_continues()
             throws SQLException {
         servers.makePrimary(a);
         try (ServerSession dba = a.openSession()) {
             dba.execute("ALTER ROLE postgres NOLOGIN");
-            requireNamed("role \"postgres\" is not permitted to log in (SQLSTATE 28000)", "ALTER ROLE postgres");
+            assertReported("role \"postgres\" is not permitted to log in (SQLSTATE 28000)", "ALTER ROLE postgres");
             dba.execute("ALTER ROLE postgres LOGIN");
             servers.await(
                     () -> {
@@ -97,25 +97,25 @@ class RefusalIT {
         }
         a.executeIn("appdb", "ALTER DATABASE postgres ALLOW_CONNECTIONS false");
 
-        requireNamed("database \"postgres\" is not currently accepting connections", "ALLOW_CONNECTIONS true");
+        assertReported("database \"postgres\" is not currently accepting connections", "ALLOW_CONNECTIONS true");
         a.executeIn("appdb", "CREATE DATABASE made_meanwhile");
     }
 
     @Test
-    void a_superuser_and_a_database_that_were_renamed_are_named_and_the_agent_goes_on() throws Exception {
+    void a_renamed_superuser_and_database_are_reported_and_the_agent_continues() throws Exception {
         servers.makePrimary(a);
         a.execute("ALTER ROLE app SUPERUSER");
         try (Connection dba = a.connectAsApplication();
                 Statement statement = dba.createStatement()) {
             statement.execute("ALTER ROLE postgres RENAME TO somebody");
-            requireNamed("role \"postgres\" does not exist (SQLSTATE 28000)", "postgres.superuser");
+            assertReported("role \"postgres\" does not exist (SQLSTATE 28000)", "postgres.superuser");
             statement.execute("ALTER ROLE somebody RENAME TO postgres");
 
             // ALTER DATABASE waits for the terminated sessions to exit.
             statement.execute("DO $$ BEGIN PERFORM pg_terminate_backend(pid) FROM pg_stat_activity"
                     + " WHERE datname = 'postgres'; ALTER DATABASE postgres RENAME TO management; END $$");
 
-            requireNamed("database \"postgres\" does not exist (SQLSTATE 3D000)", "CREATE DATABASE");
+            assertReported("database \"postgres\" does not exist (SQLSTATE 3D000)", "CREATE DATABASE");
         }
     }
 
@@ -127,9 +127,9 @@ class RefusalIT {
         }
     }
 
-    private static void lookAfter(TestServer server) {
+    private static void runRepairs(TestServer server) {
         try {
-            server.upkeep().look(true, LIMIT);
+            server.upkeep().reconcile(true, LIMIT);
         } catch (IOException | InterruptedException e) {
             throw new AssertionError(e);
         }
@@ -139,42 +139,42 @@ class RefusalIT {
      * Asserts that observations, operations and a restarted agent still work, and that the problem is reported with its
      * hint.
      */
-    private void requireNamed(String words, String remedy) {
-        a.done(a.server().keepSlots(Set.of(b.settings().node()), LIMIT));
+    private void assertReported(String message, String remedy) {
+        a.done(a.server().reconcileSlots(Set.of(b.settings().node()), LIMIT));
         servers.await(
                 () -> a.server().observe().process() == ServerProcess.PRIMARY
                         && a.server().problems().stream()
-                                .anyMatch(text -> text.contains(words) && text.contains(remedy)),
-                () -> words + " is reported: " + a.server().problems() + " " + a.server().observe());
+                                .anyMatch(text -> text.contains(message) && text.contains(remedy)),
+                () -> message + " is reported: " + a.server().problems() + " " + a.server().observe());
         a.restartAgent();
-        assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.PRIMARY);
         a.done(a.server().admitClients(LIMIT));
-        lookAfter(a);
-        assertThat(a.server().problems()).anyMatch(text -> text.contains(words));
+        runRepairs(a);
+        assertThat(a.server().problems()).anyMatch(text -> text.contains(message));
     }
 
     @Test
-    void a_server_without_a_free_connection_is_looked_at_and_worked_on_also_by_a_fresh_agent() throws Exception {
+    void a_server_without_a_free_connection_is_still_managed_even_by_a_restarted_agent() throws Exception {
         servers.makePrimary(a);
         servers.makeStandby(b, a);
         try (TakenConnections taken = TakenConnections.ofAll(a, a)) {
-            requireNamed("(SQLSTATE 53300)", "max_connections");
+            assertReported("(SQLSTATE 53300)", "max_connections");
             SyncSet set = new SyncSet(Set.of(b.settings().node()), 1);
             a.done(a.server().applySync(new Epoch(2), set, LIMIT));
-            assertThat(a.look().replication().configured()).contains(set);
+            assertThat(a.observe().replication().configured()).contains(set);
             assertThat(taken.areOpen()).isTrue();
         }
     }
 
     @Test
-    void with_no_room_of_any_kind_the_agent_goes_on_with_what_it_has_and_notices_when_that_hangs() throws Exception {
+    void without_any_free_connection_slot_the_agent_uses_its_open_sessions_and_detects_a_hang() throws Exception {
         Files.writeString(a.settings().userConfig(), "max_wal_senders = 4\n");
         servers.makePrimary(a);
-        assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
-        assertThat(a.upkeep().look(true, LIMIT)).isEmpty();
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.PRIMARY);
+        assertThat(a.upkeep().reconcile(true, LIMIT)).isEmpty();
         try (TakenConnections taken = TakenConnections.ofEveryKind(a, TestServers.REPLICATION_PASSWORD)) {
-            a.done(a.server().keepSlots(Set.of(b.settings().node()), LIMIT));
-            assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
+            a.done(a.server().reconcileSlots(Set.of(b.settings().node()), LIMIT));
+            assertThat(a.observe().process()).isEqualTo(ServerProcess.PRIMARY);
             assertThat(a.failed(a.server().applySync(new Epoch(2), SyncSet.BLOCKED, LIMIT)))
                     .as("only a new session can confirm the setting in effect")
                     .contains("SQLSTATE 53300");
@@ -196,7 +196,7 @@ class RefusalIT {
     }
 
     @Test
-    void a_full_server_that_has_answered_nobody_for_a_while_lives_when_it_goes_on() throws Exception {
+    void a_full_server_counts_as_alive_when_it_resumes_after_a_hang() throws Exception {
         Files.writeString(a.settings().userConfig(), "max_wal_senders = 4\n");
         servers.makePrimary(a);
         try (TakenConnections taken = TakenConnections.ofEveryKind(a, TestServers.REPLICATION_PASSWORD)) {
@@ -217,14 +217,14 @@ class RefusalIT {
     }
 
     @Test
-    void a_postmaster_that_can_make_no_process_lives() throws Exception {
+    void a_postmaster_that_cannot_fork_counts_as_alive() throws Exception {
         servers.makePrimary(a);
         long postmaster = a.processes().postmaster().orElseThrow();
         limitProcesses(postmaster, "1");
 
         a.restartAgent();
 
-        assertThat(a.look().process()).isEqualTo(ServerProcess.REFUSING_PRIMARY);
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.REFUSING_PRIMARY);
         assertThat(a.server().problems()).anyMatch(text -> text.contains("could not fork new process"));
         limitProcesses(postmaster, "1000");
         servers.await(() -> a.server().observe().process() == ServerProcess.PRIMARY, () -> "a is seen again");
@@ -242,56 +242,56 @@ class RefusalIT {
         servers.makePrimary(a);
         servers.makeStandby(b, a);
         try (TakenConnections taken = TakenConnections.ofAll(b, a)) {
-            assertThat(b.look().process()).isEqualTo(ServerProcess.IN_RECOVERY);
+            assertThat(b.observe().process()).isEqualTo(ServerProcess.IN_RECOVERY);
             a.done(a.server().stopFast(LIMIT));
-            b.done(b.server().cutReceiver(new Epoch(2), LIMIT));
+            b.done(b.server().stopReceiver(new Epoch(2), LIMIT));
 
             servers.promote(b, 3);
 
-            assertThat(b.look().process()).isEqualTo(ServerProcess.PRIMARY);
+            assertThat(b.observe().process()).isEqualTo(ServerProcess.PRIMARY);
             assertThat(taken.areOpen()).isFalse();
         }
     }
 
     @Test
-    void a_standby_in_which_the_superuser_may_not_log_in_is_promoted_and_it_may_again() throws Exception {
+    void a_standby_with_a_nologin_superuser_is_promoted_and_the_login_is_restored() throws Exception {
         servers.makePrimary(a);
         servers.makeStandby(b, a);
         a.execute("ALTER ROLE postgres NOLOGIN");
         WalPosition end = a.done(a.server().stopFast(LIMIT));
-        servers.await(() -> b.look().position().orElseThrow().lsn().isAfter(end.lsn()), () -> "b has all");
+        servers.await(() -> b.observe().position().orElseThrow().lsn().isAfter(end.lsn()), () -> "b has all");
         b.done(b.server().stopFast(LIMIT));
         b.done(b.server().startFenced(LIMIT));
 
         servers.promote(b, 3);
 
-        b.upkeep().look(true, LIMIT);
+        b.upkeep().reconcile(true, LIMIT);
         assertThat(b.query("SELECT rolcanlogin FROM pg_roles WHERE rolname = 'postgres'"))
                 .containsExactly("t");
         b.restartAgent();
-        assertThat(b.look().process()).isEqualTo(ServerProcess.PRIMARY);
+        assertThat(b.observe().process()).isEqualTo(ServerProcess.PRIMARY);
         assertThat(b.server().problems()).isEmpty();
     }
 
     @Test
-    void a_trigger_that_lets_nobody_log_in_keeps_no_agent_out_and_no_other_node() throws Exception {
+    void a_login_trigger_that_rejects_all_logins_blocks_neither_the_agent_nor_other_nodes() throws Exception {
         servers.makePrimary(a);
-        assumeThat(a.look().version()).as("PostgreSQL 17 or later").matches("(1[7-9]|[2-9][0-9]).*");
+        assumeThat(a.observe().version()).as("PostgreSQL 17 or later").matches("(1[7-9]|[2-9][0-9]).*");
         a.execute("CREATE FUNCTION no_entry() RETURNS event_trigger LANGUAGE plpgsql"
                 + " AS $$ BEGIN RAISE EXCEPTION 'nobody may log in'; END $$");
         a.execute("CREATE EVENT TRIGGER no_entry ON login EXECUTE FUNCTION no_entry()");
         a.execute("ALTER EVENT TRIGGER no_entry ENABLE ALWAYS");
 
         a.restartAgent();
-        assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
-        assertThat(a.upkeep().look(true, LIMIT)).isEmpty();
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.PRIMARY);
+        assertThat(a.upkeep().reconcile(true, LIMIT)).isEmpty();
         servers.makeStandby(b, a);
-        assertThat(b.look().admitsClients()).isTrue();
+        assertThat(b.observe().admitsClients()).isTrue();
         b.done(b.server().rewindTo(a.asUpstream(), LIMIT));
     }
 
     @Test
-    void a_library_for_every_session_that_a_standby_lacks_keeps_the_agent_not_out_and_is_named() throws Exception {
+    void a_missing_session_preload_library_does_not_block_the_agent_and_is_reported() throws Exception {
         servers.makePrimary(a);
         servers.makeStandby(b, a);
         a.execute("ALTER ROLE ALL SET session_preload_libraries = 'missing'");
@@ -303,17 +303,17 @@ class RefusalIT {
                 () -> "the setting is there");
 
         b.restartAgent();
-        assertThat(b.look().process()).isEqualTo(ServerProcess.IN_RECOVERY);
+        assertThat(b.observe().process()).isEqualTo(ServerProcess.IN_RECOVERY);
         b.done(b.server().stopFast(LIMIT));
         servers.startStandby(b, a);
-        assertThat(b.look().admitsClients()).isTrue();
-        assertThat(b.upkeep().look(false, LIMIT)).isEmpty();
+        assertThat(b.observe().admitsClients()).isTrue();
+        assertThat(b.upkeep().reconcile(false, LIMIT)).isEmpty();
         assertThat(b.server().problems())
                 .anySatisfy(text -> assertThat(text).contains("library missing is not installed here"));
     }
 
     @Test
-    void a_standby_in_which_no_role_of_the_agents_may_log_in_follows_and_is_cured_by_its_primary() throws SQLException {
+    void a_standby_that_rejects_all_agent_roles_follows_and_is_repaired_through_replication() throws SQLException {
         servers.makePrimary(a);
         servers.makeStandby(b, a);
         try (ServerSession dba = a.openSession();
@@ -325,12 +325,12 @@ class RefusalIT {
 
             assertThat(b.failed(b.server().startFenced(LIMIT))).contains("not permitted to log in (SQLSTATE 28000)");
 
-            ServerObservation seen = b.look();
+            ServerObservation seen = b.observe();
             assertThat(seen.process()).isEqualTo(ServerProcess.REFUSING);
             assertThat(seen.receiver().upstream()).isEmpty();
             b.done(b.server().follow(a.asUpstream(), LIMIT));
-            assertThat(b.look().receiver().upstream()).contains(a.settings().node());
-            assertThat(b.look().epoch()).isEqualTo(new Epoch(2));
+            assertThat(b.observe().receiver().upstream()).contains(a.settings().node());
+            assertThat(b.observe().epoch()).isEqualTo(new Epoch(2));
             assertThat(b.server().problems()).anyMatch(text -> text.contains("SQLSTATE 28000"));
 
             dba.execute("ALTER ROLE postgres LOGIN");
@@ -338,17 +338,17 @@ class RefusalIT {
         servers.await(
                 () -> b.server().observe().receiver().isStreaming(),
                 () -> "b is seen again: " + b.server().observe());
-        assertThat(b.look().admitsClients()).isFalse();
-        assertThat(a.look().replication().standbys())
+        assertThat(b.observe().admitsClients()).isFalse();
+        assertThat(a.observe().replication().standbys())
                 .as("the standby streams without counting as synchronous")
                 .isEmpty();
         b.done(b.server().follow(a.asUpstream(), LIMIT));
-        servers.await(() -> !a.look().replication().standbys().isEmpty(), () -> "b is listed as a standby: " + a.look());
+        servers.await(() -> !a.observe().replication().standbys().isEmpty(), () -> "b is listed as a standby: " + a.observe());
     }
 
     @Tag("slow")
     @Test
-    void a_locked_catalog_keeps_logins_waiting_and_is_no_silence() throws SQLException {
+    void a_locked_catalog_that_blocks_logins_is_not_treated_as_a_hang() throws SQLException {
         servers.makePrimary(a);
         servers.makeStandby(b, a);
         try (ServerSession dba = a.openSession();
@@ -383,16 +383,16 @@ class RefusalIT {
     }
 
     @Test
-    void a_primary_in_which_no_role_of_the_agents_may_log_in_serves_and_shows_that_it_is_one() throws Exception {
+    void a_primary_that_rejects_all_agent_roles_keeps_serving_and_is_recognized_as_primary() throws Exception {
         servers.makePrimary(a);
-        assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.PRIMARY);
         try (ServerSession dba = a.openSession()) {
             dba.execute("ALTER ROLE postgres NOLOGIN; ALTER ROLE " + ROLE + " NOLOGIN");
-            assertThat(a.look().process()).as("observed through the existing session").isEqualTo(ServerProcess.PRIMARY);
+            assertThat(a.observe().process()).as("observed through the existing session").isEqualTo(ServerProcess.PRIMARY);
 
             a.restartAgent();
 
-            ServerObservation seen = a.look();
+            ServerObservation seen = a.observe();
             assertThat(seen.process()).isEqualTo(ServerProcess.REFUSING_PRIMARY);
             assertThat(seen.admitsClients()).isTrue();
             assertThat(seen.epoch()).isEqualTo(new Epoch(2));

@@ -48,27 +48,27 @@ class StandbyIT {
 
     @Test
     void an_empty_disk_becomes_a_primary_that_serves_clients() {
-        assertThat(a.look().dataDirectory()).isEqualTo(DataDirectory.EMPTY);
+        assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.EMPTY);
         a.done(a.server().initialise(LIMIT));
         a.done(a.server().startFenced(LIMIT));
-        ServerObservation fenced = a.look();
+        ServerObservation fenced = a.observe();
         assertThat(fenced.process()).isEqualTo(ServerProcess.IN_RECOVERY);
-        assertThat(fenced.fenceStands()).isTrue();
+        assertThat(fenced.isFenceRaised()).isTrue();
         assertThat(fenced.isLocalReplayFinished()).isTrue();
 
         Promoted promoted = servers.promote(a, 2);
 
         assertThat(promoted.parentTimeline()).isEqualTo(new Timeline(1));
-        ServerObservation primary = a.look();
+        ServerObservation primary = a.observe();
         assertThat(primary.process()).isEqualTo(ServerProcess.PRIMARY);
         assertThat(primary.position().map(WalPosition::timeline)).contains(new Timeline(2));
-        assertThat(primary.fenceStands()).isTrue();
+        assertThat(primary.isFenceRaised()).isTrue();
         assertThat(primary.admitsClients()).isTrue();
     }
 
     /** The startup process may have requested a WAL receiver that has not started yet. */
     @Test
-    void no_position_is_told_at_once_while_the_startup_process_still_waits_for_a_stream() throws Exception {
+    void no_position_is_returned_immediately_while_the_startup_process_waits_for_a_stream() throws Exception {
         servers.makePrimary(a);
         servers.makeStandby(b, a);
         String startup = "SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'"
@@ -77,17 +77,17 @@ class StandbyIT {
         long pid = Long.parseLong(b.query(startup).get(0));
         StandInServer.signal("-STOP", pid);
         try {
-            assertThat(a.server().endAtOnce(LIMIT)).isTrue();
-            servers.await(() -> !b.look().receiver().isStreaming(), servers::logs);
+            assertThat(a.server().kill(LIMIT)).isTrue();
+            servers.await(() -> !b.observe().receiver().isStreaming(), servers::logs);
             long begin = System.nanoTime();
 
-            ActionResult<WalPosition> unused = b.server().cutReceiver(new Epoch(2), Duration.ofSeconds(3));
+            ActionResult<WalPosition> unused = b.server().stopReceiver(new Epoch(2), Duration.ofSeconds(3));
 
             assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(Duration.ofSeconds(1));
         } finally {
             StandInServer.signal("-CONT", pid);
         }
-        assertThat(b.done(b.server().cutReceiver(new Epoch(2), LIMIT)).timeline())
+        assertThat(b.done(b.server().stopReceiver(new Epoch(2), LIMIT)).timeline())
                 .isEqualTo(new Timeline(2));
     }
 
@@ -102,17 +102,17 @@ class StandbyIT {
         a.execute("INSERT INTO kept VALUES (1)");
 
         WalPosition end = a.done(a.server().stopFast(LIMIT));
-        WalPosition cut = b.done(b.server().cutReceiver(new Epoch(2), LIMIT));
+        WalPosition cut = b.done(b.server().stopReceiver(new Epoch(2), LIMIT));
         assertThat(cut.timeline()).isEqualTo(end.timeline());
         assertThat(cut.lsn()).isGreaterThan(end.lsn());
         Promoted promoted = servers.promote(b, 5);
         assertThat(promoted).isEqualTo(new Promoted(new Timeline(5), new Timeline(2), cut.lsn()));
-        assertThat(b.look().position().map(WalPosition::timeline)).contains(new Timeline(5));
+        assertThat(b.observe().position().map(WalPosition::timeline)).contains(new Timeline(5));
 
         servers.startStandby(a, b);
         b.execute("INSERT INTO kept VALUES (2)");
         servers.await(() -> a.query("SELECT id::text FROM kept").equals(List.of("1", "2")), () -> "a has b's rows");
-        assertThat(a.look().position().map(WalPosition::timeline)).contains(new Timeline(5));
+        assertThat(a.observe().position().map(WalPosition::timeline)).contains(new Timeline(5));
         assertThat(a.query("SELECT slot_name FROM pg_replication_slots")).isEmpty();
     }
 
@@ -122,7 +122,7 @@ class StandbyIT {
         servers.makeStandby(b, a);
         a.execute("CREATE TABLE kept (id int)");
         awaitReceived();
-        assertThat(b.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(b.server().kill(LIMIT)).isTrue();
         try (Stream<Path> wal = Files.list(b.dataFile("pg_wal"))) {
             for (Path segment : wal.filter(Files::isRegularFile).toList()) {
                 Files.delete(segment);
@@ -133,13 +133,13 @@ class StandbyIT {
         ActionResult<WalPosition> result = b.server().startFenced(LIMIT);
 
         assertThat(b.failed(result)).contains("needs the WAL segment 0000000");
-        assertThat(((ActionResult.Failed<WalPosition>) result).isForData()).isTrue();
-        assertThat(b.look().process()).isEqualTo(ServerProcess.DOWN);
+        assertThat(((ActionResult.Failed<WalPosition>) result).isCausedByData()).isTrue();
+        assertThat(b.observe().process()).isEqualTo(ServerProcess.DOWN);
         servers.makeStandby(b, a);
     }
 
     @Test
-    void a_reader_that_holds_the_replay_up_does_not_hold_a_promise_up() throws SQLException, IOException {
+    void a_query_that_blocks_replay_does_not_block_a_promise() throws SQLException, IOException {
         servers.makePrimary(a);
         servers.makeStandby(b, a);
         try (Connection owner = a.connectAsApplication();
@@ -153,9 +153,9 @@ class StandbyIT {
                 onStandby.execute("SELECT * FROM held");
                 onPrimary.execute("DROP TABLE held");
                 WalPosition end = awaitReceived();
-                assertThat(b.look().isLocalReplayFinished()).isFalse();
+                assertThat(b.observe().isLocalReplayFinished()).isFalse();
 
-                WalPosition cut = b.done(b.server().cutReceiver(new Epoch(3), Duration.ofSeconds(20)));
+                WalPosition cut = b.done(b.server().stopReceiver(new Epoch(3), Duration.ofSeconds(20)));
 
                 assertThat(cut.lsn()).isGreaterThanOrEqualTo(end.lsn());
                 assertThat(reader.isValid(1)).isFalse();
@@ -165,7 +165,7 @@ class StandbyIT {
 
     /** Waits until all WAL that the primary has flushed is on the standby's disk. */
     private WalPosition awaitReceived() {
-        WalPosition end = a.look().position().orElseThrow();
+        WalPosition end = a.observe().position().orElseThrow();
         servers.await(
                 () -> b.server()
                         .observe()
@@ -177,16 +177,16 @@ class StandbyIT {
     }
 
     @Test
-    void who_restarts_a_standby_by_hand_may_have_any_variables_for_his_own_connections() {
+    void a_manually_restarted_standby_streams_despite_libpq_environment_variables() {
         servers.makePrimary(a);
         servers.makeStandby(b, a);
         Map<String, String> own =
                 Map.of("PGPASSWORD", "his own", "PGOPTIONS", "-c log_statement=all", "PGHOSTADDR", "192.0.2.1");
 
-        ProgramRun restart = b.byHand(
+        ProgramRun restart = b.runManually(
                 own, "pg_ctl", "restart", "-w", "-D", b.settings().data().toString(), "-l", "/dev/null");
 
         assertThat(restart.isSuccess()).as(restart.summary()).isTrue();
-        servers.await(() -> b.look().receiver().isStreaming(), () -> "it streams again: " + b.look());
+        servers.await(() -> b.observe().receiver().isStreaming(), () -> "it streams again: " + b.observe());
     }
 }

@@ -18,7 +18,7 @@ import java.time.Duration;
  */
 final class StoppedFlush implements AutoCloseable {
     private static final Duration COMMIT_LIMIT = Duration.ofSeconds(1);
-    private static final Duration LOOK_LIMIT = COMMIT_LIMIT.multipliedBy(5);
+    private static final Duration SESSION_TIMEOUT = COMMIT_LIMIT.multipliedBy(5);
     private static final int ATTEMPTS = 20;
     private static final String COMMIT = "SELECT pg_logical_emit_message(true, 'test', 'commit')";
 
@@ -43,10 +43,10 @@ final class StoppedFlush implements AutoCloseable {
         flush.thread.start();
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             StandInServer.stop(flush.backend);
-            if (!flush.doCommitsEnd() && flush.isWaitedForAlone()) {
+            if (!flush.doCommitsComplete() && flush.blocksOnlyCommits()) {
                 return flush;
             }
-            flush.goOn();
+            flush.resume();
         }
         flush.close();
         throw new AssertionError("could not suspend the backend during a flush in " + ATTEMPTS + " attempts\n" + primary.endOfLog());
@@ -62,7 +62,7 @@ final class StoppedFlush implements AutoCloseable {
         }
     }
 
-    private boolean doCommitsEnd() {
+    private boolean doCommitsComplete() {
         try (ServerSession other = open()) {
             other.execute("SET statement_timeout = " + COMMIT_LIMIT.toMillis());
             other.execute(COMMIT);
@@ -73,7 +73,7 @@ final class StoppedFlush implements AutoCloseable {
     }
 
     /** Returns true if other sessions can still read and can see a commit that waits for the flush. */
-    private boolean isWaitedForAlone() {
+    private boolean blocksOnlyCommits() {
         try (ServerSession reader = open()) {
             return Boolean.parseBoolean(
                     reader.text("SELECT (count(*) > 0)::text FROM pg_stat_activity WHERE wait_event = 'WALWrite'"));
@@ -85,10 +85,10 @@ final class StoppedFlush implements AutoCloseable {
     private ServerSession open() throws SQLException {
         ServerFiles files =
                 new ServerFiles(primary.settings().data(), primary.settings().state());
-        return new ServerSessions(primary.settings(), files, new Problems()).open(Deadline.in(LOOK_LIMIT));
+        return new ServerSessions(primary.settings(), files, new Problems()).open(Deadline.in(SESSION_TIMEOUT));
     }
 
-    void goOn() {
+    void resume() {
         StandInServer.signal("-CONT", backend);
     }
 
@@ -96,7 +96,7 @@ final class StoppedFlush implements AutoCloseable {
     @Override
     public void close() {
         if (StandInServer.isLiving(backend)) {
-            goOn();
+            resume();
             primary.query("SELECT pg_terminate_backend(" + backend + ")::text");
         }
         try {

@@ -44,21 +44,21 @@ class SyncProofIT {
     }
 
     @Test
-    void every_walsender_is_started_anew_once_for_each_proof_and_again_by_an_agent_that_has_proven_nothing() {
+    void walsenders_are_restarted_once_per_confirmation_and_again_after_an_agent_restart() {
         String before = awaitWalsender("");
         apply(onlyB());
-        String proven = awaitWalsender(before);
+        String confirmed = awaitWalsender(before);
 
         apply(onlyB());
-        assertThat(awaitWalsender("")).as("already confirmed").isEqualTo(proven);
+        assertThat(awaitWalsender("")).as("already confirmed").isEqualTo(confirmed);
 
         a.restartAgent();
         apply(onlyB());
-        awaitWalsender(proven);
+        awaitWalsender(confirmed);
     }
 
     @Test
-    void a_first_wait_after_none_comes_with_a_checkpoint_and_the_next_change_without() {
+    void enabling_synchronous_replication_runs_a_checkpoint_but_later_changes_do_not() {
         String before = checkpoint();
         apply(onlyB());
         String after = checkpoint();
@@ -70,14 +70,14 @@ class SyncProofIT {
         apply(onlyB());
         assertThat(checkpoint()).as("waiting was on all the time").isEqualTo(after);
 
-        apply(SyncSet.NOBODY);
+        apply(SyncSet.ASYNCHRONOUS);
         a.execute("INSERT INTO more VALUES (1)");
         apply(onlyB());
         assertThat(checkpoint()).isNotEqualTo(after);
     }
 
     @Test
-    void a_walsender_that_does_not_end_leaves_the_change_unproven() {
+    void a_walsender_that_does_not_exit_leaves_the_change_unconfirmed() {
         String walsender = awaitWalsender("");
         StandInServer.signal("-STOP", Long.parseLong(walsender));
 
@@ -92,7 +92,7 @@ class SyncProofIT {
     @Test
     void commits_that_run_through_a_change_are_acknowledged_before_its_position_or_wait()
             throws SQLException, IOException {
-        b.done(b.server().cutReceiver(EPOCH, LIMIT));
+        b.done(b.server().stopReceiver(EPOCH, LIMIT));
         try (BusyClient client = BusyClient.of(a)) {
             servers.await(() -> client.acknowledged() >= 20, () -> "commits are acknowledged: " + client);
 
@@ -109,17 +109,17 @@ class SyncProofIT {
     }
 
     @Test
-    void a_list_that_somebody_has_set_by_alter_system_is_set_right_by_the_next_change() throws IOException {
+    void a_list_set_with_alter_system_is_corrected_by_the_next_change() throws IOException {
         apply(onlyB());
         a.execute("ALTER SYSTEM SET synchronous_standby_names = ''");
         a.execute("SELECT pg_reload_conf()");
         servers.await(
-                () -> a.server().observe().replication().configured().equals(Optional.of(SyncSet.NOBODY)),
+                () -> a.server().observe().replication().configured().equals(Optional.of(SyncSet.ASYNCHRONOUS)),
                 () -> "the change shows: " + a.server().observe());
 
         apply(onlyB());
 
-        assertThat(a.look().replication().configured()).contains(onlyB());
+        assertThat(a.observe().replication().configured()).contains(onlyB());
         assertThat(Files.readString(a.dataFile("postgresql.auto.conf"))).doesNotContain("synchronous_standby_names");
     }
 
@@ -128,7 +128,7 @@ class SyncProofIT {
         assertThat(a.queryAsApplication("SHOW quorate.epoch")).isEqualTo(List.of("2"));
         assertThat(b.queryAsApplication("SHOW quorate.epoch")).isEqualTo(List.of("2"));
         a.done(a.server().stopFast(LIMIT));
-        b.done(b.server().cutReceiver(new Epoch(5), LIMIT));
+        b.done(b.server().stopReceiver(new Epoch(5), LIMIT));
         servers.promote(b, 5);
 
         assertThat(b.queryAsApplication("SHOW quorate.epoch")).isEqualTo(List.of("5"));
@@ -137,10 +137,10 @@ class SyncProofIT {
     }
 
     @Test
-    void a_promise_survives_agent_and_server_and_one_that_cannot_be_read_forbids_everything_until_the_next_cut()
+    void a_promise_survives_restarts_and_an_unreadable_one_blocks_following_until_the_next_promise()
             throws IOException {
-        b.done(b.server().cutReceiver(new Epoch(3), LIMIT));
-        assertThat(b.server().endAtOnce(LIMIT)).isTrue();
+        b.done(b.server().stopReceiver(new Epoch(3), LIMIT));
+        assertThat(b.server().kill(LIMIT)).isTrue();
         b.restartAgent();
         b.done(b.server().startFenced(LIMIT));
         assertThat(b.failed(b.server().follow(a.asUpstream(), LIMIT))).contains("before epoch 3");
@@ -151,7 +151,7 @@ class SyncProofIT {
         assertThat(reason).contains("cannot be read").contains(promise.toString());
         assertThat(b.failed(b.server().rewindTo(a.asUpstream(), LIMIT))).contains("cannot be read");
 
-        b.done(b.server().cutReceiver(EPOCH, LIMIT));
+        b.done(b.server().stopReceiver(EPOCH, LIMIT));
         b.done(b.server().follow(a.asUpstream(), LIMIT));
         servers.await(() -> b.server().observe().receiver().isStreaming(), () -> "b streams again");
     }

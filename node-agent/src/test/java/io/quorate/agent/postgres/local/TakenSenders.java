@@ -30,13 +30,13 @@ public final class TakenSenders implements AutoCloseable {
 
     /** Occupies at most {@code most} replication connections of the primary. */
     public static TakenSenders of(TestServer node, TestServer primary, int most) throws SQLException {
-        ServerContext on = ServerContext.of(node.settings(), node.account(), node.processes());
+        ServerContext context = ServerContext.of(node.settings(), node.account(), node.processes());
         TakenSenders taken = new TakenSenders();
         try {
             while (taken.sessions.size() < most) {
-                taken.sessions.add(on.sessions()
+                taken.sessions.add(context.sessions()
                         .openUpstreamReplication(
-                                primary.asUpstream(), on.secrets().replicationPassword(), Deadline.in(LIMIT)));
+                                primary.asUpstream(), context.secrets().replicationPassword(), Deadline.in(LIMIT)));
             }
         } catch (OperationFailed e) {
             throw new AssertionError(e);

@@ -20,11 +20,11 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
-import io.quorate.agent.postgres.monitor.OwnData;
+import io.quorate.agent.postgres.monitor.DataDirectoryOwnership;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
-import io.quorate.agent.reconcile.ServerUpkeep;
+import io.quorate.agent.reconcile.ServerRepair;
 import io.quorate.agent.settings.NodeSettings;
 import io.quorate.agent.upgrade.LocalUpgrade;
 import io.quorate.agent.upgrade.model.MajorUpgrade;
@@ -68,8 +68,8 @@ public final class TestServer {
         this.server = new LocalPostgresServer(settings, account, processes, ownData());
     }
 
-    private OwnData ownData() {
-        return OwnData.in(settings.data(), settings.state(), true);
+    private DataDirectoryOwnership ownData() {
+        return DataDirectoryOwnership.in(settings.data(), settings.state(), true);
     }
 
     public LocalPostgresServer server() {
@@ -77,11 +77,11 @@ public final class TestServer {
     }
 
     public NodeSettings nodeSettings() {
-        return new NodeSettings(server.context(), server.ownData()::areOthers);
+        return new NodeSettings(server.context(), server.ownData()::isForeign);
     }
 
-    public ServerUpkeep upkeep() {
-        return new ServerUpkeep(server.context());
+    public ServerRepair upkeep() {
+        return new ServerRepair(server.context());
     }
 
     public ServerBackups backups() {
@@ -92,9 +92,9 @@ public final class TestServer {
         return new LocalUpgrade(server.context());
     }
 
-    /** Observes the server, and retries if it answers late. See {@link TestServers#look}. */
-    public ServerObservation look() {
-        return TestServers.look(server);
+    /** Observes the server, and retries if it answers late. See {@link TestServers#observe}. */
+    public ServerObservation observe() {
+        return TestServers.observe(server);
     }
 
     public ServerConfig settings() {
@@ -228,7 +228,7 @@ public final class TestServer {
     }
 
     /** Corrupts the promise file so that it cannot be read. */
-    void garblePromise() {
+    void corruptPromise() {
         try {
             Files.writeString(files.promise(), "");
         } catch (IOException e) {
@@ -281,12 +281,12 @@ public final class TestServer {
     }
 
     /** Runs a PostgreSQL program as an operator on the machine would. */
-    public ProgramRun byHand(String tool, String... arguments) {
-        return byHand(Map.of(), tool, arguments);
+    public ProgramRun runManually(String tool, String... arguments) {
+        return runManually(Map.of(), tool, arguments);
     }
 
     /** Runs a PostgreSQL program as an operator with the given environment variables would. */
-    public ProgramRun byHand(Map<String, String> environment, String tool, String... arguments) {
+    public ProgramRun runManually(Map<String, String> environment, String tool, String... arguments) {
         List<String> command = new ArrayList<>(account.commandPrefix());
         command.add(settings.binaries().resolve(tool).toString());
         command.addAll(List.of(arguments));

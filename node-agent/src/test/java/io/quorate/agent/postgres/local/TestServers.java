@@ -4,7 +4,7 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
-import io.quorate.agent.os.ServerEnd;
+import io.quorate.agent.os.ServerTeardown;
 import io.quorate.agent.pki.ServerCertificate;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
@@ -51,18 +51,18 @@ public final class TestServers implements AutoCloseable {
     public static final String REPLICATION_PASSWORD = "r3plication:s3cret\\w\u00f6rd";
 
     /** Each attempt takes about a second if the server does not answer. */
-    private static final int MOST_LOOKS = 20;
+    private static final int MAX_OBSERVE_ATTEMPTS = 20;
 
     private static final Path MEMORY = Path.of("/dev/shm");
 
     /** The free space needed for several parallel tests with three servers each. */
-    private static final long ROOM = 4L << 30;
+    private static final long REQUIRED_FREE_BYTES = 4L << 30;
 
     /**
      * The interval grows because many polls open a session, and constant polling would take CPU time from the awaited
      * work.
      */
-    private static final PollInterval EVER_MORE_RARELY = IterativePollInterval.iterative(
+    private static final PollInterval BACKOFF = IterativePollInterval.iterative(
             last -> Duration.ofMillis(Math.min(200, last.toMillis() * 3 / 2)), Duration.ofMillis(20));
 
     private static final String SERVER_USER = "postgres";
@@ -112,8 +112,8 @@ public final class TestServers implements AutoCloseable {
      * none of these tests simulates a power loss.
      */
     static Path newRoot() throws IOException {
-        boolean hasRoom = Files.isWritable(MEMORY) && Files.getFileStore(MEMORY).getUsableSpace() > ROOM;
-        return hasRoom ? Files.createTempDirectory(MEMORY, "q") : Files.createTempDirectory("q");
+        boolean hasSpace = Files.isWritable(MEMORY) && Files.getFileStore(MEMORY).getUsableSpace() > REQUIRED_FREE_BYTES;
+        return hasSpace ? Files.createTempDirectory(MEMORY, "q") : Files.createTempDirectory("q");
     }
 
     /** Creates nodes of which node-a is a primary that serves clients and the others stream from it. */
@@ -164,13 +164,13 @@ public final class TestServers implements AutoCloseable {
      */
     public Promoted promote(TestServer node, long timeline) {
         Promoted promoted = node.done(node.server()
-                .promote(new Timeline(timeline), new Epoch(timeline), SyncSet.NOBODY, () -> true, OPERATION_LIMIT));
+                .promote(new Timeline(timeline), new Epoch(timeline), SyncSet.ASYNCHRONOUS, () -> true, OPERATION_LIMIT));
         node.done(node.server().prepareForClients(OPERATION_LIMIT));
         Set<NodeId> others = servers.stream()
                 .map(server -> server.settings().node())
                 .filter(name -> !name.equals(node.settings().node()))
                 .collect(Collectors.toSet());
-        node.done(node.server().keepSlots(others, OPERATION_LIMIT));
+        node.done(node.server().reconcileSlots(others, OPERATION_LIMIT));
         node.done(node.server().admitClients(OPERATION_LIMIT));
         return promoted;
     }
@@ -191,9 +191,9 @@ public final class TestServers implements AutoCloseable {
     }
 
     /** Observes the server, and retries if it answers late, which can happen on a busy machine. */
-    public static ServerObservation look(PostgresServer server) {
+    public static ServerObservation observe(PostgresServer server) {
         ServerObservation seen = server.observe();
-        for (int i = 0; isLate(seen) && i < MOST_LOOKS; i++) {
+        for (int i = 0; isLate(seen) && i < MAX_OBSERVE_ATTEMPTS; i++) {
             seen = server.observe();
         }
         return seen;
@@ -210,7 +210,7 @@ public final class TestServers implements AutoCloseable {
         try {
             Awaitility.await()
                     .atMost(OPERATION_LIMIT)
-                    .pollInterval(EVER_MORE_RARELY)
+                    .pollInterval(BACKOFF)
                     .until(condition::getAsBoolean);
         } catch (ConditionTimeoutException e) {
             throw new AssertionError("not within " + OPERATION_LIMIT + ": " + description.get() + logs(), e);
@@ -231,7 +231,7 @@ public final class TestServers implements AutoCloseable {
     public void close() throws IOException {
         for (TestServer server : servers) {
             server.close();
-            ServerEnd.end(server.processes());
+            ServerTeardown.end(server.processes());
         }
         SharedSegment.releaseBelow(root);
         delete(root);
@@ -275,7 +275,7 @@ public final class TestServers implements AutoCloseable {
 
     private static Path makeCertificate(Path home, String node) throws IOException {
         Path file = home.resolve("node.pem");
-        DurableFiles.ownedBy(FileOwner.of(home)).write(file, ServerCertificate.spare("test", node));
+        DurableFiles.ownedBy(FileOwner.of(home)).write(file, ServerCertificate.createFallback("test", node));
         return file;
     }
 

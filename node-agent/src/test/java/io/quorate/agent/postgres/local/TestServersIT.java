@@ -45,7 +45,7 @@ class TestServersIT {
             SharedSegment.releaseBelow(servers.root());
             // A running postmaster could notice that its children were killed, and release the segment itself.
             StandInServer.stop(node.processes().postmaster().orElseThrow());
-            assertThat(node.processes().endAll(TestServers.OPERATION_LIMIT)).isTrue();
+            assertThat(node.processes().killAll(TestServers.OPERATION_LIMIT)).isTrue();
             assertThat(segment.exists()).isTrue();
         }
         assertThat(segment.exists()).isFalse();

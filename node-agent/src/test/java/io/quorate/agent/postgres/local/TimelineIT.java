@@ -41,8 +41,8 @@ class TimelineIT {
         servers.makeStandby(b, a);
         servers.makeStandby(c, a);
         a.done(a.server().stopFast(LIMIT));
-        b.done(b.server().cutReceiver(new Epoch(2), LIMIT));
-        c.done(c.server().cutReceiver(new Epoch(2), LIMIT));
+        b.done(b.server().stopReceiver(new Epoch(2), LIMIT));
+        c.done(c.server().stopReceiver(new Epoch(2), LIMIT));
     }
 
     @AfterEach
@@ -62,7 +62,7 @@ class TimelineIT {
 
         assertThat(timeline(b)).isEqualTo(timeline(c)).isEqualTo("00000003");
         b.done(b.server().stopFast(LIMIT));
-        ProgramRun rewind = b.byHand(
+        ProgramRun rewind = b.runManually(
                 "pg_rewind",
                 "--dry-run",
                 "--no-ensure-shutdown",
@@ -91,20 +91,20 @@ class TimelineIT {
 
     @Test
     void a_number_that_has_been_taken_is_refused() {
-        String reason = b.failed(b.server().promote(new Timeline(2), new Epoch(2), SyncSet.NOBODY, () -> true, LIMIT));
+        String reason = b.failed(b.server().promote(new Timeline(2), new Epoch(2), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
 
         assertThat(reason).contains("timeline 2").contains("reserve");
         servers.promote(b, 3);
     }
 
     @Test
-    void a_promotion_that_gets_no_wal_onto_the_disk_says_why_and_can_be_tried_again() throws IOException {
+    void a_promotion_that_cannot_write_wal_reports_the_reason_and_can_be_retried() throws IOException {
         Path wal = b.dataFile("pg_wal");
         Set<PosixFilePermission> before = Files.getPosixFilePermissions(wal);
         Files.setPosixFilePermissions(wal, PosixFilePermissions.fromString("r-x------"));
         String reason;
         try {
-            reason = b.failed(b.server().promote(new Timeline(3), new Epoch(3), SyncSet.NOBODY, () -> true, LIMIT));
+            reason = b.failed(b.server().promote(new Timeline(3), new Epoch(3), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
         } finally {
             Files.setPosixFilePermissions(wal, before);
         }

@@ -48,8 +48,8 @@ class TimelineSwitchIT {
         a.execute("CHECKPOINT");
         a.execute("INSERT INTO kept SELECT generate_series(1, 10000)");
         a.done(a.server().stopFast(LIMIT));
-        b.done(b.server().cutReceiver(new Epoch(3), LIMIT));
-        reached = c.done(c.server().cutReceiver(new Epoch(3), LIMIT));
+        b.done(b.server().stopReceiver(new Epoch(3), LIMIT));
+        reached = c.done(c.server().stopReceiver(new Epoch(3), LIMIT));
         servers.promote(b, 3);
     }
 
@@ -83,7 +83,7 @@ class TimelineSwitchIT {
     private Path put(String name, byte[] content) throws IOException {
         Path file = c.settings().data().resolve("pg_wal").resolve(name);
         Path made = Files.write(servers.root().resolve(name), content);
-        FileOwner.of(c.settings().data()).give(made);
+        FileOwner.of(c.settings().data()).assignTo(made);
         return Files.move(made, file, StandardCopyOption.ATOMIC_MOVE);
     }
 
@@ -92,7 +92,7 @@ class TimelineSwitchIT {
     }
 
     @Test
-    void it_comes_up_with_all_that_it_had_though_no_primary_is_there() throws IOException {
+    void the_standby_starts_with_all_of_its_wal_without_a_primary() throws IOException {
         c.done(c.server().stopFast(LIMIT));
         Path begun = beginTimeline3();
 
@@ -103,7 +103,7 @@ class TimelineSwitchIT {
     }
 
     @Test
-    void what_has_come_in_as_far_as_the_timeline_begins_stays() throws IOException {
+    void a_segment_received_up_to_the_start_of_the_timeline_is_kept() throws IOException {
         c.done(c.server().stopFast(LIMIT));
         Path begun = beginTimeline3();
         Path theirs = b.settings().data().resolve("pg_wal").resolve(begun.getFileName());
@@ -117,14 +117,14 @@ class TimelineSwitchIT {
 
     @Tag("rewind")
     @Test
-    void a_rewind_that_has_nothing_to_take_back_leaves_it_on_the_primarys_timeline() throws IOException {
+    void a_rewind_with_nothing_to_undo_leaves_the_standby_on_the_primarys_timeline() throws IOException {
         c.done(c.server().stopFast(LIMIT));
         beginTimeline3();
         b.execute("INSERT INTO kept VALUES (0)");
 
         c.done(c.server().rewindTo(b.asUpstream(), LIMIT));
 
-        ServerObservation joined = c.look();
+        ServerObservation joined = c.observe();
         assertThat(joined.process()).isEqualTo(ServerProcess.IN_RECOVERY);
         assertThat(joined.position().map(WalPosition::timeline)).isEqualTo(Optional.of(new Timeline(3)));
         servers.await(
@@ -132,9 +132,9 @@ class TimelineSwitchIT {
     }
 
     @Test
-    void it_comes_up_also_when_it_was_killed() throws IOException {
+    void the_standby_also_starts_after_it_was_killed() throws IOException {
         Path begun = beginTimeline3();
-        assertThat(c.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(c.server().kill(LIMIT)).isTrue();
 
         assertThat(c.done(c.server().startFenced(LIMIT))).isEqualTo(reached);
 
@@ -142,7 +142,7 @@ class TimelineSwitchIT {
     }
 
     @Test
-    void it_can_be_promoted_instead() throws IOException {
+    void the_standby_can_be_promoted_instead() throws IOException {
         Path begun = beginTimeline3();
 
         servers.promote(c, 4);
@@ -152,7 +152,7 @@ class TimelineSwitchIT {
     }
 
     @Test
-    void a_rewind_with_nothing_to_take_back_ends_soon_where_the_upstream_has_not_what_it_takes() throws IOException {
+    void a_rewind_with_nothing_to_undo_fails_quickly_if_the_upstream_lacks_the_required_wal() throws IOException {
         b.execute("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
         for (int i = 0; i < 3; i++) {
             b.execute("CREATE TABLE filler AS SELECT generate_series(1, 1000) AS id");

@@ -45,36 +45,36 @@ class UnendingSessionIT {
     }
 
     @Test
-    void a_promotion_goes_on_without_it_and_with_all_that_was_promised() {
+    void a_promotion_kills_a_stuck_session_and_keeps_all_promised_wal() {
         a.execute("CREATE TABLE kept AS SELECT 1 AS id");
-        WalPosition written = a.look().position().orElseThrow();
-        servers.await(() -> has(b, written), () -> "b has all: " + b.look());
-        WalPosition promised = b.done(b.server().cutReceiver(new Epoch(3), LIMIT));
+        WalPosition written = a.observe().position().orElseThrow();
+        servers.await(() -> has(b, written), () -> "b has all: " + b.observe());
+        WalPosition promised = b.done(b.server().stopReceiver(new Epoch(3), LIMIT));
         pipe.readIn(b);
-        Optional<Long> before = b.look().postmaster();
+        Optional<Long> before = b.observe().postmaster();
 
-        b.done(b.server().promote(new Timeline(3), new Epoch(3), SyncSet.NOBODY, () -> true, LIMIT));
+        b.done(b.server().promote(new Timeline(3), new Epoch(3), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
 
-        assertThat(b.look().postmaster()).isPresent().isNotEqualTo(before);
-        assertThat(b.look().process()).isEqualTo(ServerProcess.PRIMARY);
-        assertThat(b.look().position().orElseThrow().lsn()).isGreaterThanOrEqualTo(promised.lsn());
+        assertThat(b.observe().postmaster()).isPresent().isNotEqualTo(before);
+        assertThat(b.observe().process()).isEqualTo(ServerProcess.PRIMARY);
+        assertThat(b.observe().position().orElseThrow().lsn()).isGreaterThanOrEqualTo(promised.lsn());
         assertThat(b.query("SELECT id::text FROM kept")).isEqualTo(List.of("1"));
         assertThat(sessionsOn(b)).isEmpty();
         assertThat(b.log()).doesNotContain("PANIC");
     }
 
     @Test
-    void a_promise_does_not_wait_for_the_replay_that_it_holds_up() {
+    void a_promise_does_not_wait_for_replay_that_a_stuck_session_blocks() {
         a.execute("CREATE TABLE held AS SELECT 1 AS id");
-        WalPosition created = a.look().position().orElseThrow();
-        servers.await(() -> has(b, created) && b.look().isLocalReplayFinished(), () -> "b has the table: " + b.look());
+        WalPosition created = a.observe().position().orElseThrow();
+        servers.await(() -> has(b, created) && b.observe().isLocalReplayFinished(), () -> "b has the table: " + b.observe());
         pipe.readIn(b, "BEGIN", "SELECT * FROM public.held");
         a.execute("DROP TABLE held");
-        WalPosition written = a.look().position().orElseThrow();
-        servers.await(() -> has(b, written), () -> "b has all: " + b.look());
-        assertThat(b.look().isLocalReplayFinished()).isFalse();
+        WalPosition written = a.observe().position().orElseThrow();
+        servers.await(() -> has(b, written), () -> "b has all: " + b.observe());
+        assertThat(b.observe().isLocalReplayFinished()).isFalse();
 
-        WalPosition promised = b.done(b.server().cutReceiver(new Epoch(3), Duration.ofSeconds(10)));
+        WalPosition promised = b.done(b.server().stopReceiver(new Epoch(3), Duration.ofSeconds(10)));
 
         assertThat(promised.lsn()).isGreaterThanOrEqualTo(written.lsn());
         assertThat(sessionsOn(b)).isEmpty();
@@ -82,7 +82,7 @@ class UnendingSessionIT {
     }
 
     @Test
-    void a_standby_that_has_to_stop_is_ended_with_it() {
+    void a_standby_with_a_stuck_session_is_killed_when_it_has_to_stop() {
         pipe.readIn(b);
 
         b.failed(b.server().stopFast(Duration.ofSeconds(30)));
@@ -92,26 +92,26 @@ class UnendingSessionIT {
     }
 
     @Test
-    void it_is_found_on_a_primary_among_those_that_work_or_wait() throws SQLException, IOException {
+    void a_stuck_session_on_a_primary_is_distinguished_from_busy_and_waiting_sessions() throws SQLException, IOException {
         BackgroundSession.begin(a, "SELECT pg_sleep(100)");
         BackgroundSession.begin(a, "SELECT count(*) FROM generate_series(1, 1000000000)");
         BackgroundSession.begin(a, "CREATE TEMP TABLE read (line text)", "COPY read FROM PROGRAM 'sleep 100'");
         try (BusyClient client = BusyClient.of(a)) {
             servers.await(() -> client.acknowledged() > 0, () -> "it writes: " + client);
-            assertThat(found()).isEmpty();
+            assertThat(stuckSessions()).isEmpty();
             pipe.readIn(a);
 
-            assertThat(found())
+            assertThat(stuckSessions())
                     .singleElement(as(STRING))
                     .contains(" of postgres in database postgres: SELECT pg_read_file(");
 
             pipe.open();
-            servers.await(() -> found().isEmpty(), () -> "the session has ended: " + found());
+            servers.await(() -> stuckSessions().isEmpty(), () -> "the session has ended: " + stuckSessions());
         }
     }
 
     @Test
-    void a_process_of_the_servers_own_that_sleeps_without_a_name_is_none() {
+    void a_background_process_that_sleeps_without_a_wait_event_is_not_a_stuck_session() {
         a.execute("CREATE TABLE written AS SELECT repeat('x', 500) AS text FROM generate_series(1, 20000)");
         BackgroundSession.begin(
                 a, "DO $$ BEGIN LOOP UPDATE public.written SET text = text; EXECUTE 'CHECKPOINT'; END LOOP; END $$");
@@ -119,24 +119,24 @@ class UnendingSessionIT {
                 Long.parseLong(a.query("SELECT pid::text FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
                         .get(0));
 
-        servers.await(() -> isStoppedWithoutName(checkpointer), () -> "the checkpointer was stopped at work");
+        servers.await(() -> isStoppedWithoutWaitEvent(checkpointer), () -> "the checkpointer was stopped at work");
 
-        assertThat(found()).isEmpty();
+        assertThat(stuckSessions()).isEmpty();
         StandInServer.signal("-CONT", checkpointer);
     }
 
-    private boolean isStoppedWithoutName(long pid) {
+    private boolean isStoppedWithoutWaitEvent(long pid) {
         StandInServer.signal("-STOP", pid);
-        boolean isNameless = a.query("SELECT 1::text FROM pg_stat_activity WHERE wait_event IS NULL AND pid = " + pid)
+        boolean hasNoWaitEvent = a.query("SELECT 1::text FROM pg_stat_activity WHERE wait_event IS NULL AND pid = " + pid)
                 .equals(List.of("1"));
-        if (!isNameless) {
+        if (!hasNoWaitEvent) {
             StandInServer.signal("-CONT", pid);
         }
-        return isNameless;
+        return hasNoWaitEvent;
     }
 
     @Test
-    void a_primary_that_it_keeps_from_stopping_says_so_within_seconds() {
+    void a_shutdown_blocked_by_a_stuck_session_fails_within_seconds() {
         pipe.readIn(a);
         long before = System.nanoTime();
 
@@ -144,15 +144,15 @@ class UnendingSessionIT {
 
         assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(15));
         assertThat(reason).contains("SELECT pg_read_file(");
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.server().kill(LIMIT)).isTrue();
     }
 
-    private List<String> found() {
-        return a.done(a.server().unendingSessions(LIMIT));
+    private List<String> stuckSessions() {
+        return a.done(a.server().uninterruptibleSessions(LIMIT));
     }
 
     private static boolean has(TestServer standby, WalPosition written) {
-        return standby.look()
+        return standby.observe()
                 .position()
                 .filter(at -> !written.lsn().isAfter(at.lsn()))
                 .isPresent();

@@ -39,7 +39,7 @@ class UnheardStartIT {
     }
 
     @Test
-    void data_that_keep_a_server_down_are_blamed_wherever_it_logs() throws IOException {
+    void attributes_a_failed_start_to_the_data_wherever_the_server_logs() throws IOException {
         a.done(a.server().startFenced(LIMIT));
         a.done(a.server().stopFast(LIMIT));
         breakSlot();
@@ -52,8 +52,8 @@ class UnheardStartIT {
     }
 
     @Test
-    void data_that_keep_a_server_down_are_blamed_in_any_language() throws IOException, InterruptedException {
-        speakGerman();
+    void attributes_a_failed_start_to_the_data_in_any_language() throws IOException, InterruptedException {
+        useGermanLocale();
         Files.writeString(a.settings().userConfig(), "lc_messages = 'de_DE.UTF-8'\n");
         a.done(a.server().startFenced(LIMIT));
         assumeTrue(a.log().contains("Datenbanksystem"), "this PostgreSQL has no German translation");
@@ -64,7 +64,7 @@ class UnheardStartIT {
     }
 
     @Test
-    void a_server_that_comes_up_logs_where_it_was_told_to() throws IOException {
+    void server_that_starts_uses_the_configured_log_destination() throws IOException {
         Files.writeString(a.settings().userConfig(), ELSEWHERE + "log_directory = 'my log'\n");
 
         a.done(a.server().startFenced(LIMIT));
@@ -80,7 +80,7 @@ class UnheardStartIT {
         assertThat(result)
                 .isInstanceOfSatisfying(
                         ActionResult.Failed.class,
-                        failed -> assertThat(failed.isForData())
+                        failed -> assertThat(failed.isCausedByData())
                                 .as(failed.reason())
                                 .isTrue());
     }
@@ -95,7 +95,7 @@ class UnheardStartIT {
     }
 
     /** Makes PostgreSQL's programs use a German locale from a directory of this test. */
-    private void speakGerman() throws IOException, InterruptedException {
+    private void useGermanLocale() throws IOException, InterruptedException {
         Path languages = Files.createDirectory(servers.root().resolve("languages"));
         ProgramRun made = new Programs()
                 .run(List.of("localedef", "-i", "de_DE", "-f", "UTF-8", languages + "/de_DE.UTF-8"), Map.of(), LIMIT);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.os.RawText;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ class UserFilesIT {
     }
 
     @Test
-    void a_comment_in_latin_1_in_each_file_keeps_nobody_out() throws IOException, SQLException {
+    void latin_1_comments_do_not_prevent_connections() throws IOException, SQLException {
         servers.initialise(a);
         append(a.dataFile("postgresql.conf"), COMMENT);
         append(a.dataFile("pg_hba.conf"), COMMENT);
@@ -58,8 +58,8 @@ class UserFilesIT {
     }
 
     @Test
-    void a_line_for_clients_that_cannot_be_read_is_named_by_its_place_in_the_users_file() throws IOException {
-        a.byHand("initdb", "-D", a.settings().data().toString(), "-U", "postgres", "-E", "SQL_ASCII", "--locale=C");
+    void reports_an_invalid_hba_rule_with_its_line_in_the_users_file() throws IOException {
+        a.runManually("initdb", "-D", a.settings().data().toString(), "-U", "postgres", "-E", "SQL_ASCII", "--locale=C");
         a.done(a.server().startFenced(LIMIT));
         servers.promote(a, 2);
         append(a.settings().userHba(), COMMENT + "host all all all B\u00fcro\n");
@@ -71,7 +71,7 @@ class UserFilesIT {
     }
 
     @Test
-    void names_of_roles_may_stand_in_a_file_beside_the_users() throws IOException, SQLException {
+    void hba_rule_can_read_role_names_from_a_sibling_file() throws IOException, SQLException {
         Path names = a.settings().userHba().resolveSibling("staff");
         Files.writeString(names, "app\n");
         Files.writeString(a.settings().userHba(), "host all @staff all scram-sha-256\n");
@@ -82,9 +82,9 @@ class UserFilesIT {
     }
 
     @Test
-    void lines_for_clients_may_stand_in_a_file_beside_the_users_from_version_16_on() throws IOException, SQLException {
+    void hba_rules_can_be_included_from_a_sibling_file_since_version_16() throws IOException, SQLException {
         servers.initialise(a);
-        assumeTrue(DataDirectoryLook.majorVersion(a.settings().data()).orElseThrow() >= 16);
+        assumeTrue(DataDirectoryProbe.majorVersion(a.settings().data()).orElseThrow() >= 16);
         Path included = a.settings().userHba().resolveSibling("more.conf");
         Files.writeString(included, "host all all all scram-sha-256\n");
         Files.writeString(a.settings().userHba(), "include more.conf\n");
@@ -110,10 +110,10 @@ class UserFilesIT {
     }
 
     @Test
-    void a_lock_file_without_a_number_is_nobodys() throws IOException {
+    void lock_file_without_a_process_id_does_not_prevent_a_start() throws IOException {
         servers.initialise(a);
-        for (String left : List.of("", "\0\0\0\0\0\0\0\0")) {
-            Files.write(a.dataFile("postmaster.pid"), RawText.bytes(left));
+        for (String content : List.of("", "\0\0\0\0\0\0\0\0")) {
+            Files.write(a.dataFile("postmaster.pid"), RawText.bytes(content));
 
             a.done(a.server().startFenced(LIMIT));
             a.done(a.server().stopFast(LIMIT));

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs clients whose commits may have to wait, each in its own session and thread. */
 final class WaitingClients implements AutoCloseable {
-    private static final Duration END_LIMIT = Duration.ofSeconds(60);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(60);
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Client> clients = new CopyOnWriteArrayList<>();
@@ -47,7 +47,7 @@ final class WaitingClients implements AutoCloseable {
         clients.forEach(Client::close);
         threads.shutdown();
         try {
-            if (!threads.awaitTermination(END_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
+            if (!threads.awaitTermination(SHUTDOWN_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
                 throw new AssertionError("clients are still waiting: " + clients);
             }
         } catch (InterruptedException e) {
@@ -60,7 +60,7 @@ final class WaitingClients implements AutoCloseable {
         private final Connection connection;
         private final String backend;
         private final String table;
-        private final CompletableFuture<Boolean> told = new CompletableFuture<>();
+        private final CompletableFuture<Boolean> outcome = new CompletableFuture<>();
 
         private Client(Connection connection, String backend) {
             this.connection = connection;
@@ -71,9 +71,9 @@ final class WaitingClients implements AutoCloseable {
         private void run() {
             try (Statement statement = connection.createStatement()) {
                 statement.execute("CREATE TABLE " + table + " ()");
-                told.complete(statement.getWarnings() == null);
+                outcome.complete(statement.getWarnings() == null);
             } catch (SQLException e) {
-                told.completeExceptionally(e);
+                outcome.completeExceptionally(e);
             } finally {
                 close();
             }
@@ -81,12 +81,12 @@ final class WaitingClients implements AutoCloseable {
 
         /** Returns true if the commit was acknowledged without a warning about standbys. */
         boolean isAcknowledged() {
-            return told.isDone() && !told.isCompletedExceptionally() && told.join();
+            return outcome.isDone() && !outcome.isCompletedExceptionally() && outcome.join();
         }
 
         /** Returns true if the server has written the commit and is waiting for standbys. */
         boolean isWaiting(TestServer primary) {
-            return !told.isDone()
+            return !outcome.isDone()
                     && primary.query("SELECT COALESCE(wait_event, '') FROM pg_stat_activity WHERE pid = " + backend)
                             .equals(List.of("SyncRep"));
         }
@@ -103,13 +103,13 @@ final class WaitingClients implements AutoCloseable {
             try {
                 connection.close();
             } catch (SQLException e) {
-                told.completeExceptionally(e);
+                outcome.completeExceptionally(e);
             }
         }
 
         @Override
         public String toString() {
-            return "client of backend " + backend + ": " + told;
+            return "client of backend " + backend + ": " + outcome;
         }
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.os.StandInServer;
-import io.quorate.agent.postgres.ServerFigures;
+import io.quorate.agent.postgres.ServerStatistics;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import java.io.IOException;
@@ -36,11 +36,11 @@ class ServerCheckupIT {
         servers.close();
     }
 
-    private static ServerFigures ask(TestServer node) throws IOException {
-        return node.server().figures(LIMIT);
+    private static ServerStatistics ask(TestServer node) throws IOException {
+        return node.server().statistics(LIMIT);
     }
 
-    private static ServerFigures.Slot slot(TestServer node, String name) throws IOException {
+    private static ServerStatistics.Slot slot(TestServer node, String name) throws IOException {
         return ask(node).slots().stream()
                 .filter(slot -> slot.name().equals(name))
                 .findFirst()
@@ -48,7 +48,7 @@ class ServerCheckupIT {
     }
 
     @Test
-    void a_slot_that_nobody_uses_shows_the_wal_that_it_keeps() throws IOException {
+    void an_inactive_slot_reports_the_wal_that_it_retains() throws IOException {
         servers.makeStandby(b, a);
         assertThat(slot(a, "quorate_node_b").isActive()).isTrue();
 
@@ -58,7 +58,7 @@ class ServerCheckupIT {
         servers.await(
                 () -> !a.query("SELECT active::text FROM pg_replication_slots").contains("true"),
                 () -> "the slot is idle");
-        ServerFigures.Slot idle = slot(a, "quorate_node_b");
+        ServerStatistics.Slot idle = slot(a, "quorate_node_b");
         assertThat(idle.isActive()).isFalse();
         assertThat(idle.isLost()).isFalse();
         assertThat(idle.retainedBytes())
@@ -66,17 +66,17 @@ class ServerCheckupIT {
     }
 
     @Test
-    void a_slot_that_needs_nothing_yet_keeps_nothing_also_on_a_standby() throws IOException {
+    void a_slot_without_a_restart_lsn_retains_no_wal_even_on_a_standby() throws IOException {
         servers.makeStandby(b, a);
         b.execute("SELECT pg_create_physical_replication_slot('later')");
 
-        assertThat(ask(b).slots()).containsExactly(new ServerFigures.Slot("later", false, Optional.empty(), false));
+        assertThat(ask(b).slots()).containsExactly(new ServerStatistics.Slot("later", false, Optional.empty(), false));
         assertThat(ask(b).archiver().isEnabled()).isFalse();
     }
 
     @Test
-    void an_archiver_that_fails_shows_with_the_segments_that_wait() throws IOException {
-        assertThat(ask(a).archiver()).isEqualTo(new ServerFigures.Archiver(false, 0, false, ""));
+    void a_failing_archiver_is_reported_with_the_waiting_segments() throws IOException {
+        assertThat(ask(a).archiver()).isEqualTo(new ServerStatistics.Archiver(false, 0, false, ""));
         a.execute("ALTER SYSTEM SET archive_mode = on");
         a.execute("ALTER SYSTEM SET archive_command = 'false'");
         a.done(a.server().stopFast(TestServers.OPERATION_LIMIT));
@@ -89,7 +89,7 @@ class ServerCheckupIT {
                         .contains("0"),
                 () -> "the archiver has failed");
 
-        ServerFigures.Archiver archiver = ask(a).archiver();
+        ServerStatistics.Archiver archiver = ask(a).archiver();
         assertThat(archiver.isEnabled()).isTrue();
         assertThat(archiver.isFailing()).isTrue();
         assertThat(archiver.ready()).isPositive();
@@ -97,12 +97,12 @@ class ServerCheckupIT {
     }
 
     @Test
-    void a_frozen_server_is_given_up_in_time_with_a_reason() {
+    void a_query_to_a_frozen_server_times_out_with_a_reason() {
         long postmaster = a.processes().postmaster().orElseThrow();
         StandInServer.signal("-STOP", postmaster);
         try {
             long before = System.nanoTime();
-            assertThatThrownBy(() -> a.server().figures(Duration.ofSeconds(1)))
+            assertThatThrownBy(() -> a.server().statistics(Duration.ofSeconds(1)))
                     .isInstanceOf(IOException.class)
                     .hasMessageStartingWith("PostgreSQL does not answer: ");
             assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(10));

@@ -24,7 +24,7 @@ import io.quorate.agent.os.Programs;
 import io.quorate.agent.os.StandInServer;
 import io.quorate.agent.pki.ExpiredCertificate;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.local.TakenConnections;
 import io.quorate.agent.postgres.local.TestServer;
@@ -58,7 +58,7 @@ class ServerHealthIT {
     private final AtomicLong clock = new AtomicLong();
     private TestServers servers;
     private TestServer a;
-    private ServerContext on;
+    private ServerContext context;
     private ServerHealth health;
 
     @BeforeEach
@@ -79,8 +79,8 @@ class ServerHealthIT {
     }
 
     private void watch(TestServer node) {
-        on = ServerContext.of(node.settings(), node.account(), node.processes());
-        health = new ServerHealth(on, clock::get);
+        context = ServerContext.of(node.settings(), node.account(), node.processes());
+        health = new ServerHealth(context, clock::get);
     }
 
     private HealthReport poll() {
@@ -239,7 +239,7 @@ class ServerHealthIT {
 
         Files.writeString(a.settings().userHba(), "host all all all nonsense\n");
         try (ServerSession session = a.openSession()) {
-            new FileMistakes(on).look(session);
+            new ConfigFileCheck(context).check(session);
         }
         assertThat(await(CONFIGURATION_INVALID)).contains("nonsense");
     }
@@ -271,7 +271,7 @@ class ServerHealthIT {
 
     @Test
     void a_standby_is_cloned_and_a_former_primary_is_rewound_at_the_wraparound_limit() throws Exception {
-        assumeThat(DataDirectoryLook.majorVersion(a.settings().data()).orElseThrow())
+        assumeThat(DataDirectoryProbe.majorVersion(a.settings().data()).orElseThrow())
                 .as("pg_rewind 13 creates a temporary table")
                 .isGreaterThan(13);
         TestServer b = servers.node(1);
@@ -279,14 +279,14 @@ class ServerHealthIT {
         simulateAge("relfrozenxid", "datfrozenxid", "txid_current()", 2_147_483_647 - 500_000);
         a.executeIn("template1", "VACUUM FREEZE");
         servers.makeStandby(b, a);
-        b.done(b.server().cutReceiver(b.epoch(), LIMIT));
+        b.done(b.server().stopReceiver(b.epoch(), LIMIT));
         a.execute("CHECKPOINT");
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.server().kill(LIMIT)).isTrue();
         servers.promote(b, 4);
 
         try (ServerSession session = b.openSession()) {
             assertThat(session.tryWithTransactionId("SELECT txid_current()")).isFalse();
-            SourceWal source = new SourceWal(on, session);
+            SourceWal source = new SourceWal(context, session);
             Lsn inserted = Lsn.parse(session.text("SELECT pg_logical_emit_message(false, 'test', '')"));
             source.awaitFlushed(new WalPosition(new Timeline(4), inserted), Deadline.in(LIMIT));
         }
@@ -359,7 +359,7 @@ class ServerHealthIT {
         assertThat(health.report().isCurrent()).isFalse();
         assertThat(poll().isCurrent()).isTrue();
 
-        try (ServerSession session = on.sessions().open(Deadline.in(LIMIT))) {
+        try (ServerSession session = context.sessions().open(Deadline.in(LIMIT))) {
             session.execute("ALTER VIEW pg_roles RENAME TO hidden");
             assertThat(await(CHECK_FAILED)).contains("pg_roles");
             session.execute("ALTER VIEW hidden RENAME TO pg_roles");

@@ -47,7 +47,7 @@ class SlowServerIT {
         servers.makePrimary(primary);
         primary.execute("CREATE TABLE delay (seconds float); GRANT SELECT ON delay TO PUBLIC");
         primary.execute("ALTER FUNCTION pg_is_in_recovery() RENAME TO is_really_in_recovery;" + DELAYING_FUNCTION);
-        assertThat(primary.look().process()).isEqualTo(ServerProcess.PRIMARY);
+        assertThat(primary.observe().process()).isEqualTo(ServerProcess.PRIMARY);
     }
 
     @AfterEach
@@ -60,7 +60,7 @@ class SlowServerIT {
     void busy_servers_keep_their_roles_and_their_monitoring_sessions() {
         TestServer standby = servers.node(1);
         servers.makeStandby(standby, primary);
-        assertThat(primary.look().process()).isEqualTo(ServerProcess.PRIMARY);
+        assertThat(primary.observe().process()).isEqualTo(ServerProcess.PRIMARY);
         computeInHealthQuery();
 
         ServerObservation slow = await(primary, ServerProcess.SLOW_PRIMARY);

@@ -121,7 +121,7 @@ class SlowProcessIT {
     @Test
     void crash_recovery_continues_while_it_replays() throws Exception {
         fill("");
-        assertThat(a.server().endAtOnce(TestServers.OPERATION_LIMIT)).isTrue();
+        assertThat(a.server().kill(TestServers.OPERATION_LIMIT)).isTrue();
         slowDown("startup recovering");
 
         a.done(a.server().startFenced(STALL));

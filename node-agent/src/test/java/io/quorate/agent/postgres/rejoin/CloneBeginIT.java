@@ -64,7 +64,7 @@ class CloneBeginIT {
     }
 
     @Test
-    void without_the_right_to_connect_or_the_password_or_a_name_nothing_is_stopped() {
+    void nothing_is_stopped_if_the_privilege_password_or_host_name_is_wrong() {
         servers.makeStandby(b, a);
 
         assertRefused(new Upstream(a.settings().node(), "no-such-host.invalid", 1, a.epoch()), "does not resolve");
@@ -78,17 +78,17 @@ class CloneBeginIT {
     void a_role_that_may_not_call_what_pg_rewind_calls_stops_nothing() {
         servers.makeStandby(b, a);
         a.execute("REVOKE EXECUTE ON FUNCTION pg_read_binary_file(text) FROM quorate_replication");
-        Optional<Long> postmaster = b.look().postmaster();
+        Optional<Long> postmaster = b.observe().postmaster();
 
         ActionResult<Void> result = b.server().rewindTo(a.asUpstream(), LIMIT);
 
-        assertThat(((ActionResult.Failed<Void>) result).isBeforeBegin()).isTrue();
+        assertThat(((ActionResult.Failed<Void>) result).isBeforeStart()).isTrue();
         assertThat(b.failed(result)).contains("permission denied for function pg_read_binary_file");
-        assertThat(b.look().postmaster()).isEqualTo(postmaster);
+        assertThat(b.observe().postmaster()).isEqualTo(postmaster);
     }
 
     @Test
-    void without_room_for_a_second_copy_nothing_is_stopped_and_the_sizes_are_told() throws Exception {
+    void without_disk_space_for_a_second_copy_nothing_is_stopped_and_the_sizes_are_reported() throws Exception {
         assumeThat(System.getProperty("user.name")).as("mounts a small disk").isEqualTo("root");
         Path home = Files.createDirectories(b.settings().data().getParent());
         mount("-t", "tmpfs", "-o", "size=400m,mode=755", "none", home.toString());
@@ -109,7 +109,7 @@ class CloneBeginIT {
             Files.delete(filler);
             b.done(b.server().cloneFrom(a.asUpstream(), LIMIT));
         } finally {
-            b.server().endAtOnce(LIMIT);
+            b.server().kill(LIMIT);
             run("umount", "-l", home.toString());
         }
     }
@@ -142,9 +142,9 @@ class CloneBeginIT {
 
     @Test
     void a_standby_with_a_tablespace_is_cloned_again_and_again() throws IOException {
-        Path place = Files.createDirectory(servers.root().resolve("fast=disk"));
-        Files.setAttribute(place, "posix:owner", Files.getOwner(servers.root()));
-        a.execute("CREATE TABLESPACE fast LOCATION '" + place + "'");
+        Path location = Files.createDirectory(servers.root().resolve("fast=disk"));
+        Files.setAttribute(location, "posix:owner", Files.getOwner(servers.root()));
+        a.execute("CREATE TABLESPACE fast LOCATION '" + location + "'");
         a.execute("CREATE TABLE there (id int) TABLESPACE fast");
         a.execute("INSERT INTO there VALUES (7)");
         servers.makeStandby(b, a);
@@ -159,7 +159,7 @@ class CloneBeginIT {
                 .asString()
                 .contains("(with " + first)
                 .contains("remove what nobody needs any more");
-        assertThat(first.getParent()).isEqualTo(place);
+        assertThat(first.getParent()).isEqualTo(location);
         assertThat(a.query("SELECT id::text FROM there")).containsExactly("7");
     }
 
@@ -185,16 +185,16 @@ class CloneBeginIT {
 
     /** Asserts that the clone is refused, and that the same server process keeps streaming. */
     private void assertRefused(Upstream upstream, String... reasons) {
-        ServerObservation before = b.look();
+        ServerObservation before = b.observe();
         AtomicBoolean hasBegun = new AtomicBoolean();
 
         ActionResult<Void> result = b.server().cloneFrom(upstream, LIMIT, () -> hasBegun.set(true));
 
         assertThat(b.failed(result)).contains(reasons);
-        assertThat(((ActionResult.Failed<Void>) result).isBeforeBegin()).isTrue();
+        assertThat(((ActionResult.Failed<Void>) result).isBeforeStart()).isTrue();
         assertThat(hasBegun).isFalse();
-        assertThat(b.look().postmaster()).isEqualTo(before.postmaster());
-        assertThat(b.look().receiver().isStreaming()).isTrue();
+        assertThat(b.observe().postmaster()).isEqualTo(before.postmaster());
+        assertThat(b.observe().receiver().isStreaming()).isTrue();
     }
 
     private static void mount(String... arguments) throws Exception {

@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,14 +38,14 @@ class CloneLayoutTest {
     }
 
     @Test
-    void a_tablespace_gets_a_directory_of_its_own_in_its_place_also_from_a_primary_that_was_a_clone() throws Exception {
-        Path place = Files.createDirectory(root.resolve("a=b"));
-        String ofClone = place.resolve("n2" + OLD).toString();
+    void tablespace_gets_its_own_subdirectory_even_if_the_primary_was_a_clone() throws Exception {
+        Path location = Files.createDirectory(root.resolve("a=b"));
+        String clonedLocation = location.resolve("n2" + OLD).toString();
 
-        CloneLayout layout = CloneLayout.of(files, "n1", List.of(place.toString(), ofClone));
+        CloneLayout layout = CloneLayout.of(files, "n1", List.of(location.toString(), clonedLocation));
 
         assertThat(layout.tablespaces()).hasSize(2).allSatisfy((theirs, ours) -> {
-            assertThat(ours.getParent()).isEqualTo(place);
+            assertThat(ours.getParent()).isEqualTo(location);
             assertThat(String.valueOf(ours.getFileName())).startsWith("n1.cloned-");
             assertThat(CloneLayout.isNameOfClone(ours)).isTrue();
         });
@@ -54,17 +54,17 @@ class CloneLayoutTest {
     }
 
     @Test
-    void a_tablespace_whose_place_is_missing_is_named() {
-        String place = root.resolve("not/mounted").toString();
+    void reports_a_missing_tablespace_location() {
+        String location = root.resolve("not/mounted").toString();
 
-        assertThatThrownBy(() -> CloneLayout.of(files, "n1", List.of(place)))
-                .isInstanceOf(NotBegun.class)
-                .hasMessageContaining(place)
+        assertThatThrownBy(() -> CloneLayout.of(files, "n1", List.of(location)))
+                .isInstanceOf(OperationNotStarted.class)
+                .hasMessageContaining(location)
                 .hasMessageContaining("mount it, or make it");
     }
 
     @Test
-    void wal_that_is_linked_stays_beside_the_old_one_however_often() throws Exception {
+    void linked_wal_directory_is_created_next_to_the_old_one_on_every_clone() throws Exception {
         Path volume = Files.createDirectory(root.resolve("volume"));
         for (String name : List.of("wal", "wal" + OLD)) {
             Path target = Files.createDirectory(volume.resolve(name));
@@ -81,11 +81,11 @@ class CloneLayoutTest {
     }
 
     @Test
-    void a_link_of_wal_that_leads_nowhere_is_named() throws IOException {
+    void reports_a_broken_wal_link() throws IOException {
         Files.createSymbolicLink(files.wal(), root.resolve("gone"));
 
         assertThatThrownBy(() -> CloneLayout.of(files, "n1", List.of()))
-                .isInstanceOf(NotBegun.class)
+                .isInstanceOf(OperationNotStarted.class)
                 .hasMessageContaining("pg_wal is a link to " + root.resolve("gone"));
     }
 }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 @Tag("rewind")
 class DivergentWalIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
-    private static final long MUCH = 1L << 30;
+    private static final long LARGE_QUOTA = 1L << 30;
 
     private TestServers servers;
     private TestServer a;
@@ -43,12 +43,12 @@ class DivergentWalIT {
         servers.makePrimary(a);
         a.execute("CREATE TABLE kept (id int PRIMARY KEY)");
         servers.makeStandby(b, a);
-        b.done(b.server().cutReceiver(b.epoch(), LIMIT));
+        b.done(b.server().stopReceiver(b.epoch(), LIMIT));
         a.execute("INSERT INTO kept VALUES (1)");
         a.execute("INSERT INTO kept VALUES (2)");
         a.execute("BEGIN; INSERT INTO kept VALUES (3); ROLLBACK");
         a.execute("CREATE TABLE \"of a\" (id int)");
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.server().kill(LIMIT)).isTrue();
         servers.promote(b, 3);
         b.execute("INSERT INTO kept VALUES (2)");
     }
@@ -59,7 +59,7 @@ class DivergentWalIT {
     }
 
     @Test
-    void the_summary_of_a_rewind_tells_transactions_and_tables_and_is_told_until_the_copies_are_removed()
+    void rewind_summary_lists_transactions_and_tables_and_is_reported_until_the_copies_are_removed()
             throws IOException {
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
 
@@ -77,7 +77,7 @@ class DivergentWalIT {
 
         a.restartAgent().observe();
         assertThat(a.server().problems()).anyMatch(problem -> problem.contains("3 transactions committed"));
-        delete(onlyPlace());
+        delete(onlyCopy());
         a.restartAgent().observe();
         assertThat(a.server().problems()).noneMatch(problem -> problem.contains("transactions committed"));
         assertThat(Files.readString(divergent().resolve("index.txt"))).contains("3 transactions committed");
@@ -85,12 +85,12 @@ class DivergentWalIT {
 
     @Test
     void without_pg_waldump_the_copies_are_kept_and_the_summary_says_why_there_are_no_details() throws IOException {
-        a.restartAgent(MUCH, binariesWithout("pg_waldump")).rewindTo(b.asUpstream(), LIMIT);
+        a.restartAgent(LARGE_QUOTA, binariesWithout("pg_waldump")).rewindTo(b.asUpstream(), LIMIT);
 
-        assertThat(a.look().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
+        assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
         assertThat(onlySummary().gap().orElseThrow()).contains("pg_waldump is missing");
         assertThat(a.server().problems()).anyMatch(problem -> problem.contains("pg_waldump is missing"));
-        assertThat(files(onlyPlace())).anyMatch(name -> name.startsWith("00000002"));
+        assertThat(files(onlyCopy())).anyMatch(name -> name.startsWith("00000002"));
     }
 
     @Tag("slow")
@@ -99,15 +99,15 @@ class DivergentWalIT {
         Path binaries = binariesWithout("postgres");
         for (String version : List.of("13.0", "13.1")) {
             reportVersion(binaries, version);
-            assertThat(a.restartAgent(MUCH, binaries).rewindTo(b.asUpstream(), LIMIT))
+            assertThat(a.restartAgent(LARGE_QUOTA, binaries).rewindTo(b.asUpstream(), LIMIT))
                     .isInstanceOfSatisfying(
                             ActionResult.Failed.class,
                             failed -> assertThat(failed.extent()).isEqualTo(Extent.FOR_DATA));
-            assertThat(a.look().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
+            assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
         }
 
         reportVersion(binaries, "13.10");
-        a.done(a.restartAgent(MUCH, binaries).rewindTo(b.asUpstream(), LIMIT));
+        a.done(a.restartAgent(LARGE_QUOTA, binaries).rewindTo(b.asUpstream(), LIMIT));
     }
 
     /** Installs a {@code postgres} that reports this version, and is otherwise the real program. */
@@ -121,13 +121,13 @@ class DivergentWalIT {
     }
 
     @Test
-    void what_is_more_than_the_quota_is_not_rewound_and_a_clone_keeps_it_whole() throws IOException {
+    void wal_above_the_quota_is_not_rewound_and_a_clone_retains_all_of_it() throws IOException {
         a.restartAgent(1 << 20, a.settings().binaries());
 
         assertThat(a.failed(a.server().rewindTo(b.asUpstream(), LIMIT)))
                 .contains("postgres.divergent_wal_quota")
                 .contains("nothing was discarded");
-        assertThat(a.look().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
+        assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
         a.done(a.server().startFenced(LIMIT));
         a.done(a.server().cloneFrom(b.asUpstream(), LIMIT));
 
@@ -145,21 +145,21 @@ class DivergentWalIT {
 
     @Test
     void a_rewind_that_is_tried_again_keeps_the_same_wal_once() throws Exception {
-        LostAgent lost = LostAgent.at(Boundary.BEFORE_MARKER);
+        CrashingAgent lost = CrashingAgent.at(Boundary.BEFORE_MARKER);
         LocalPostgresServer itsServer = a.restartAgent(lost);
         lost.run(() -> itsServer.rewindTo(b.asUpstream(), LIMIT));
-        lost.awaitLost();
-        Path place = onlyPlace();
+        lost.awaitCrash();
+        Path copy = onlyCopy();
 
         a.restartAgent();
         a.done(a.server().startFenced(LIMIT));
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
 
-        assertThat(onlyPlace()).isEqualTo(place);
+        assertThat(onlyCopy()).isEqualTo(copy);
     }
 
     private DivergenceSummary onlySummary() throws IOException {
-        return DivergenceSummary.parse(Files.readString(onlyPlace().resolve("summary.txt")))
+        return DivergenceSummary.parse(Files.readString(onlyCopy().resolve("summary.txt")))
                 .orElseThrow();
     }
 
@@ -167,11 +167,11 @@ class DivergentWalIT {
         return a.settings().state().resolve("divergent");
     }
 
-    private Path onlyPlace() throws IOException {
+    private Path onlyCopy() throws IOException {
         try (Stream<Path> entries = Files.list(divergent())) {
-            List<Path> places = entries.filter(Files::isDirectory).toList();
-            assertThat(places).hasSize(1);
-            return places.get(0);
+            List<Path> copies = entries.filter(Files::isDirectory).toList();
+            assertThat(copies).hasSize(1);
+            return copies.get(0);
         }
     }
 

@@ -47,7 +47,7 @@ class IncompleteRecordIT {
         former.execute("INSERT INTO kept VALUES (1)");
         awaitRows(successor, "1");
         awaitRows(standby, "1");
-        successor.done(successor.server().cutReceiver(successor.epoch(), LIMIT));
+        successor.done(successor.server().stopReceiver(successor.epoch(), LIMIT));
     }
 
     @AfterEach
@@ -101,7 +101,7 @@ class IncompleteRecordIT {
     @Test
     void a_crashed_primary_is_not_promoted_in_place_if_its_last_record_crosses_a_segment_boundary() throws IOException {
         RejoinSteps steps = former.server().rejoinSteps().orElseThrow();
-        assertThat(former.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(former.server().kill(LIMIT)).isTrue();
         former.done(former.server().startFenced(LIMIT));
         former.done(steps.requireSafeTimelineSwitch(() -> true, LIMIT));
         servers.promote(former, 3);
@@ -109,7 +109,7 @@ class IncompleteRecordIT {
         String segment = former.query(CURRENT_SEGMENT).get(0);
         writeRecord(former, INTO_THE_NEXT_SEGMENT);
         former.execute("INSERT INTO kept VALUES (2)");
-        assertThat(former.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(former.server().kill(LIMIT)).isTrue();
         removeSegmentsAfter(former, segment);
         former.done(former.server().startFenced(LIMIT));
 
@@ -180,7 +180,7 @@ class IncompleteRecordIT {
      * Fails over when the standby has received about this many bytes of one record, and the next primary none of it.
      */
     private void failOverInARecord(int received) throws IOException {
-        standby.done(standby.server().cutReceiver(standby.epoch(), LIMIT));
+        standby.done(standby.server().stopReceiver(standby.epoch(), LIMIT));
         try (StallingRelay relay = new StallingRelay(former.settings().port(), received)) {
             writeRecord(former, 2 * received);
             standby.done(standby.server().follow(former.asUpstreamAt(relay.port()), LIMIT));
@@ -191,8 +191,8 @@ class IncompleteRecordIT {
     }
 
     private void failOver() {
-        assertThat(former.server().endAtOnce(LIMIT)).isTrue();
-        standby.done(standby.server().cutReceiver(standby.epoch(), LIMIT));
+        assertThat(former.server().kill(LIMIT)).isTrue();
+        standby.done(standby.server().stopReceiver(standby.epoch(), LIMIT));
         servers.promote(successor, 3);
     }
 
@@ -201,7 +201,7 @@ class IncompleteRecordIT {
     }
 
     private Verdict verdict() {
-        return standby.done(standby.server().askUpstream(successor.asUpstream(), LIMIT))
+        return standby.done(standby.server().queryUpstream(successor.asUpstream(), LIMIT))
                 .verdict();
     }
 

@@ -42,13 +42,13 @@ class InterruptedRejoinIT {
     private static final long HALF_A_REWIND = 2 << 20;
 
     private Optional<TestServers> made = Optional.empty();
-    private boolean isPairWhole;
+    private boolean isPairHealthy;
     private int first;
     private long timeline;
 
     @BeforeEach
     void make_a_pair() throws IOException {
-        if (!isPairWhole) {
+        if (!isPairHealthy) {
             remove();
             TestServers servers = TestServers.create(2);
             made = Optional.of(servers);
@@ -58,7 +58,7 @@ class InterruptedRejoinIT {
             primary().execute("CREATE TABLE kept (id int)");
             servers.makeStandby(standby(), primary());
         }
-        isPairWhole = false;
+        isPairHealthy = false;
     }
 
     @AfterAll
@@ -75,15 +75,15 @@ class InterruptedRejoinIT {
     void a_rewind_whose_agent_is_lost_is_never_started_and_can_be_replaced_by_a_clone(Boundary boundary)
             throws InterruptedException {
         TestServer left = diverge();
-        String life = left.incarnation().orElseThrow();
+        String incarnation = left.incarnation().orElseThrow();
 
-        lose(left, boundary, server -> server.rewindTo(primary().asUpstream(), LIMIT));
+        crashAgentAt(left, boundary, server -> server.rewindTo(primary().asUpstream(), LIMIT));
 
         assertUnfinished(left, "rewind to");
         assertThat(left.failed(left.server().rewindTo(primary().asUpstream(), LIMIT)))
                 .contains("will be cloned");
         left.done(left.server().cloneFrom(primary().asUpstream(), LIMIT));
-        assertFollows(left, life);
+        assertFollows(left, incarnation);
     }
 
     @ParameterizedTest
@@ -92,88 +92,88 @@ class InterruptedRejoinIT {
             names = {"MARKER_SET", "PROGRAM_ENDED", "CONSISTENT"})
     void a_rewind_whose_agent_is_lost_can_be_resumed_by_the_next_agent(Boundary boundary) throws InterruptedException {
         TestServer left = diverge();
-        String life = left.incarnation().orElseThrow();
+        String incarnation = left.incarnation().orElseThrow();
 
-        lose(left, boundary, server -> server.rewindTo(primary().asUpstream(), LIMIT));
+        crashAgentAt(left, boundary, server -> server.rewindTo(primary().asUpstream(), LIMIT));
 
         RejoinSteps steps = left.server().rejoinSteps().orElseThrow();
         assertThat(steps.canResumeRewind()).isTrue();
         left.done(steps.resumeRewind(primary().asUpstream(), LIMIT));
         assertThat(steps.canResumeRewind()).isFalse();
-        assertFollows(left, life);
+        assertFollows(left, incarnation);
     }
 
     @Test
     void a_rewind_whose_agent_is_lost_before_it_changes_anything_is_made_again() throws InterruptedException {
         TestServer left = diverge();
-        String life = left.incarnation().orElseThrow();
+        String incarnation = left.incarnation().orElseThrow();
 
-        lose(left, Boundary.BEFORE_MARKER, server -> server.rewindTo(primary().asUpstream(), LIMIT));
+        crashAgentAt(left, Boundary.BEFORE_MARKER, server -> server.rewindTo(primary().asUpstream(), LIMIT));
 
-        assertThat(left.look().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
-        assertThat(left.incarnation()).contains(life);
+        assertThat(left.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
+        assertThat(left.incarnation()).contains(incarnation);
         left.done(left.server().rewindTo(primary().asUpstream(), LIMIT));
-        assertFollows(left, life);
+        assertFollows(left, incarnation);
     }
 
     @ParameterizedTest
     @EnumSource(
             value = Boundary.class,
             names = {"MARKER_SET", "MOVED_ASIDE", "MOVED_INTO_PLACE", "INCARNATION_WRITTEN"})
-    void a_clone_whose_agent_is_lost_while_it_takes_its_place_is_never_started_and_can_be_made_again(Boundary boundary)
+    void clone_interrupted_during_the_directory_swap_is_never_started_and_can_be_repeated(Boundary boundary)
             throws InterruptedException {
         TestServer left = standby();
-        String life = left.incarnation().orElseThrow();
+        String incarnation = left.incarnation().orElseThrow();
 
-        lose(left, boundary, server -> server.cloneFrom(primary().asUpstream(), LIMIT));
+        crashAgentAt(left, boundary, server -> server.cloneFrom(primary().asUpstream(), LIMIT));
 
         assertUnfinished(left, "clone from");
         left.done(left.server().cloneFrom(primary().asUpstream(), LIMIT));
-        assertFollows(left, life);
+        assertFollows(left, incarnation);
     }
 
     @Test
-    void a_clone_whose_agent_is_lost_before_it_takes_its_place_leaves_a_standby_and_nothing_else()
+    void clone_interrupted_before_the_directory_swap_leaves_only_the_old_standby()
             throws InterruptedException {
         TestServer left = standby();
-        String life = left.incarnation().orElseThrow();
+        String incarnation = left.incarnation().orElseThrow();
 
-        lose(left, Boundary.BEFORE_MARKER, server -> server.cloneFrom(primary().asUpstream(), LIMIT));
+        crashAgentAt(left, Boundary.BEFORE_MARKER, server -> server.cloneFrom(primary().asUpstream(), LIMIT));
 
-        assertGoesOn(left, life);
+        assertKeepsItsData(left, incarnation);
         left.done(left.server().cloneFrom(primary().asUpstream(), LIMIT));
-        assertFollows(left, life);
+        assertFollows(left, incarnation);
     }
 
     @Test
     void a_pg_rewind_that_is_killed_leaves_a_directory_that_is_never_started() throws Exception {
         TestServer left = diverge();
-        String life = left.incarnation().orElseThrow();
+        String incarnation = left.incarnation().orElseThrow();
 
         killProgram(left, HALF_A_REWIND, (server, upstream) -> server.rewindTo(upstream, LIMIT));
 
         assertUnfinished(left, "rewind to");
-        assertThat(left.look().fenceStands()).isTrue();
+        assertThat(left.observe().isFenceRaised()).isTrue();
         left.done(left.server().cloneFrom(primary().asUpstream(), LIMIT));
-        assertFollows(left, life);
+        assertFollows(left, incarnation);
     }
 
     @Test
-    void a_pg_basebackup_that_is_killed_leaves_the_data_of_before_and_can_be_made_again() throws Exception {
+    void killed_pg_basebackup_leaves_the_previous_data_and_can_be_repeated() throws Exception {
         TestServer left = standby();
-        String life = left.incarnation().orElseThrow();
+        String incarnation = left.incarnation().orElseThrow();
 
         killProgram(left, HALF_A_CLONE, (server, upstream) -> server.cloneFrom(upstream, LIMIT));
 
-        assertGoesOn(left, life);
+        assertKeepsItsData(left, incarnation);
         left.done(left.server().cloneFrom(primary().asUpstream(), LIMIT));
-        assertFollows(left, life);
+        assertFollows(left, incarnation);
     }
 
     @Test
-    void a_pg_rewind_that_outlives_its_agent_is_ended_before_the_directory_is_touched() throws Exception {
+    void pg_rewind_that_outlives_its_agent_is_killed_before_the_directory_is_touched() throws Exception {
         TestServer left = diverge();
-        String life = left.incarnation().orElseThrow();
+        String incarnation = left.incarnation().orElseThrow();
 
         long program = outlive(left, HALF_A_REWIND, (server, upstream) -> server.rewindTo(upstream, LIMIT));
         assertUnfinished(left, "rewind to");
@@ -181,21 +181,21 @@ class InterruptedRejoinIT {
         assertThat(left.programs()).isEmpty();
         assertThat(isAlive(left.processes(), program)).isFalse();
         left.done(left.server().cloneFrom(primary().asUpstream(), LIMIT));
-        assertFollows(left, life);
+        assertFollows(left, incarnation);
     }
 
     @Test
-    void a_pg_basebackup_that_outlives_its_agent_is_ended_before_the_data_of_before_are_started() throws Exception {
+    void pg_basebackup_that_outlives_its_agent_is_killed_before_the_previous_data_is_started() throws Exception {
         TestServer left = standby();
-        String life = left.incarnation().orElseThrow();
+        String incarnation = left.incarnation().orElseThrow();
 
         long program = outlive(left, HALF_A_CLONE, (server, upstream) -> server.cloneFrom(upstream, LIMIT));
-        assertGoesOn(left, life);
+        assertKeepsItsData(left, incarnation);
         left.done(left.server().cloneFrom(primary().asUpstream(), LIMIT));
 
         assertThat(left.programs()).isEmpty();
         assertThat(isAlive(left.processes(), program)).isFalse();
-        assertFollows(left, life);
+        assertFollows(left, incarnation);
     }
 
     @ParameterizedTest
@@ -206,7 +206,7 @@ class InterruptedRejoinIT {
         try (TestServers servers = TestServers.create(1)) {
             TestServer node = servers.node(0);
 
-            lose(node, boundary, server -> server.initialise(LIMIT));
+            crashAgentAt(node, boundary, server -> server.initialise(LIMIT));
 
             assertUnfinished(node, "initdb");
             // This file was left by an abandoned cluster.
@@ -217,15 +217,15 @@ class InterruptedRejoinIT {
             assertThat(node.incarnation()).isPresent();
             node.done(node.server().startFenced(LIMIT));
         }
-        isPairWhole = true;
+        isPairHealthy = true;
     }
 
-    private void lose(TestServer node, Boundary boundary, Function<LocalPostgresServer, ActionResult<?>> operation)
+    private void crashAgentAt(TestServer node, Boundary boundary, Function<LocalPostgresServer, ActionResult<?>> operation)
             throws InterruptedException {
-        LostAgent lost = LostAgent.at(boundary);
+        CrashingAgent lost = CrashingAgent.at(boundary);
         LocalPostgresServer itsServer = node.restartAgent(lost);
         lost.run(() -> operation.apply(itsServer));
-        lost.awaitLost();
+        lost.awaitCrash();
         node.restartAgent();
     }
 
@@ -242,7 +242,7 @@ class InterruptedRejoinIT {
 
     /** Replaces the agent while its program is running, and returns the program's process ID. */
     private long outlive(TestServer node, long bytes, Rejoining operation) throws Exception {
-        LostAgent lost = LostAgent.at(Boundary.PROGRAM_ENDED);
+        CrashingAgent lost = CrashingAgent.at(Boundary.PROGRAM_ENDED);
         LocalPostgresServer itsServer = node.restartAgent(lost);
         try (StallingRelay relay = new StallingRelay(primary().settings().port(), bytes)) {
             lost.run(() -> operation.of(itsServer, through(relay)));
@@ -267,7 +267,7 @@ class InterruptedRejoinIT {
     private static void awaitSeen(TestServer node, DataDirectory expected) {
         Awaitility.await()
                 .atMost(LIMIT)
-                .untilAsserted(() -> assertThat(node.look().dataDirectory()).isEqualTo(expected));
+                .untilAsserted(() -> assertThat(node.observe().dataDirectory()).isEqualTo(expected));
     }
 
     private static void assertUnfinished(TestServer node, String operation) {
@@ -279,30 +279,30 @@ class InterruptedRejoinIT {
     }
 
     /** Asserts that the node continues with its previous data, and that the remains of the clone are removed. */
-    private void assertGoesOn(TestServer node, String life) {
+    private void assertKeepsItsData(TestServer node, String incarnation) {
         awaitSeen(node, DataDirectory.PRESENT);
-        assertThat(node.incarnation()).contains(life);
+        assertThat(node.incarnation()).contains(incarnation);
         servers().startStandby(node, primary());
         assertThat(node.settings().data().resolveSibling("data.cloning")).doesNotExist();
     }
 
-    private void assertFollows(TestServer node, String formerLife) {
+    private void assertFollows(TestServer node, String previousIncarnation) {
         awaitSeen(node, DataDirectory.PRESENT);
-        assertThat(node.incarnation().orElseThrow()).isNotEqualTo(formerLife);
+        assertThat(node.incarnation().orElseThrow()).isNotEqualTo(previousIncarnation);
         servers().startStandby(node, primary());
         primary().execute("INSERT INTO kept VALUES (" + timeline + ")");
         String rows = "SELECT id::text FROM kept ORDER BY 1";
         servers().await(() -> node.query(rows).equals(primary().query(rows)), () -> "the standby has all rows");
-        isPairWhole = true;
+        isPairHealthy = true;
     }
 
     /** Lets the primary write alone and crash, and promotes the standby. Returns the former primary. */
     private TestServer diverge() {
         TestServer left = primary();
         TestServer successor = standby();
-        successor.done(successor.server().cutReceiver(successor.epoch(), LIMIT));
+        successor.done(successor.server().stopReceiver(successor.epoch(), LIMIT));
         left.execute("INSERT INTO kept VALUES (-1)");
-        assertThat(left.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(left.server().kill(LIMIT)).isTrue();
         timeline++;
         servers().promote(successor, timeline);
         successor.execute("INSERT INTO kept VALUES (-2)");

@@ -13,19 +13,19 @@ class LinkedDirectoriesTest {
     private Path directory;
 
     @Test
-    void a_tablespaces_place_may_hold_what_an_upgrade_or_a_clone_has_kept_which_no_rewind_may_remove()
+    void finds_retained_data_in_a_tablespace_location_that_a_rewind_must_not_remove()
             throws IOException {
         Path data = directory.resolve("data");
         Path links = Files.createDirectories(data.resolve("pg_tblspc"));
-        Path place = Files.createDirectories(directory.resolve("fast"));
-        Files.createSymbolicLink(links.resolve("16388"), place);
-        Files.createDirectories(place.resolve("PG_18_202506291"));
-        Files.createDirectories(place.resolve("lost+found"));
-        assertThat(LinkedDirectories.ofOthers(data, 18)).isEmpty();
+        Path location = Files.createDirectories(directory.resolve("fast"));
+        Files.createSymbolicLink(links.resolve("16388"), location);
+        Files.createDirectories(location.resolve("PG_18_202506291"));
+        Files.createDirectories(location.resolve("lost+found"));
+        assertThat(LinkedDirectories.foreignEntries(data, 18)).isEmpty();
 
-        Path kept = Files.createDirectories(place.resolve("PG_15_202209061"));
-        Path cloned = Files.createDirectories(place.resolve("n1.cloned-20261223T034726.290Z"));
+        Path kept = Files.createDirectories(location.resolve("PG_15_202209061"));
+        Path cloned = Files.createDirectories(location.resolve("n1.cloned-20261223T034726.290Z"));
 
-        assertThat(LinkedDirectories.ofOthers(data, 18)).containsExactlyInAnyOrder(kept, cloned);
+        assertThat(LinkedDirectories.foreignEntries(data, 18)).containsExactlyInAnyOrder(kept, cloned);
     }
 }

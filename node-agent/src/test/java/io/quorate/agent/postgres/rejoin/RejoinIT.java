@@ -63,13 +63,13 @@ class RejoinIT {
     }
 
     @Test
-    void a_crashed_primary_that_wrote_more_is_rewound_and_what_it_wrote_alone_is_kept_aside() throws IOException {
+    void a_diverged_crashed_primary_is_rewound_and_its_unreplicated_wal_is_retained() throws IOException {
         divergeByCrash();
 
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
 
-        ServerObservation rewound = a.look();
-        assertThat(rewound.fenceStands()).isTrue();
+        ServerObservation rewound = a.observe();
+        assertThat(rewound.isFenceRaised()).isTrue();
         assertThat(rewound.dataDirectory()).isEqualTo(DataDirectory.PRESENT);
         assertThat(a.server().problems()).anyMatch(problem -> problem.contains("only this node had"));
         servers.startStandby(a, b);
@@ -78,11 +78,11 @@ class RejoinIT {
         assertThat(a.query("SHOW port"))
                 .isEqualTo(List.of(String.valueOf(a.settings().port())));
         assertThat(a.query("SHOW cluster_name")).isEqualTo(List.of("node-a"));
-        assertThat(keptWal(a)).contains("summary.txt").anyMatch(name -> name.startsWith("00000002"));
+        assertThat(retainedWal(a)).contains("summary.txt").anyMatch(name -> name.startsWith("00000002"));
     }
 
     @Test
-    void a_rewind_against_a_primary_that_goes_on_writing_is_complete_when_it_returns() throws InterruptedException {
+    void a_rewind_against_a_primary_that_keeps_writing_is_complete_when_it_returns() throws InterruptedException {
         divergeByCrash();
         AtomicBoolean isDone = new AtomicBoolean();
         Thread writer = new Thread(
@@ -100,8 +100,8 @@ class RejoinIT {
             writer.join(LIMIT.toMillis());
         }
 
-        assertThat(a.look().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
-        assertThat(a.look().process()).isEqualTo(ServerProcess.IN_RECOVERY);
+        assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
+        assertThat(a.observe().process()).isEqualTo(ServerProcess.IN_RECOVERY);
         servers.startStandby(a, b);
         String count = "SELECT count(*)::text FROM kept";
         servers.await(() -> a.query(count).equals(b.query(count)), () -> "a has b's rows");
@@ -144,7 +144,7 @@ class RejoinIT {
 
         a.failed(a.server().rewindTo(b.asUpstream(), LIMIT));
 
-        assertThat(a.look().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
+        assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
         a.done(a.server().startFenced(LIMIT));
     }
 
@@ -158,13 +158,13 @@ class RejoinIT {
         String reason = a.failed(a.server().rewindTo(b.asUpstream(), LIMIT));
 
         assertThat(reason).contains("could not fetch file list").contains("lost+found");
-        assertThat(a.look().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
+        assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
         Files.delete(closed);
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
     }
 
     @Test
-    void a_rewind_without_room_for_the_wal_of_its_source_changes_nothing() throws IOException {
+    void a_rewind_without_disk_space_for_the_sources_wal_changes_nothing() throws IOException {
         divergeByCrash();
         Path segment = b.dataFile("pg_wal/0000000300000FFF000000FF");
         try (RandomAccessFile sparse = new RandomAccessFile(segment.toFile(), "rw")) {
@@ -174,7 +174,7 @@ class RejoinIT {
         String reason = a.failed(a.server().rewindTo(b.asUpstream(), LIMIT));
 
         assertThat(reason).contains("no room for the WAL that pg_rewind copies: it needs");
-        assertThat(a.look().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
+        assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
         Files.delete(segment);
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
     }
@@ -184,21 +184,21 @@ class RejoinIT {
         divergeByCrash();
         Files.writeString(a.settings().state().resolve("unfinished"), "rewind to node-b\n");
 
-        assertThat(a.look().dataDirectory()).isEqualTo(DataDirectory.UNFINISHED);
+        assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.UNFINISHED);
         assertThat(a.failed(a.server().startFenced(LIMIT)))
                 .contains("UNFINISHED")
                 .contains("rewind to node-b");
         assertThat(a.failed(a.server().rewindTo(b.asUpstream(), LIMIT))).contains("clone");
         servers.makeStandby(a, b);
         assertThat(a.query("SELECT id::text FROM kept")).isEqualTo(List.of("2"));
-        assertThat(movedAside(a)).hasSize(1);
-        assertThat(a.look().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
+        assertThat(retainedDirectories(a)).hasSize(1);
+        assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
     }
 
     @Test
-    void a_clone_that_stalls_leaves_the_data_of_before_and_can_be_repeated() throws IOException {
+    void a_stalled_clone_leaves_the_previous_data_and_can_be_repeated() throws IOException {
         a.execute("INSERT INTO kept VALUES (1)");
-        assertThat(b.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(b.server().kill(LIMIT)).isTrue();
 
         boolean hasStalled = false;
         // Retry with longer timeouts, because half a clone takes longer on a busy machine.
@@ -210,7 +210,7 @@ class RejoinIT {
             }
         }
 
-        assertThat(b.look().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
+        assertThat(b.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
         assertThat(b.settings().data().resolveSibling("data.cloning")).doesNotExist();
         servers.startStandby(b, a);
         servers.makeStandby(b, a);
@@ -231,9 +231,9 @@ class RejoinIT {
             }
         }
 
-        ServerObservation seen = a.look();
+        ServerObservation seen = a.observe();
         assertThat(seen.dataDirectory()).isEqualTo(DataDirectory.UNFINISHED);
-        assertThat(seen.fenceStands()).isTrue();
+        assertThat(seen.isFenceRaised()).isTrue();
         a.failed(a.server().startFenced(LIMIT));
         servers.makeStandby(a, b);
     }
@@ -246,7 +246,7 @@ class RejoinIT {
         servers.startStandby(b, a);
 
         assertThat(b.query("SELECT id::text FROM kept")).isEqualTo(List.of("1"));
-        assertThat(movedAside(b)).hasSize(1);
+        assertThat(retainedDirectories(b)).hasSize(1);
     }
 
     @Test
@@ -254,18 +254,18 @@ class RejoinIT {
         assertThat(a.failed(a.server().cloneFrom(b.asUpstream(), LIMIT))).contains("accepts writes");
 
         a.execute("INSERT INTO kept VALUES (1)");
-        assertThat(movedAside(a)).isEmpty();
+        assertThat(retainedDirectories(a)).isEmpty();
     }
 
     @Test
-    void what_somebody_has_put_there_while_the_copy_was_made_is_not_replaced() throws IOException {
+    void a_foreign_data_directory_that_appears_during_a_clone_is_not_replaced() throws IOException {
         b.done(b.server().stopFast(LIMIT));
         Path theirs = b.dataFile("theirs");
 
         assertThat(b.failed(b.server().cloneFrom(a.asUpstream(), LIMIT, () -> {
                     try {
                         Files.move(b.settings().data(), b.settings().data().resolveSibling("aside"));
-                        ProgramRun made = b.byHand(
+                        ProgramRun made = b.runManually(
                                 "initdb", "-D", b.settings().data().toString(), "-U", "postgres", "--auth=trust");
                         assertThat(made.isSuccess()).as(made.summary()).isTrue();
                         Files.createFile(theirs);
@@ -276,30 +276,30 @@ class RejoinIT {
                 .contains("left alone");
 
         assertThat(theirs).exists();
-        assertThat(b.look().process()).isEqualTo(ServerProcess.FOREIGN);
+        assertThat(b.observe().process()).isEqualTo(ServerProcess.FOREIGN);
     }
 
     @Test
-    void a_clone_keeps_what_stood_in_its_place() throws IOException {
-        assertThat(b.server().endAtOnce(LIMIT)).isTrue();
+    void a_clone_retains_the_previous_data_directory() throws IOException {
+        assertThat(b.server().kill(LIMIT)).isTrue();
 
         servers.makeStandby(b, a);
 
-        List<Path> kept = movedAside(b);
+        List<Path> kept = retainedDirectories(b);
         assertThat(kept).hasSize(1);
         assertThat(Files.exists(kept.get(0).resolve("PG_VERSION"))).isTrue();
         assertThat(Files.isDirectory(kept.get(0).resolve("standby.signal"))).isTrue();
     }
 
     @Test
-    void a_standby_that_was_given_less_than_its_primary_is_started_with_as_much_and_says_so() throws IOException {
+    void a_standby_with_lower_limits_starts_with_the_primarys_values_and_reports_that() throws IOException {
         a.done(a.server().stopFast(LIMIT));
         Files.writeString(a.settings().userConfig(), "\nmax_connections = 150\n", StandardOpenOption.APPEND);
         a.done(a.server().startFenced(LIMIT));
         servers.promote(a, 3);
         assertThat(a.query("SHOW max_connections")).isEqualTo(List.of("150"));
 
-        assertThat(b.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(b.server().kill(LIMIT)).isTrue();
         servers.makeStandby(b, a);
 
         assertThat(b.query("SHOW max_connections")).isEqualTo(List.of("150"));
@@ -308,20 +308,20 @@ class RejoinIT {
 
     /** Makes the two nodes diverge: a writes unreplicated WAL and crashes, and b writes after its promotion. */
     private void divergeByCrash() {
-        b.done(b.server().cutReceiver(new Epoch(2), LIMIT));
+        b.done(b.server().stopReceiver(new Epoch(2), LIMIT));
         a.execute("INSERT INTO kept VALUES (1)");
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.server().kill(LIMIT)).isTrue();
         servers.promote(b, 3);
         b.execute("INSERT INTO kept VALUES (2)");
     }
 
-    private static List<String> keptWal(TestServer node) throws IOException {
+    private static List<String> retainedWal(TestServer node) throws IOException {
         try (Stream<Path> files = Files.walk(node.settings().state().resolve("divergent"))) {
             return files.map(file -> String.valueOf(file.getFileName())).toList();
         }
     }
 
-    private static List<Path> movedAside(TestServer node) throws IOException {
+    private static List<Path> retainedDirectories(TestServer node) throws IOException {
         List<Path> found = new ArrayList<>();
         try (DirectoryStream<Path> entries =
                 Files.newDirectoryStream(node.settings().data().resolveSibling("."), "data.moved-*")) {

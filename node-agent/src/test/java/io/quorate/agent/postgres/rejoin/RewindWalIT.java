@@ -102,7 +102,7 @@ class RewindWalIT {
 
         assertFailed(a.server().rewindTo(b.asUpstream(), LIMIT), Extent.FOR_DATA, "has already been removed");
 
-        assertThat(a.look().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
+        assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
     }
 
     @Test
@@ -141,10 +141,10 @@ class RewindWalIT {
             servers.await(
                     () -> a.server().problems().stream().anyMatch(note -> note.startsWith("rewind in progress")),
                     () -> "the progress is shown: " + a.server().problems());
-            assertThat(b.server().endAtOnce(LIMIT)).isTrue();
+            assertThat(b.server().kill(LIMIT)).isTrue();
         }
         assertFailed(rewind.get(), Extent.SOURCE_LOST, "pg_rewind");
-        assertThat(a.look().dataDirectory()).isEqualTo(DataDirectory.UNFINISHED);
+        assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.UNFINISHED);
         assertFailed(steps(a).resumeRewind(b.asUpstream(), LIMIT), Extent.BEFORE_BEGIN, "node-b");
         b.done(b.server().startFenced(LIMIT));
         servers.promote(b, 4);
@@ -162,7 +162,7 @@ class RewindWalIT {
         diverge();
         failOver();
         b.execute("CHECKPOINT");
-        new WalSegments(a.dataFile("pg_wal")).forget(segment);
+        new WalSegments(a.dataFile("pg_wal")).dequeue(segment);
         Files.deleteIfExists(a.dataFile("pg_wal/archive_status/" + segment + ".done"));
         Files.createFile(a.dataFile("pg_wal/archive_status/" + segment + ".ready"));
         loseAgentAfterPgRewind();
@@ -246,12 +246,12 @@ class RewindWalIT {
     private void diverge() {
         a.execute("INSERT INTO accounts VALUES (0, 0)");
         servers.await(() -> b.query(CONTENT).equals(a.query(CONTENT)), () -> "b has all rows");
-        b.done(b.server().cutReceiver(b.epoch(), LIMIT));
+        b.done(b.server().stopReceiver(b.epoch(), LIMIT));
         a.execute("UPDATE accounts SET version = -1000 WHERE id % 7 = 0");
     }
 
     private void failOver() {
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.server().kill(LIMIT)).isTrue();
         servers.promote(b, 3);
         b.execute("UPDATE accounts SET version = version + 5 WHERE id % 2 = 0");
     }
@@ -260,7 +260,7 @@ class RewindWalIT {
         b.execute("SELECT pg_drop_replication_slot('quorate_node_a')");
         switchSegments(b, 2);
         b.execute("CHECKPOINT");
-        b.done(b.server().keepSlots(Set.of(a.settings().node()), LIMIT));
+        b.done(b.server().reconcileSlots(Set.of(a.settings().node()), LIMIT));
     }
 
     private static void switchSegments(TestServer node, int count) {
@@ -277,9 +277,9 @@ class RewindWalIT {
         servers.await(() -> a.query(CONTENT).equals(expected), () -> a.query(CONTENT) + " equals " + expected);
     }
 
-    private static void assertFailed(ActionResult<Void> result, Extent extent, String words) {
+    private static void assertFailed(ActionResult<Void> result, Extent extent, String message) {
         assertThat(result).isInstanceOfSatisfying(ActionResult.Failed.class, failed -> {
-            assertThat(failed.reason()).contains(words);
+            assertThat(failed.reason()).contains(message);
             assertThat(failed.extent()).as(failed.reason()).isEqualTo(extent);
         });
     }

@@ -13,7 +13,7 @@ class NodeRolesTest {
     private static final int PASSWORD = 4;
 
     /** The query result when the roles need no repair. */
-    private static final List<@Nullable String> RIGHT =
+    private static final List<@Nullable String> CORRECT =
             Arrays.asList("t", "t", "f", "f", "stored", null, "t", "t", null, "t", "t", "f");
 
     private static NodeRoles roles(List<@Nullable String> row) {
@@ -21,7 +21,7 @@ class NodeRolesTest {
     }
 
     private static NodeRoles with(int column, @Nullable String value) {
-        List<@Nullable String> row = new ArrayList<>(RIGHT);
+        List<@Nullable String> row = new ArrayList<>(CORRECT);
         row.set(column, value);
         return roles(row);
     }
@@ -31,13 +31,13 @@ class NodeRolesTest {
     }
 
     @Test
-    void where_everything_is_right_nothing_is_written_and_nothing_told() {
-        assertThat(statements(roles(RIGHT))).isEmpty();
-        assertThat(roles(RIGHT).problems("admin")).isEmpty();
+    void correct_roles_need_no_repair_and_report_no_problem() {
+        assertThat(statements(roles(CORRECT))).isEmpty();
+        assertThat(roles(CORRECT).problems("admin")).isEmpty();
     }
 
     @Test
-    void each_attribute_that_keeps_a_standby_out_is_given_back_and_named() {
+    void each_attribute_that_blocks_a_standby_is_restored_and_named() {
         String attributes =
                 "ALTER ROLE quorate_replication LOGIN REPLICATION VALID UNTIL 'infinity' CONNECTION LIMIT -1";
         assertThat(statements(with(0, "f"))).containsExactly(attributes);
@@ -52,7 +52,7 @@ class NodeRolesTest {
     }
 
     @Test
-    void each_right_that_a_rewind_needs_is_granted_again() {
+    void each_privilege_that_a_rewind_needs_is_granted_again() {
         assertThat(statements(with(6, "f")))
                 .containsExactly("GRANT CONNECT ON DATABASE postgres TO quorate_replication");
         assertThat(statements(with(7, "f"))).containsExactly("GRANT USAGE ON SCHEMA pg_catalog TO quorate_replication");
@@ -65,8 +65,8 @@ class NodeRolesTest {
     }
 
     @Test
-    void the_superuser_is_one_again_before_anything_else_is_tried() {
-        List<@Nullable String> row = new ArrayList<>(RIGHT);
+    void the_superuser_is_repaired_first() {
+        List<@Nullable String> row = new ArrayList<>(CORRECT);
         row.set(1, "f");
         row.set(9, "f");
         row.set(10, "f");
@@ -78,8 +78,8 @@ class NodeRolesTest {
     }
 
     @Test
-    void a_role_that_is_missing_is_made_and_what_only_its_owner_can_mend_is_told() {
-        NodeRoles nothing = roles(Arrays.asList(new @Nullable String[RIGHT.size()]));
+    void a_missing_role_is_created_and_problems_that_need_an_operator_are_reported() {
+        NodeRoles nothing = roles(Arrays.asList(new @Nullable String[CORRECT.size()]));
 
         assertThat(nothing.repairs("admin", false, "SCRAM"))
                 .extracting(Repair::statement)

@@ -9,13 +9,13 @@ import org.postgresql.util.ServerErrorMessage;
 class RefusedByServerTest {
 
     @Test
-    void a_want_of_rights_is_a_refusal() {
+    void insufficient_privilege_is_a_refusal() {
         assertThat(RefusedByServer.in(answer("42501", "postinit.c")))
                 .hasValueSatisfying(refusal -> assertThat(refusal.isForRole()).isTrue());
     }
 
     @Test
-    void a_file_that_may_not_be_used_is_no_want_of_the_role() {
+    void a_file_permission_error_is_not_attributed_to_the_role() {
         assertThat(RefusedByServer.in(answer("42501", "md.c")))
                 .hasValueSatisfying(refusal -> assertThat(refusal.isForRole()).isFalse());
     }

@@ -17,7 +17,7 @@ class SecretsTest {
     Path directory;
 
     @Test
-    void the_pass_file_escapes_what_separates_its_fields() throws Exception {
+    void the_password_file_escapes_its_separators() throws Exception {
         Files.writeString(directory.resolve("replication.password"), "a:b\\c\n");
 
         assertThat(new Secrets(directory).passFile()).isEqualTo("*:*:*:quorate_replication:a\\:b\\\\c\n");

@@ -45,10 +45,10 @@ class LostSlotsIT {
     }
 
     @Test
-    void a_standbys_slot_is_made_anew_and_the_standby_is_cloned_and_streams_by_it() {
-        writeMuch("quorate_node_b");
+    void a_standbys_slot_is_recreated_and_the_cloned_standby_streams_through_it() {
+        writeUntilInvalidated("quorate_node_b");
 
-        a.done(a.server().keepSlots(Set.of(new NodeId("node-b")), LIMIT));
+        a.done(a.server().reconcileSlots(Set.of(new NodeId("node-b")), LIMIT));
 
         assertThat(a.query(STATUS + "'quorate_node_b'")).containsExactly("reserved");
         servers.makeStandby(servers.node(1), a);
@@ -61,7 +61,7 @@ class LostSlotsIT {
             a.execute("INSERT INTO t VALUES (1)");
             a.query("SELECT pg_switch_wal()::text");
         }
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        assertThat(a.server().kill(LIMIT)).isTrue();
         a.done(a.server().startFenced(LIMIT));
 
         servers.promote(a, 3);
@@ -72,7 +72,7 @@ class LostSlotsIT {
 
     @Test
     void a_clone_does_not_need_the_slot_that_is_lost() {
-        writeMuch("quorate_node_b");
+        writeUntilInvalidated("quorate_node_b");
 
         TestServer b = servers.node(1);
         b.done(b.server().cloneFrom(a.asUpstream(), LIMIT));
@@ -83,26 +83,26 @@ class LostSlotsIT {
         servers.makeStandby(servers.node(1), a);
         List<String> sender = a.query("SELECT active_pid::text FROM pg_replication_slots");
 
-        a.done(a.server().keepSlots(Set.of(new NodeId("node-b")), LIMIT));
+        a.done(a.server().reconcileSlots(Set.of(new NodeId("node-b")), LIMIT));
 
         assertThat(a.query("SELECT active_pid::text FROM pg_replication_slots")).isEqualTo(sender);
     }
 
     @Test
-    void a_consumers_slot_is_made_anew_and_what_the_consumer_lacks_is_told() throws IOException {
+    void a_consumers_slot_is_recreated_and_the_missing_changes_are_reported() throws IOException {
         SettingsVersion version = new SettingsVersion(
                 2,
                 new PostgresSettings(Map.of(), List.of(), List.of())
                         .withSlots(List.of(new PermanentSlot("changes", "appdb", "test_decoding"))),
                 "ops",
                 1);
-        assertThat(a.nodeSettings().keepSlots(version, Optional.empty(), LIMIT)).isEmpty();
+        assertThat(a.nodeSettings().reconcileSlots(version, Optional.empty(), LIMIT)).isEmpty();
         String before = a.query(
                         "SELECT confirmed_flush_lsn::text FROM pg_replication_slots WHERE slot_name = 'changes'")
                 .get(0);
-        writeMuch("changes");
+        writeUntilInvalidated("changes");
 
-        List<String> events = a.nodeSettings().keepSlots(version, Optional.empty(), LIMIT);
+        List<String> events = a.nodeSettings().reconcileSlots(version, Optional.empty(), LIMIT);
 
         assertThat(events)
                 .singleElement()
@@ -116,7 +116,7 @@ class LostSlotsIT {
                 .isEmpty();
     }
 
-    private void writeMuch(String slot) {
+    private void writeUntilInvalidated(String slot) {
         servers.await(
                 () -> {
                     a.execute("INSERT INTO t VALUES (1)");

@@ -63,7 +63,7 @@ class PermanentSlotsIT {
         servers.promote(a, 3);
         settingsOfB = b.nodeSettings();
         settingsOfB.recorded(VERSION);
-        assertThat(a.nodeSettings().keepSlots(VERSION, Optional.empty(), LIMIT)).isEmpty();
+        assertThat(a.nodeSettings().reconcileSlots(VERSION, Optional.empty(), LIMIT)).isEmpty();
         a.executeIn(APP, "CREATE TABLE t (id int)");
         servers.makeStandby(b, a);
         settingsOfB.apply(VERSION, LIMIT);
@@ -75,13 +75,13 @@ class PermanentSlotsIT {
     }
 
     /** Synchronizes the slots on b, and retries after a failure as the agent does. */
-    private List<String> keepOnB(SettingsVersion version, Optional<Upstream> primary) {
+    private List<String> synchronizeOnB(SettingsVersion version, Optional<Upstream> primary) {
         List<String> events = new ArrayList<>();
         List<IOException> obstacles = new ArrayList<>();
         servers.await(
                 () -> {
                     try {
-                        events.addAll(settingsOfB.keepSlots(version, primary, LIMIT));
+                        events.addAll(settingsOfB.reconcileSlots(version, primary, LIMIT));
                         return true;
                     } catch (IOException e) {
                         obstacles.add(e);
@@ -100,13 +100,13 @@ class PermanentSlotsIT {
         }
     }
 
-    private void awaitSound() {
+    private void awaitValidCopies() {
         servers.await(
                 () -> {
                     // Advance the slot as its consumer would, because a slot's copy covers only WAL written after the
                     // copy was created.
                     a.query("SELECT end_lsn::text FROM pg_replication_slot_advance('backup', pg_current_wal_lsn())");
-                    assertThat(keepOnB(VERSION, Optional.of(a.asUpstream()))).isEmpty();
+                    assertThat(synchronizeOnB(VERSION, Optional.of(a.asUpstream()))).isEmpty();
                     return marksOfB().equals(". 2\nbackup 3\nchanges 3\n");
                 },
                 () -> "the slot copies are valid: " + marksOfB() + b.server().problems());
@@ -116,16 +116,16 @@ class PermanentSlotsIT {
         servers.await(
                 () -> a.queryIn(APP, "SELECT id::text FROM t").equals(b.queryIn(APP, "SELECT id::text FROM t")),
                 () -> "node-b has all rows");
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
-        b.done(b.server().cutReceiver(new Epoch(4), LIMIT));
+        assertThat(a.server().kill(LIMIT)).isTrue();
+        b.done(b.server().stopReceiver(new Epoch(4), LIMIT));
         servers.promote(b, 4);
     }
 
     @Test
-    void the_consumer_of_a_logical_slot_goes_on_where_it_was_after_a_failover() {
+    void the_consumer_of_a_logical_slot_resumes_at_its_position_after_a_failover() {
         a.executeIn(APP, "INSERT INTO t VALUES (1)");
         assertThat(a.queryIn(APP, CHANGES)).anyMatch(change -> change.contains("INSERT: id[integer]:1"));
-        awaitSound();
+        awaitValidCopies();
         a.executeIn(APP, "INSERT INTO t VALUES (2)");
         String end = a.query("SELECT pg_current_wal_lsn()::text").get(0);
 
@@ -133,7 +133,7 @@ class PermanentSlotsIT {
         assertThat(b.query("SELECT pg_current_wal_lsn() - '" + end + "' >= 16 * 1024 * 1024"))
                 .as("the new primary skips past WAL that only the consumer may have received")
                 .containsExactly("t");
-        assertThat(keepOnB(VERSION, Optional.empty())).isEmpty();
+        assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
         b.executeIn(APP, "INSERT INTO t VALUES (3)");
 
         assertThat(String.join("\n", b.queryIn(APP, CHANGES)))
@@ -144,23 +144,23 @@ class PermanentSlotsIT {
     }
 
     @Test
-    void a_consumer_that_was_far_ahead_is_sent_what_comes_after_that_was_noticed_and_its_loss_is_told()
+    void a_consumer_that_was_far_ahead_receives_later_changes_and_its_loss_is_reported()
             throws SQLException, IOException {
-        awaitSound();
+        awaitValidCopies();
         failOver();
-        assertThat(keepOnB(VERSION, Optional.empty())).isEmpty();
+        assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
         long ahead =
                 Lsn.parse(b.query("SELECT pg_current_wal_lsn()::text").get(0)).value() + (40L << 20);
         b.execute("ALTER ROLE " + b.settings().applicationRole() + " REPLICATION");
         confirm(LogSequenceNumber.valueOf(ahead));
 
-        assertThat(keepOnB(VERSION, Optional.empty()))
+        assertThat(synchronizeOnB(VERSION, Optional.empty()))
                 .singleElement()
                 .asString()
                 .startsWith("the consumer of slot changes had received WAL up to " + new Lsn(ahead))
                 .endsWith("that was lost with the primary before: it lacks what was committed in epoch 4 up to now,"
                         + " and needs a new copy of the data");
-        assertThat(keepOnB(VERSION, Optional.empty())).isEmpty();
+        assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
         b.executeIn(APP, "INSERT INTO t VALUES (5)");
         assertThat(b.queryIn(APP, CHANGES)).anyMatch(change -> change.contains("INSERT: id[integer]:5"));
     }
@@ -195,12 +195,12 @@ class PermanentSlotsIT {
             copyDuringTransaction(session);
             a.executeIn(APP, "INSERT INTO t VALUES (2)");
             a.execute("CHECKPOINT");
-            awaitSound();
+            awaitValidCopies();
             a.executeIn(APP, "INSERT INTO t VALUES (3)");
 
             failOver();
         }
-        assertThat(keepOnB(VERSION, Optional.empty())).isEmpty();
+        assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
         b.executeIn(APP, "INSERT INTO t VALUES (4)");
 
         assertThat(String.join("\n", b.queryIn(APP, CHANGES)))
@@ -217,7 +217,7 @@ class PermanentSlotsIT {
 
             servers.await(
                     () -> {
-                        assertThat(keepOnB(VERSION, Optional.of(a.asUpstream())))
+                        assertThat(synchronizeOnB(VERSION, Optional.of(a.asUpstream())))
                                 .isEmpty();
                         return b.query(CONFIRMED).equals(List.of(confirmed));
                     },
@@ -242,40 +242,40 @@ class PermanentSlotsIT {
                 },
                 () -> "the slot decodes from a moment at which the transaction was under way");
         b.query("SELECT pg_drop_replication_slot('changes')::text");
-        assertThat(keepOnB(VERSION, Optional.of(a.asUpstream()))).isEmpty();
+        assertThat(synchronizeOnB(VERSION, Optional.of(a.asUpstream()))).isEmpty();
         b.done(b.server().stopFast(LIMIT));
         servers.startStandby(b, a);
     }
 
     @Test
-    void a_slot_that_this_node_has_never_heard_of_was_lost_with_the_primary_too() throws IOException {
+    void a_slot_without_a_local_record_is_treated_as_lost_with_the_primary() throws IOException {
         Files.delete(b.settings().state().resolve("slots.txt"));
 
         failOver();
 
-        assertThat(keepOnB(VERSION, Optional.empty())).hasSize(2).allMatch(event -> event.contains("made anew"));
+        assertThat(synchronizeOnB(VERSION, Optional.empty())).hasSize(2).allMatch(event -> event.contains("made anew"));
     }
 
     @Test
-    void a_slot_whose_copy_is_not_sound_is_made_anew_and_that_is_told() {
+    void a_slot_with_an_invalid_copy_is_recreated_and_reported() {
         assertThat(b.query("SELECT slot_name FROM pg_replication_slots")).contains("changes");
 
         failOver();
         assertThat(b.query("SELECT slot_name FROM pg_replication_slots")).doesNotContain("changes");
 
-        List<String> events = keepOnB(VERSION, Optional.empty());
+        List<String> events = synchronizeOnB(VERSION, Optional.empty());
         assertThat(events)
                 .containsExactly(
                         "slot backup was made anew in epoch 4: WAL that its consumer has not received may be gone",
                         "slot changes was made anew in epoch 4: its consumer lacks changes, and needs a new copy of the data");
         assertThat(b.server().problems()).isEqualTo(events);
-        assertThat(keepOnB(VERSION, Optional.empty())).isEmpty();
+        assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
 
-        assertThat(keepOnB(EARLIER, Optional.empty())).isEmpty();
+        assertThat(synchronizeOnB(EARLIER, Optional.empty())).isEmpty();
         assertThat(b.query("SELECT slot_name FROM pg_replication_slots"))
                 .as("an older settings version from Raft log replay drops no slot")
                 .contains("changes");
-        assertThat(keepOnB(LATER, Optional.empty())).isEmpty();
+        assertThat(synchronizeOnB(LATER, Optional.empty())).isEmpty();
         assertThat(b.query("SELECT slot_name FROM pg_replication_slots")).doesNotContain("changes");
         assertThat(b.server().problems()).isEmpty();
     }

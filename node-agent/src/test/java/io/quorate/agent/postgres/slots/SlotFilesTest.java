@@ -26,23 +26,23 @@ class SlotFilesTest {
     }
 
     @Test
-    void only_the_physical_slots_of_the_nodes_go() throws IOException {
-        make("quorate_node_b", 0);
-        make("quorate_changes", DATABASE);
-        make("barman", 0);
+    void only_the_physical_slots_of_the_nodes_are_dropped() throws IOException {
+        createSlot("quorate_node_b", 0);
+        createSlot("quorate_changes", DATABASE);
+        createSlot("barman", 0);
 
-        assertThat(slots.dropNodes()).containsExactly("quorate_node_b");
+        assertThat(slots.dropNodeSlots()).containsExactly("quorate_node_b");
 
         assertThat(slots.names()).containsExactly("barman", "quorate_changes");
         assertThat(data.resolve("pg_replslot/quorate_node_b.tmp")).isDirectory();
-        assertThat(slots.dropNodes()).as("after an interrupted drop").isEmpty();
+        assertThat(slots.dropNodeSlots()).as("after an interrupted drop").isEmpty();
     }
 
     /**
      * Writes a slot's state file in the layout of slot.c: 16 header bytes, 64 bytes for the name, and then the database
      * OID.
      */
-    private void make(String name, int database) throws IOException {
+    private void createSlot(String name, int database) throws IOException {
         Path slot = Files.createDirectory(data.resolve("pg_replslot").resolve(name));
         Files.write(
                 slot.resolve("state"),

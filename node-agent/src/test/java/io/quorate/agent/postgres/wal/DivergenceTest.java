@@ -15,7 +15,7 @@ class DivergenceTest {
     private static final TimelineHistory THIRD = history(3, "1\t0/3000060\tx\n");
 
     @Test
-    void what_was_written_after_the_other_line_left_is_divergent() {
+    void wal_written_after_the_other_history_branched_off_is_divergent() {
         Divergence divergence =
                 Divergence.between(FIRST, at(1, "0/5000100"), THIRD, FAR).orElseThrow();
 
@@ -41,17 +41,17 @@ class DivergenceTest {
     }
 
     @Test
-    void each_timeline_of_the_way_is_a_stretch_and_counts_its_segments() {
+    void each_divergent_timeline_is_a_range_whose_segments_are_counted() {
         TimelineHistory ours = history(4, "1\t0/2000000\tx\n2\t0/4000028\tx\n");
 
         Divergence divergence =
                 Divergence.between(ours, at(4, "0/5000000"), THIRD, FAR).orElseThrow();
 
-        assertThat(divergence.stretches())
+        assertThat(divergence.ranges())
                 .containsExactly(
-                        new Divergence.Stretch(new Timeline(1), Lsn.parse("0/2000000"), Lsn.parse("0/2000000")),
-                        new Divergence.Stretch(new Timeline(2), Lsn.parse("0/2000000"), Lsn.parse("0/4000028")),
-                        new Divergence.Stretch(new Timeline(4), Lsn.parse("0/4000028"), Lsn.parse("0/5000000")));
+                        new Divergence.WalRange(new Timeline(1), Lsn.parse("0/2000000"), Lsn.parse("0/2000000")),
+                        new Divergence.WalRange(new Timeline(2), Lsn.parse("0/2000000"), Lsn.parse("0/4000028")),
+                        new Divergence.WalRange(new Timeline(4), Lsn.parse("0/4000028"), Lsn.parse("0/5000000")));
         assertThat(divergence.segmentCount(SEGMENT)).isEqualTo(1 + 3 + 1);
         assertThat(divergence.touches("000000040000000000000005", SEGMENT)).isFalse();
         assertThat(divergence.touches("000000020000000000000004.partial", SEGMENT))
@@ -70,13 +70,13 @@ class DivergenceTest {
     }
 
     @Test
-    void what_goes_beyond_the_end_of_the_same_timeline_is_divergent() {
+    void wal_beyond_the_end_of_the_same_timeline_is_divergent() {
         assertThat(Divergence.between(FIRST, at(1, "0/3000060"), FIRST, Lsn.parse("0/3000000")))
                 .hasValueSatisfying(found -> assertThat(found.bytes()).isEqualTo(0x60));
     }
 
     @Test
-    void wal_that_the_other_line_has_too_is_not_divergent() {
+    void wal_that_the_other_history_contains_is_not_divergent() {
         assertThat(Divergence.between(FIRST, at(1, "0/3000060"), THIRD, FAR)).isEqualTo(Optional.empty());
         assertThat(Divergence.between(THIRD, at(3, "0/9000000"), THIRD, FAR)).isEqualTo(Optional.empty());
     }

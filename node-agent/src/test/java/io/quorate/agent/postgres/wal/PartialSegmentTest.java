@@ -78,7 +78,7 @@ class PartialSegmentTest {
     }
 
     @Test
-    void a_fork_between_pages_takes_those_before_it_and_one_at_the_segments_beginning_none() throws IOException {
+    void a_fork_at_a_page_boundary_needs_only_the_pages_before_it() throws IOException {
         segment(1, FORK_PAGE);
         segment(2, FORK_PAGE);
         history(2, (long) NUMBER * SEGMENT + FORK_PAGE * PAGE);
@@ -120,7 +120,7 @@ class PartialSegmentTest {
     }
 
     @Test
-    void without_a_history_and_with_placeholders_alone_nothing_is_looked_at() throws IOException {
+    void nothing_is_removed_without_a_history_file_or_with_only_placeholders() throws IOException {
         segment(1, 1);
         segment(2, 1);
         assertThat(segments.removeUnfinished()).isEmpty();

@@ -20,13 +20,13 @@ class WalSegmentsTest {
 
     @Test
     void a_name_counts_segments_whatever_their_size() {
-        assertThat(WalSegments.place(Lsn.parse("0/16B3748"), SEGMENT)).isEqualTo("0000000000000001");
-        assertThat(WalSegments.place(Lsn.parse("A/FF000000"), SEGMENT)).isEqualTo("0000000A000000FF");
-        assertThat(WalSegments.place(Lsn.parse("A/FF000000"), 1L << 30)).isEqualTo("0000000A00000003");
+        assertThat(WalSegments.segmentNumber(Lsn.parse("0/16B3748"), SEGMENT)).isEqualTo("0000000000000001");
+        assertThat(WalSegments.segmentNumber(Lsn.parse("A/FF000000"), SEGMENT)).isEqualTo("0000000A000000FF");
+        assertThat(WalSegments.segmentNumber(Lsn.parse("A/FF000000"), 1L << 30)).isEqualTo("0000000A00000003");
     }
 
     @Test
-    void what_begins_before_the_first_segment_cannot_be_read() throws IOException {
+    void wal_before_the_first_segment_is_unavailable() throws IOException {
         WalSegments segments = new WalSegments(directory);
         assertThat(segments.reachBackTo(Lsn.parse("0/5000000"), SEGMENT)).isFalse();
         for (String name : List.of("000000030000000000000005", "000000020000000000000004", "00000003.history")) {
@@ -49,7 +49,7 @@ class WalSegmentsTest {
     }
 
     @Test
-    void what_waited_for_the_archiver_waits_also_after_a_rewind() throws IOException {
+    void unarchived_files_stay_unarchived_after_a_rewind() throws IOException {
         WalSegments segments = new WalSegments(directory);
         Path status = Files.createDirectory(directory.resolve("archive_status"));
         List<String> left = List.of("00000003.history", "000000020000000000000004", "000000020000000000000005");
@@ -67,7 +67,7 @@ class WalSegmentsTest {
         String ofSource = "000000040000000000000006";
         Files.createFile(directory.resolve(ofSource));
         Files.createFile(status.resolve(ofSource + ".ready"));
-        segments.stillUnarchived(DurableFiles.ownedBy(FileOwner.of(directory)), left);
+        segments.correctStatusAfterRewind(DurableFiles.ownedBy(FileOwner.of(directory)), left);
 
         assertThat(segments.isArchived(ofSource)).isTrue();
         assertThat(segments.unarchived()).isEqualTo(left.subList(0, 2));

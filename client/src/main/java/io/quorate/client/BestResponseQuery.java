@@ -1,0 +1,55 @@
+package io.quorate.client;
+
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import io.quorate.proto.v1.StatusSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
+
+/**
+ * Sends one query to several agents. Returns the response that a majority has confirmed, or else the most complete
+ * response.
+ *
+ * @param source returns whether a response was confirmed by a majority
+ * @param size returns how much information a response contains
+ */
+record BestResponseQuery<Q, P>(MethodDescriptor<Q, P> method, Function<P, StatusSource> source, ToIntFunction<P> size) {
+
+    /**
+     * Sends the request to all endpoints and selects the best response.
+     *
+     * @return Done, Invalid if an agent rejects the request as invalid, or Unreached
+     */
+    Outcome<P> ask(Q request, Channels channels, List<Endpoint> endpoints, Deadline deadline) {
+        List<P> responses = new ArrayList<>();
+        List<String> failures = new ArrayList<>();
+        try (ParallelCall<Q, P> inquiry = new ParallelCall<>(channels, method, request, deadline)) {
+            endpoints.forEach(inquiry::ask);
+            while (!inquiry.outstanding().isEmpty() && responses.stream().noneMatch(this::isConfirmed)) {
+                Optional<ParallelCall.Reply<P>> reply = inquiry.next(deadline);
+                if (reply.isEmpty()) {
+                    break;
+                }
+                CallResult end = reply.get().end();
+                if (end.verdict() == CallResult.Verdict.INVALID) {
+                    return new Outcome.Invalid<>(end.reason());
+                }
+                reply.get()
+                        .message()
+                        .ifPresentOrElse(responses::add, () -> failures.add(end.endpoint() + ": " + end.reason()));
+            }
+        }
+        return responses.stream()
+                .max(Comparator.comparing(this::isConfirmed).thenComparingInt(size))
+                .<Outcome<P>>map(Outcome.Done::new)
+                .orElseGet(() -> new Outcome.Unreached<>("no agent returned a result: " + String.join("; ", failures)));
+    }
+
+    private boolean isConfirmed(P answer) {
+        return source.apply(answer) == StatusSource.STATUS_SOURCE_QUORUM;
+    }
+}

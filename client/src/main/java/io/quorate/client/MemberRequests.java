@@ -1,0 +1,85 @@
+package io.quorate.client;
+
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import io.quorate.proto.v1.ClusterStatus;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** Sends the same request to several members in parallel. The outcome on each member is independent of the others. */
+final class MemberRequests {
+    private MemberRequests() {}
+
+    /** Returns the outcome on every given member, by name, no later than the deadline. */
+    static <Q, P> SortedMap<String, Outcome<P>> ask(
+            Channels channels,
+            MethodDescriptor<Q, P> method,
+            Q request,
+            SortedMap<String, Endpoint> members,
+            Deadline deadline) {
+        SortedMap<String, Outcome<P>> outcomes = new TreeMap<>();
+        members.keySet().forEach(name -> outcomes.put(name, new Outcome.Unknown<>(CallResult.TIMED_OUT)));
+        try (ParallelCall<Q, P> inquiry = new ParallelCall<>(channels, method, request, deadline)) {
+            members.values().forEach(inquiry::ask);
+            while (!inquiry.outstanding().isEmpty()) {
+                Optional<ParallelCall.Reply<P>> reply = inquiry.next(deadline);
+                if (reply.isEmpty()) {
+                    break;
+                }
+                members.entrySet().stream()
+                        .filter(member -> member.getValue().equals(reply.get().endpoint()))
+                        .map(Map.Entry::getKey)
+                        .forEach(name -> outcomes.put(name, outcomeOf(reply.get())));
+            }
+        }
+        return outcomes;
+    }
+
+    /** Sends the request to a single member that streams its progress. The last message is the value of the outcome. */
+    static <Q, P> Outcome<P> stream(
+            Channels channels,
+            MethodDescriptor<Q, P> method,
+            Q request,
+            Collection<Endpoint> member,
+            Consumer<P> progress,
+            Deadline deadline) {
+        if (member.isEmpty()) {
+            return new Outcome.Unreached<>("the address of the node's agent is unknown");
+        }
+        Endpoint agent = member.iterator().next();
+        Exchange.Result<P> result = Exchange.run(channels, agent, method, request, deadline, progress);
+        return outcomeOf(result.last(), result.end());
+    }
+
+    /** Returns the API endpoints of the given members by name, omitting members without a valid address. */
+    static SortedMap<String, Endpoint> addresses(ClusterStatus status, Set<String> names) {
+        SortedMap<String, Endpoint> addresses = new TreeMap<>();
+        status.getMembersList().stream()
+                .filter(member -> names.contains(member.getMember().getName()))
+                .forEach(member -> StatusSurvey.addressOf(member)
+                        .ifPresent(endpoint -> addresses.put(member.getMember().getName(), endpoint)));
+        return addresses;
+    }
+
+    static <P> Outcome<P> outcomeOf(ParallelCall.Reply<P> reply) {
+        return outcomeOf(reply.message(), reply.end());
+    }
+
+    private static <P> Outcome<P> outcomeOf(Optional<P> message, CallResult end) {
+        String reason = end.reason();
+        return switch (end.verdict()) {
+            case ANSWERED ->
+                message.<Outcome<P>>map(Outcome.Done::new)
+                        .orElseGet(() -> new Outcome.Unknown<>("the agent closed the call without a response"));
+            case REFUSED, ELSEWHERE -> new Outcome.Refused<>(reason);
+            case INVALID -> new Outcome.Invalid<>(reason);
+            case UNREACHED -> new Outcome.Unreached<>(reason);
+            case UNKNOWN -> new Outcome.Unknown<>(reason);
+        };
+    }
+}

@@ -1,0 +1,153 @@
+package io.quorate.client.detach;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.ProgressWait;
+import io.quorate.client.invocation.Requester;
+import io.quorate.client.invocation.ConfirmationOptions;
+import io.quorate.client.invocation.Timeouts;
+import io.quorate.proto.v1.CheckNodeReply;
+import io.quorate.proto.v1.ClusterRelease;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.DiskFigures;
+import io.quorate.proto.v1.ReleaseRequest;
+import io.quorate.proto.v1.StatusSource;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Detaches the cluster from Quorate, which leaves the primary's data as an ordinary PostgreSQL data directory. */
+@Command(
+        name = "detach",
+        sortOptions = false,
+        description = {
+            "Detach the cluster from Quorate, leaving the primary's data as an ordinary PostgreSQL data directory.",
+            "All other nodes stay read-only. Clients cannot write until you start that server yourself."
+        },
+        footer = {"  clusterctl detach --dry-run", "  clusterctl detach", "  clusterctl detach --cancel"})
+public final class DetachCommand implements Callable<Integer> {
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
+    /** Limits the time without progress. The primary gives up on its shutdown after a minute without progress. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
+
+    private final Invocation invocation;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(names = "--cancel", description = "Cancel the detach and keep the cluster running. This is possible until the primary has stopped.")
+    private boolean isCancelled;
+
+    @Mixin
+    private final ConfirmationOptions steps = new ConfirmationOptions();
+
+    public DetachCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        if (isCancelled && steps.isDryRun()) {
+            throw new ParameterException(spec.commandLine(), "--cancel cannot be combined with --dry-run");
+        }
+        boolean mustAsk = !isCancelled && Confirmation.isNeeded(invocation, spec.commandLine(), steps);
+        try (ClusterClient client = invocation.connect()) {
+            return (isCancelled ? cancel(client) : release(client, mustAsk)).number();
+        }
+    }
+
+    private ExitCode cancel(ClusterClient client) {
+        return invocation.report(
+                client.release(request().setCancel(true).build(), invocation.timeout(QUERY_TIMEOUT)), reply -> {
+                    invocation.result(DetachText::cancelledJson, DetachText::cancelled);
+                    return ExitCode.OK;
+                });
+    }
+
+    private ExitCode release(ClusterClient client, boolean mustAsk) {
+        Outcome<ClusterRelease> possible = client.release(
+                        request().setDryRun(true).build(), invocation.atLeast(QUERY_TIMEOUT))
+                .map(reply -> reply.getRelease());
+        return invocation.report(
+                possible,
+                release -> invocation.report(
+                        client.status(invocation.atLeast(QUERY_TIMEOUT)),
+                        status -> release(client, status, release, mustAsk)));
+    }
+
+    private ExitCode release(ClusterClient client, ClusterStatus status, ClusterRelease planned, boolean mustAsk) {
+        Optional<String> directory = directory(client, status, planned.getHolder());
+        if (steps.isDryRun()) {
+            invocation.result(
+                    () -> DetachText.json(planned, directory, true, 0),
+                    () -> DetachText.plan(status, planned, directory) + "The cluster can be detached (dry run, nothing was changed).\n");
+            return ExitCode.OK;
+        }
+        invocation.progress(DetachText.plan(status, planned, directory).stripTrailing());
+        if (mustAsk && !Confirmation.isGiven(invocation, "Detach cluster " + status.getCluster() + " from Quorate?")) {
+            return ExitCode.REFUSED;
+        }
+        Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
+        return invocation.report(
+                client.release(request().build(), invocation.atLeast(QUERY_TIMEOUT)),
+                begun -> await(client, begun.getRelease(), directory, waiting));
+    }
+
+    private static ReleaseRequest.Builder request() {
+        return ReleaseRequest.newBuilder().setRequestedBy(Requester.name());
+    }
+
+    /** Returns the path of the node's data directory, or empty if its agent does not report it. */
+    private Optional<String> directory(ClusterClient client, ClusterStatus status, String node) {
+        return client.check(status, node, invocation.atLeast(QUERY_TIMEOUT)) instanceof Outcome.Done<CheckNodeReply> done
+                ? done.value().getDisksList().stream()
+                        .filter(disk -> disk.getUse().equals("data"))
+                        .map(DiskFigures::getPath)
+                        .findFirst()
+                : Optional.empty();
+    }
+
+    /** Polls until the detach has finished. The agents exit soon afterwards, so a late poll may get no response. */
+    private ExitCode await(ClusterClient client, ClusterRelease begun, Optional<String> directory, Timeouts waiting) {
+        ClusterRelease seen = begun;
+        ProgressWait wait = invocation.progressWait(TIMEOUT);
+        boolean isKnown;
+        do {
+            Optional<ClusterStatus> now =
+                    client.status(invocation.atLeast(QUERY_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> done
+                            ? Optional.of(done.value())
+                            : Optional.empty();
+            // Trust only a confirmed status, because a node that was down may not know of the detach or its completion.
+            isKnown = now.filter(status -> status.getSource() == StatusSource.STATUS_SOURCE_QUORUM)
+                    .isPresent();
+            if (isKnown && !now.orElseThrow().hasRelease()) {
+                invocation.progress("clusterctl: the detach was cancelled by another request; the cluster keeps running");
+                return ExitCode.REFUSED;
+            }
+            seen = now.filter(ClusterStatus::hasRelease)
+                    .map(ClusterStatus::getRelease)
+                    .orElse(seen);
+            now.ifPresent(status -> wait.observe(status, begun.getHolder()));
+        } while (!seen.getIsFinished() && wait.pauseBeforeRetry());
+        return printResult(seen, isKnown, directory, waiting);
+    }
+
+    private ExitCode printResult(ClusterRelease last, boolean isKnown, Optional<String> directory, Timeouts waiting) {
+        long elapsedMs = waiting.elapsed().toMillis();
+        invocation.result(
+                () -> DetachText.json(last, directory, false, elapsedMs),
+                () -> isKnown || last.getIsFinished()
+                        ? DetachText.result(last, directory, elapsedMs)
+                        : DetachText.unknownOutcome(last, elapsedMs));
+        return last.getIsFinished() ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN;
+    }
+}

@@ -1,0 +1,103 @@
+package io.quorate.client.invocation;
+
+import io.quorate.client.Access;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Locates the client certificate file. It uses the file that was specified explicitly, or else the user's own file, or
+ * else, on a node, the file that the agent provides.
+ */
+public final class AccessFileLocator {
+    /** The value that selects plaintext connections, even if a client certificate file exists. */
+    private static final String NONE = "none";
+
+    private static final String AGENT_CERTIFICATE_FILE = "tls/operator.pem";
+
+    /** The directory of the agent configuration file on a node. Every user can check whether it exists. */
+    static final Path CONFIG_DIRECTORY = Path.of("/etc/quorate");
+
+    private AccessFileLocator() {}
+
+    /**
+     * Locates and reads the client certificate file.
+     *
+     * @param option the value of {@code --access}; null if the option was not given
+     * @return the credentials, or empty for plaintext
+     * @throws UsageException if the file cannot be used
+     */
+    static Optional<Access> read(@Nullable String option, Map<String, String> environment) {
+        Optional<Path> file = find(option, environment);
+        try {
+            return file.isPresent() ? Optional.of(Access.read(file.get())) : Optional.empty();
+        } catch (NoSuchFileException e) {
+            throw new UsageException(origin(option, environment) + "file " + e.getMessage() + " does not exist");
+        } catch (AccessDeniedException e) {
+            throw new UsageException(origin(option, environment) + "could not read file " + e.getMessage() + ": permission denied. Run this command as the owner of the file, or create your own file" + " by running 'quorate-agent access NAME' on a node");
+        } catch (IOException e) {
+            throw new UsageException(origin(option, environment) + e.getMessage());
+        }
+    }
+
+    /**
+     * Returns the option or variable that specified the file, as a message prefix. The prefix is empty for a file in a
+     * default location.
+     */
+    private static String origin(@Nullable String option, Map<String, String> environment) {
+        if (option != null) {
+            return "--access: ";
+        }
+        return environment.getOrDefault(GlobalOptions.ACCESS_VARIABLE, "").isEmpty()
+                ? ""
+                : GlobalOptions.ACCESS_VARIABLE + ": ";
+    }
+
+    private static Optional<Path> find(@Nullable String option, Map<String, String> environment) {
+        String named = option == null ? environment.getOrDefault(GlobalOptions.ACCESS_VARIABLE, "") : option;
+        if (named.equals(NONE)) {
+            return Optional.empty();
+        }
+        if (!named.isEmpty()) {
+            return Optional.of(Path.of(named));
+        }
+        String homeVariable = environment.getOrDefault("HOME", "");
+        String home = homeVariable.isEmpty() ? "/nonexistent" : homeVariable;
+        Path own = Path.of(home, ".config/quorate/access.pem");
+        if (Files.isReadable(own)) {
+            return Optional.of(own);
+        }
+        // Skip the certificate file of the local agent if the current user may not read it.
+        Path agentFile =
+                AgentConfigFile.stateDirectory(CONFIG_DIRECTORY.resolve("quorate-agent.yaml")).resolve(AGENT_CERTIFICATE_FILE);
+        return Files.isReadable(agentFile) ? Optional.of(agentFile) : Optional.empty();
+    }
+
+    /**
+     * Returns a hint that explains why no client certificate file was found on a node, where one is normally provided.
+     * Returns an empty string if {@code directory} does not exist.
+     */
+    static String adviceOnNode(Path directory) {
+        return Files.isDirectory(directory)
+                ? ". On a node, the agent provides the endpoints to root and the agent's user once the cluster has been created;" + " run 'systemctl status quorate-agent' to see what it is waiting for. With 'transport: plaintext', you must always specify them"
+                : "";
+    }
+
+    /**
+     * Returns true if this run may need TLS. This is decided before the arguments are parsed, because the JVM
+     * initializes TLS only once.
+     */
+    public static boolean mayBeNeeded(Map<String, String> environment, String... arguments) {
+        for (String argument : arguments) {
+            if (argument.startsWith("--access")) {
+                return true;
+            }
+        }
+        return find(null, environment).isPresent();
+    }
+}

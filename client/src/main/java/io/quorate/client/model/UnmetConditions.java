@@ -1,0 +1,151 @@
+package io.quorate.client.model;
+
+import io.quorate.common.status.MemberHealth;
+import io.quorate.common.status.MemberRole;
+import io.quorate.common.status.MemberState;
+import io.quorate.common.status.MemberView;
+import io.quorate.common.status.WritablePrimary;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Durability;
+import io.quorate.proto.v1.PauseState;
+import io.quorate.proto.v1.StatusSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Lists the conditions of an awaited state that the cluster does not meet. A state counts as reached only when a
+ * majority has confirmed it. The messages contain no constantly changing values, so a changed message always means a
+ * real change.
+ */
+public final class UnmetConditions {
+    private final ClusterStatus status;
+    private final List<MemberView> members;
+
+    private UnmetConditions(ClusterStatus status) {
+        this.status = status;
+        this.members = status.getMembersList().stream().map(MemberView::of).toList();
+    }
+
+    /** Returns one message for each unmet condition. The list is empty when the state is reached. */
+    public static List<String> of(ClusterStatus status, AwaitedState state) {
+        return new UnmetConditions(status).find(state).toList();
+    }
+
+    private Stream<String> find(AwaitedState state) {
+        if (status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
+            return Stream.of(unconfirmed());
+        }
+        return switch (state.kind()) {
+            case HEALTHY -> healthy();
+            case PRIMARY -> primary(state.subject());
+            case EPOCH -> epoch(Long.parseLong(state.subject().orElseThrow()));
+            case STREAMING -> streaming(state.subject());
+            case RUNNING -> pause(PauseState.Kind.KIND_RUNNING);
+            case PAUSED -> pause(PauseState.Kind.KIND_PAUSED);
+            case QUORUM -> Stream.empty();
+        };
+    }
+
+    private String unconfirmed() {
+        String lost = members.stream()
+                .filter(member -> member.isIn(MemberState.UNREACHABLE))
+                .map(MemberView::name)
+                .collect(Collectors.joining(", "));
+        return "no majority of the voters is responding" + (lost.isEmpty() ? "" : " (unreachable: " + lost + ")");
+    }
+
+    private Stream<String> healthy() {
+        Stream<String> otherPrimaries = members.stream()
+                .filter(member -> member.role() == MemberRole.PRIMARY && !isPrimary(member))
+                .map(member -> member.name() + " also reports that it is the primary");
+        return Stream.of(
+                        writes(),
+                        describeStates(member -> !member.isHealthy()),
+                        otherPrimaries,
+                        missingSynchronousStandby(),
+                        standbyFaults(Optional.empty()))
+                .flatMap(texts -> texts);
+    }
+
+    /**
+     * Reports the streaming standbys while the primary has no synchronous standby yet. A standby starts streaming
+     * shortly before commits wait for it, and cannot take over until then.
+     */
+    private Stream<String> missingSynchronousStandby() {
+        boolean isAlone = status.getSettings().getDurability() != Durability.DURABILITY_ASYNC
+                && WritablePrimary.isEstablished(status)
+                && WritablePrimary.acknowledgements(status.getSync()) == 0;
+        return status.getMembersList().stream()
+                .filter(member -> isAlone
+                        && MemberView.of(member).isIn(MemberState.STREAMING)
+                        && !member.getMember().getNeverAcknowledges()
+                        && !member.getMember().getMaintenanceAsked())
+                .map(member -> member.getMember().getName() + " is not a synchronous standby yet");
+    }
+
+    private Stream<String> primary(Optional<String> node) {
+        boolean isOther = !status.getPrimary().isEmpty()
+                && node.filter(name -> !name.equals(status.getPrimary())).isPresent();
+        return isOther ? Stream.of(status.getPrimary() + " is primary") : writes();
+    }
+
+    private Stream<String> epoch(long awaited) {
+        return status.getEpoch() < awaited ? Stream.of("the epoch is " + status.getEpoch()) : writes();
+    }
+
+    private Stream<String> streaming(Optional<String> node) {
+        if (node.isPresent() && node.get().equals(status.getPrimary())) {
+            return Stream.of(node.get() + " is primary");
+        }
+        Stream<String> notStreaming = describeStates(member -> member.role() != MemberRole.WITNESS
+                && !isPrimary(member)
+                && !member.isIn(MemberState.STREAMING)
+                && node.map(member.name()::equals).orElse(true));
+        return Stream.concat(notStreaming, standbyFaults(node));
+    }
+
+    /** Reports streaming standbys that are unhealthy. A WAL receiver keeps streaming even while no WAL is replayed. */
+    private Stream<String> standbyFaults(Optional<String> node) {
+        return status.getMembersList().stream()
+                .filter(member -> MemberView.of(member).isIn(MemberState.STREAMING))
+                .filter(member -> node.map(member.getMember().getName()::equals).orElse(true))
+                .flatMap(member ->
+                        MemberHealth.of(member)
+                                .fault()
+                                .map(why -> "on " + member.getMember().getName() + ", " + why)
+                                .stream());
+    }
+
+    private Stream<String> pause(PauseState.Kind awaited) {
+        PauseState.Kind kind = status.getPause().getKind();
+        if (kind == awaited) {
+            return Stream.empty();
+        }
+        return Stream.of(
+                switch (kind) {
+                    case KIND_PAUSED -> "the cluster is paused";
+                    case KIND_RESUMING -> "the cluster is resuming: the lease holder has not renewed its lease yet";
+                    case KIND_RUNNING -> "the cluster is not paused";
+                    case KIND_UNSPECIFIED, UNRECOGNIZED -> "it is unknown whether the cluster is paused";
+                });
+    }
+
+    private Stream<String> writes() {
+        return WritablePrimary.obstacle(status).or(() -> WritablePrimary.uncertainty(status)).stream();
+    }
+
+    private Stream<String> describeStates(Predicate<MemberView> isMissing) {
+        return members.stream()
+                .filter(isMissing)
+                .map(member -> member.state()
+                        .map(state -> member.name() + " is " + state.word())
+                        .orElse("the state of " + member.name() + " is unknown"));
+    }
+
+    private boolean isPrimary(MemberView member) {
+        return member.name().equals(status.getPrimary());
+    }
+}

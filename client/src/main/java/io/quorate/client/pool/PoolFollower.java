@@ -1,0 +1,75 @@
+package io.quorate.client.pool;
+
+import io.quorate.client.PrimaryWatch;
+import io.quorate.proto.v1.PoolReport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Receives updates from the agents, controls one PgBouncer accordingly, and reports to the agents when it is paused.
+ * Everything runs on the calling thread.
+ */
+public final class PoolFollower {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+    private final PoolReport self;
+    private final PoolController controller;
+    private final LatestPrimary latest = new LatestPrimary(System::nanoTime);
+    private final Consumer<String> log;
+
+    /**
+     * Creates a follower for one PgBouncer.
+     *
+     * @param name the name of this host, for messages
+     * @param log receives one log line for each event; nothing is logged while the cluster is unchanged
+     */
+    public PoolFollower(String name, Path socket, DatabasesFile file, Limits limits, Consumer<String> log) {
+        this.self = PoolReport.newBuilder()
+                .setName(name)
+                .setDrainMs(limits.drain().toMillis())
+                .build();
+        this.controller = new PoolController(new PgBouncer(socket, file, log), limits.pause(), System::nanoTime, log);
+        this.log = log;
+    }
+
+    /**
+     * The time limits for a switchover.
+     *
+     * @param drain how long a switchover waits for the pool's transactions to finish
+     * @param pause the longest time that the pool stays paused, even if the switchover has not finished
+     */
+    public record Limits(Duration drain, Duration pause) {}
+
+    /**
+     * Runs until it is asked to stop, or until PgBouncer or every agent refuses it. The pool is resumed in every case.
+     *
+     * @return the reason for the refusal; empty if it was asked to stop
+     */
+    public Optional<String> run(PrimaryWatch agents, BooleanSupplier shouldStop) throws InterruptedException {
+        try {
+            while (!shouldStop.getAsBoolean() && agents.refusal().isEmpty()) {
+                controller.step(latest.get());
+                agents.report(self.toBuilder().mergeFrom(controller.report()).build());
+                boolean isUrgent = controller.isDraining() && !controller.isFailing();
+                agents.next(isUrgent ? Duration.ZERO : POLL_INTERVAL).forEach(latest::update);
+            }
+            return agents.refusal();
+        } catch (ConsoleRefusal e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        } finally {
+            resumeOnExit();
+        }
+    }
+
+    private void resumeOnExit() {
+        try {
+            controller.resumeOnExit();
+        } catch (IOException e) {
+            log.accept("could not resume PgBouncer; the resume guard will try again: " + e.getMessage());
+        }
+    }
+}

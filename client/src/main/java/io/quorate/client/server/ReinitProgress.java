@@ -1,0 +1,73 @@
+package io.quorate.client.server;
+
+import io.quorate.common.LegacyText;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
+import io.quorate.common.status.MemberState;
+import io.quorate.common.status.MemberView;
+import io.quorate.common.status.NodeRemarks;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.MemberStatus;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Determines the progress of a node that is being rebuilt from the primary. */
+public final class ReinitProgress {
+
+    private ReinitProgress() {}
+
+    /**
+     * Describes the state and the clone failures of a node whose rebuild has not finished.
+     *
+     * @param oldIncarnation the incarnation of the data directory that is being replaced; empty if the node had none
+     * @return the description, or empty if the node is streaming with new data
+     */
+    public static Optional<String> missing(ClusterStatus status, String node, String oldIncarnation) {
+        Optional<MemberStatus> member = member(status, node);
+        if (member.isEmpty()) {
+            return Optional.of(node + " is no longer a member");
+        }
+        MemberView view = MemberView.of(member.get());
+        String now = member.get().getStatus().getIncarnation();
+        boolean isReplaced = !now.isEmpty() && !now.equals(oldIncarnation);
+        if (isReplaced && view.isIn(MemberState.STREAMING)) {
+            return Optional.empty();
+        }
+        String problems =
+                cloneFailures(status, member.get()).map(what -> "; " + what).collect(Collectors.joining());
+        return Optional.of(
+                node + " is " + view.state().map(MemberState::word).orElse("in an unknown state") + problems);
+    }
+
+    /** Returns why cloning failed, from the node's own status or from the problem list of an earlier version. */
+    private static Stream<String> cloneFailures(ClusterStatus status, MemberStatus member) {
+        Stream<String> reported = NodeRemarks.all(member.getStatus()).stream()
+                .filter(remark -> member.getReachable() && remark.code() == ProblemCode.CLONE_FAILED)
+                .map(Remark::text);
+        Stream<String> withoutCode = status.getProblemsList().stream()
+                .filter(problem -> problem.getCode().isEmpty()
+                        && problem.getNode().equals(member.getMember().getName()))
+                .flatMap(problem -> LegacyText.cloneFailure(problem.getWhat()).stream());
+        return Stream.concat(reported, withoutCode).distinct();
+    }
+
+    /**
+     * Returns true if the node has abandoned the rebuild: it is not cloning, and still has the data that was to be
+     * replaced.
+     */
+    public static boolean isAbandoned(ClusterStatus status, String node, String oldIncarnation) {
+        return member(status, node)
+                .filter(member ->
+                        !oldIncarnation.isEmpty() && member.getStatus().getIncarnation().equals(oldIncarnation))
+                .map(MemberView::of)
+                .filter(view -> !view.isIn(MemberState.CLONING) && !view.isIn(MemberState.UNREACHABLE))
+                .isPresent();
+    }
+
+    private static Optional<MemberStatus> member(ClusterStatus status, String node) {
+        return status.getMembersList().stream()
+                .filter(each -> each.getMember().getName().equals(node))
+                .findFirst();
+    }
+}

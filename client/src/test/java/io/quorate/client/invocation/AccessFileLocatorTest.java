@@ -1,0 +1,43 @@
+package io.quorate.client.invocation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AccessFileLocatorTest {
+    @TempDir
+    private Path home;
+
+    @Test
+    void an_error_names_the_option_or_environment_variable() {
+        Path missing = home.resolve("missing.pem");
+
+        assertThatThrownBy(() -> AccessFileLocator.read(missing.toString(), Map.of()))
+                .hasMessage("--access: " + missing + " is not there");
+        assertThatThrownBy(() -> AccessFileLocator.read(null, Map.of("CLUSTERCTL_ACCESS", missing.toString())))
+                .hasMessage("CLUSTERCTL_ACCESS: " + missing + " is not there");
+    }
+
+    @Test
+    void an_error_for_a_damaged_default_file_names_only_the_path() throws IOException {
+        Path usual = home.resolve(".config/quorate/access.pem");
+        Files.createDirectories(usual.getParent());
+        Files.writeString(usual, "to do");
+
+        assertThatThrownBy(() -> AccessFileLocator.read(null, Map.of("HOME", home.toString())))
+                .hasMessageStartingWith(usual + " names no cluster");
+        assertThat(AccessFileLocator.read("none", Map.of("HOME", home.toString()))).isEmpty();
+    }
+
+    @Test
+    void gives_a_hint_on_a_node_whose_cluster_is_not_created_yet() {
+        assertThat(AccessFileLocator.adviceOnNode(home)).contains("from the founding", "systemctl status quorate-agent");
+        assertThat(AccessFileLocator.adviceOnNode(home.resolve("missing"))).isEmpty();
+    }
+}

@@ -1,0 +1,199 @@
+package io.quorate.client.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quorate.client.Statuses;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Durability;
+import io.quorate.proto.v1.Lease;
+import io.quorate.proto.v1.MemberStatus;
+import io.quorate.proto.v1.NodeState;
+import io.quorate.proto.v1.PauseState;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class UnmetConditionsTest {
+    private static final String SILENT_MAJORITY = "no majority of the voters answers (not reachable: n2, n3)";
+    private static final String CATCHING_UP = "n3 is catching_up";
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "healthy",
+                "primary",
+                "primary=n1",
+                "epoch=2",
+                "epoch=3",
+                "streaming",
+                "streaming=n3",
+                "running",
+                "quorum"
+            })
+    void a_healthy_cluster_meets_every_condition(String state) {
+        assertThat(missing(state, Statuses.healthy())).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"healthy", "primary", "epoch=3", "streaming=n2", "running", "paused", "quorum"})
+    void no_condition_is_met_until_a_majority_confirms_the_status(String state) {
+        assertThat(missing(state, Statuses.partial())).containsExactly(SILENT_MAJORITY);
+    }
+
+    static Stream<Arguments> shortfalls() {
+        return Stream.of(
+                unmet("primary=n2", Statuses.healthy(), "n1 is primary"),
+                unmet("epoch=4", Statuses.healthy(), "the epoch is 3"),
+                unmet("streaming=n1", Statuses.healthy(), "n1 is primary"),
+                unmet("paused", Statuses.healthy(), "the cluster is not paused"),
+                unmet("running", pause(PauseState.Kind.KIND_PAUSED), "the cluster is paused"),
+                unmet(
+                        "running",
+                        pause(PauseState.Kind.KIND_RESUMING),
+                        "the cluster is resuming: the lease's holder has not renewed it yet"),
+                unmet("streaming", catchingUp(), CATCHING_UP),
+                unmet("streaming=n3", catchingUp(), CATCHING_UP),
+                unmet("healthy", catchingUp(), CATCHING_UP),
+                unmet("healthy", Statuses.degraded(), "n3 is unreachable"),
+                unmet(
+                        "healthy",
+                        Statuses.healthy().setMembers(2, Statuses.witness("n3").setReachable(false)),
+                        "n3 is unreachable"),
+                unmet(
+                        "healthy",
+                        Statuses.healthy().setMembers(1, Statuses.primary("n2")),
+                        "n2 says that it is primary"));
+    }
+
+    /** A user who waits for a healthy cluster expects it to survive the loss of the primary. */
+    @Test
+    void a_cluster_is_not_healthy_before_a_standby_could_take_over() {
+        ClusterStatus.Builder alone = Statuses.healthy().setSync(Statuses.sync(3, "n1"));
+
+        assertThat(missing("healthy", alone)).containsExactly("no write waits for n2 yet", "no write waits for n3 yet");
+        assertThat(missing("primary", alone)).isEmpty();
+    }
+
+    @Test
+    void an_async_cluster_is_healthy_without_synchronous_standbys() {
+        ClusterStatus.Builder async = Statuses.healthy().setSync(Statuses.sync(3, "n1"));
+        async.getSettingsBuilder().setDurability(Durability.DURABILITY_ASYNC);
+
+        assertThat(missing("healthy", async)).isEmpty();
+    }
+
+    static Stream<Arguments> obstacles() {
+        return Stream.of(
+                unmet("primary", Statuses.healthy().clearLease().clearPrimary(), "no primary: nobody holds the lease"),
+                unmet(
+                        "primary",
+                        Statuses.healthy().clearPrimary(),
+                        "no primary: n1 holds the lease of epoch 3, and does not say that it is primary"),
+                unmet(
+                        "primary=n2",
+                        Statuses.healthy()
+                                .clearPrimary()
+                                .setLease(Lease.newBuilder().setHolder("n2").setEpoch(4)),
+                        "no primary: n2 holds the lease of epoch 4, and does not say that it is primary"),
+                unmet("primary", Statuses.healthy().setLeaseRemainingMs(0), "the lease of n1 has run out"),
+                unmet(
+                        "epoch=3",
+                        Statuses.healthy().setSync(Statuses.sync(2, "n2", "n1", "n3")),
+                        "epoch 3 is not established: n1 admits no client"),
+                unmet(
+                        "healthy",
+                        Statuses.healthy()
+                                .setMembers(
+                                        0,
+                                        Statuses.changeStatus(
+                                                Statuses.primary("n1"), node -> node.setAdmitsClients(false))),
+                        "n1 does not admit clients yet"),
+                unmet(
+                        "primary",
+                        strict(2).setMembers(2, Statuses.unreachable("n3", 5_000)),
+                        "too few standbys stream: n1 acknowledges nothing (durability strict)"));
+    }
+
+    private static Arguments unmet(String state, ClusterStatus.Builder status, String missing) {
+        return Arguments.of(state, missing, status);
+    }
+
+    private static ClusterStatus.Builder pause(PauseState.Kind kind) {
+        return Statuses.healthy().setPause(PauseState.newBuilder().setKind(kind));
+    }
+
+    private static ClusterStatus.Builder catchingUp() {
+        MemberStatus.Builder behind =
+                Statuses.changeStatus(Statuses.standby("n3"), node -> node.setState(NodeState.NODE_STATE_CATCHING_UP));
+        return Statuses.healthy().setMembers(2, behind);
+    }
+
+    private static ClusterStatus.Builder strict(int acknowledgements) {
+        ClusterStatus.Builder status = Statuses.healthy();
+        status.getSettingsBuilder().setDurability(Durability.DURABILITY_STRICT).setAcknowledgements(acknowledgements);
+        return status;
+    }
+
+    @ParameterizedTest(name = "{0}: {1}")
+    @MethodSource({"shortfalls", "obstacles"})
+    void unmet_conditions_are_reported(String state, String missing, ClusterStatus.Builder status) {
+        assertThat(missing(state, status)).containsExactly(missing);
+    }
+
+    @Test
+    void a_pause_affects_only_the_running_condition() {
+        ClusterStatus.Builder paused = pause(PauseState.Kind.KIND_PAUSED).setLeaseRemainingMs(0);
+
+        assertThat(missing("healthy", paused)).isEmpty();
+        assertThat(missing("paused", paused)).isEmpty();
+    }
+
+    @Test
+    void a_witness_need_not_stream() {
+        ClusterStatus.Builder status =
+                Statuses.healthy().setMembers(2, Statuses.witness("n3").setReachable(false));
+
+        assertThat(missing("streaming", status)).isEmpty();
+    }
+
+    @ParameterizedTest(name = "{0}: {2}")
+    @MethodSource("io.quorate.client.model.ClusterHealthTest#clusters")
+    void the_healthy_condition_agrees_with_cluster_health(
+            String name, ClusterStatus.Builder status, ClusterHealth expected) {
+        assertThat(missing("healthy", status).isEmpty()).as(name).isEqualTo(expected == ClusterHealth.HEALTHY);
+    }
+
+    @Test
+    void naming_a_node_that_cannot_reach_the_state_is_an_error() {
+        ClusterStatus status =
+                Statuses.healthy().setMembers(2, Statuses.witness("n3")).build();
+
+        assertThat(AwaitedState.parse("primary=n2").validationError(status)).isEmpty();
+        assertThat(AwaitedState.parse("epoch=9").validationError(status)).isEmpty();
+        for (String invalid : List.of("primary=n9", "streaming=n3")) {
+            assertThat(AwaitedState.parse(invalid).validationError(status))
+                    .hasValueSatisfying(text -> assertThat(text)
+                            .contains("'" + invalid + "' names no node with a PostgreSQL of cluster demo")
+                            .endsWith("expected one of n1, n2"));
+            assertThat(AwaitedState.parse(invalid).validationError(Statuses.partial().build()))
+                    .isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "up", "primary=", "primary=N1", "healthy=n1", "epoch", "epoch=0", "epoch=x"})
+    void an_invalid_condition_is_rejected_with_the_valid_choices(String text) {
+        assertThatThrownBy(() -> AwaitedState.parse(text))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessage("'" + text + "', expected " + AwaitedState.ALLOWED);
+    }
+
+    private static List<String> missing(String state, ClusterStatus.Builder status) {
+        return UnmetConditions.of(status.build(), AwaitedState.parse(state));
+    }
+}

@@ -1,0 +1,67 @@
+package io.quorate.consensus.statemachine;
+
+import io.quorate.consensus.command.Rejection;
+import io.quorate.consensus.command.Rejection.Code;
+import io.quorate.consensus.command.Transition;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lease;
+import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.NodeId;
+import java.util.Optional;
+
+/**
+ * Checks the preconditions that several commands share. Each check returns the reason for rejecting the command, or
+ * empty if the precondition holds.
+ */
+final class CommandPreconditions {
+    private CommandPreconditions() {}
+
+    /**
+     * Checks that there is a lease (NO_LEASE), that the node holds it (NOT_THE_HOLDER), and that it has the given epoch
+     * (STALE_EPOCH).
+     */
+    static Optional<Rejection> holdsLease(ClusterState state, NodeId node, Epoch epoch) {
+        if (state.lease().isEmpty()) {
+            return refuse(Code.NO_LEASE, "no node holds the lease; the last epoch was " + state.lastEpoch());
+        }
+        Lease lease = state.lease().get();
+        if (!lease.holder().equals(node)) {
+            return refuse(Code.NOT_THE_HOLDER, lease.holder() + " holds the lease, not " + node);
+        }
+        if (!lease.epoch().equals(epoch)) {
+            return refuse(Code.STALE_EPOCH, "the current lease has epoch " + lease.epoch() + ", not " + epoch);
+        }
+        return Optional.empty();
+    }
+
+    /** Checks that the node is a member (UNKNOWN_MEMBER) and runs PostgreSQL (NOT_A_DATA_MEMBER). */
+    static Optional<Rejection> isDataMember(ClusterState state, NodeId node) {
+        Member member = state.members().get(node);
+        if (member == null) {
+            return refuse(
+                    Code.UNKNOWN_MEMBER,
+                    node + " is not a cluster member; the members are " + state.members().keySet());
+        }
+        return member.isData()
+                ? Optional.empty()
+                : refuse(Code.NOT_A_DATA_MEMBER, node + " is a witness and does not run PostgreSQL");
+    }
+
+    /** Checks that the cluster is not paused (PAUSED). A cluster that is still resuming counts as paused. */
+    static Optional<Rejection> isRunning(ClusterState state) {
+        return switch (state.pause().kind()) {
+            case RUNNING -> Optional.empty();
+            case PAUSED -> refuse(Code.PAUSED, "the cluster is paused");
+            case RESUMING -> refuse(Code.PAUSED, "the lease holder has not renewed the lease since the cluster was resumed");
+        };
+    }
+
+    static Optional<Rejection> refuse(Code code, String detail) {
+        return Optional.of(new Rejection(code, detail));
+    }
+
+    static Transition refused(ClusterState state, Rejection reason) {
+        return new Transition(state, Optional.of(reason));
+    }
+}

@@ -1,0 +1,179 @@
+package io.quorate.agent.backup;
+
+import io.quorate.agent.os.DaemonThreads;
+import io.quorate.agent.postgres.ActionResult;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs one kind of long-running work on a dedicated thread, one run at a time. After each failure, the delay before the
+ * next scheduled run doubles. This class is thread-safe.
+ */
+final class BackgroundJob implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(BackgroundJob.class);
+    /** The maximum number of runs, counting the active run and those that are queued behind it. */
+    private static final int MAX_RUNS = 3;
+
+    private final String name;
+    private final Backoff backoff;
+    private final ExecutorService thread;
+    private final AtomicInteger activeRuns = new AtomicInteger();
+    private final LongSupplier nanoTime;
+    private final Runnable whenEnded;
+    private int failures;
+    private long failedAt;
+    private Optional<String> failure = Optional.empty();
+    private Optional<String> phase = Optional.empty();
+
+    /**
+     * The retry policy of a job.
+     *
+     * @param first the delay after the first failure
+     * @param toleratedFailures the number of consecutive failures that do not yet raise an alarm; a run that coincides with a
+     *     change of the primary fails once
+     */
+    record Backoff(Duration first, Duration longest, int toleratedFailures) {
+        Duration after(int failures) {
+            Duration doubled = first.multipliedBy(1L << Math.min(failures - 1, Short.SIZE));
+            return doubled.compareTo(longest) < 0 ? doubled : longest;
+        }
+    }
+
+    @FunctionalInterface
+    interface Work {
+        /**
+         * Performs the work.
+         *
+         * @return a description of what was done, for the operator; empty if there was nothing to do
+         */
+        Optional<String> run(Consumer<String> phases) throws IOException, InterruptedException;
+    }
+
+    /**
+     * Creates an idle job.
+     *
+     * @param name the name of the job's thread, which is also used in messages
+     */
+    BackgroundJob(String name, Backoff backoff, LongSupplier nanoTime, Runnable whenEnded) {
+        this.name = name;
+        this.backoff = backoff;
+        this.nanoTime = nanoTime;
+        this.whenEnded = whenEnded;
+        this.thread = Executors.newSingleThreadExecutor(DaemonThreads.named(name));
+    }
+
+    /**
+     * Starts a scheduled run, unless another run is active or the retry delay after a failure has not passed. Returns
+     * true if the run was started.
+     */
+    synchronized boolean offer(Work work) {
+        boolean isBackingOff = failures > 0
+                && nanoTime.getAsLong() - failedAt < backoff.after(failures).toNanos();
+        if (isBackingOff || activeRuns.get() > 0) {
+            return false;
+        }
+        CompletableFuture<ActionResult<String>> unused = submit(work, text -> {});
+        return true;
+    }
+
+    /** Queues a run that an operator requested. It starts immediately, or after the active run. */
+    CompletableFuture<ActionResult<String>> submit(Work work, Consumer<String> phases) {
+        int before = activeRuns.getAndIncrement();
+        if (before >= MAX_RUNS) {
+            activeRuns.decrementAndGet();
+            return CompletableFuture.completedFuture(ActionResult.failed("a job of type \"" + name + "\" is running, and " + (MAX_RUNS - 1) + " more are queued: try again when they have finished"));
+        }
+        if (before > 0) {
+            phases.accept("waiting for the running job of type \"" + name + "\" to finish");
+        }
+        return CompletableFuture.supplyAsync(() -> run(work, phases), thread);
+    }
+
+    private ActionResult<String> run(Work work, Consumer<String> phases) {
+        try {
+            Optional<String> done = work.run(text -> {
+                setPhase(Optional.of(text));
+                phases.accept(text);
+            });
+            done.ifPresent(what -> LOG.atInfo().log(what));
+            clearFailure();
+            return ActionResult.done(done.orElse("nothing to do"));
+        } catch (IOException | RuntimeException e) {
+            return ActionResult.failed(fail(e));
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+            return ActionResult.failed("the agent is shutting down");
+        } finally {
+            setPhase(Optional.empty());
+            activeRuns.decrementAndGet();
+            whenEnded.run();
+        }
+    }
+
+    private synchronized void setPhase(Optional<String> text) {
+        phase = text;
+    }
+
+    private synchronized String fail(Exception cause) {
+        String message = cause instanceof FileSystemException || cause.getMessage() == null
+                ? cause.toString()
+                : cause.getMessage();
+        if (!failure.equals(Optional.of(message))) {
+            LOG.atWarn().setCause(cause).log("background job \"{}\" failed", name);
+        }
+        failures++;
+        failedAt = nanoTime.getAsLong();
+        failure = Optional.of(message);
+        return message;
+    }
+
+    /** Clears the failure state, because the problem is resolved or another node is now responsible for the work. */
+    synchronized void clearFailure() {
+        failures = 0;
+        failure = Optional.empty();
+    }
+
+    /** Cancels the retry delay after a failure, because the cause of the failure may be gone. */
+    synchronized void retrySoon() {
+        failedAt = nanoTime.getAsLong() - backoff.longest().toNanos();
+    }
+
+    /** Returns true if the last run failed. */
+    synchronized boolean hasFailed() {
+        return failure.isPresent();
+    }
+
+    /** Returns true if the last run failed, and did so within the given time. */
+    synchronized boolean hasFailedWithin(Duration span) {
+        return failure.isPresent() && nanoTime.getAsLong() - failedAt <= span.toNanos();
+    }
+
+    /** Returns the error of the last run if there have been enough consecutive failures to raise an alarm. */
+    synchronized Optional<String> alarm() {
+        return failure.filter(message -> failures > backoff.toleratedFailures());
+    }
+
+    /** Returns the current phase of the active run, if there is one. */
+    synchronized Optional<String> progress() {
+        return phase.map(text -> name + ": " + text);
+    }
+
+    /**
+     * Interrupts the active run, which kills its external program. The next backup resumes from the files that were
+     * already copied.
+     */
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

@@ -1,0 +1,156 @@
+package io.quorate.agent.backup.engine;
+
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Validates a backup plan on this host, before anything relies on it. */
+public final class BackupPlanValidation {
+    private static final Pattern VERSION = Pattern.compile("pgBackRest ([0-9]{1,4}(\\.[0-9]{1,4}){1,2})");
+    private static final String ARCHIVE_COMMAND = "archive_command";
+    private static final String OLDEST = "2.45";
+    private static final String WITH_SFTP = "2.46";
+    /** The minimum pgBackRest version for each PostgreSQL major version, according to pgBackRest's release notes. */
+    private static final NavigableMap<Integer, String> NEEDED =
+            new TreeMap<>(Map.of(0, OLDEST, 16, "2.46", 17, "2.53.1", 18, "2.55"));
+
+    private final ServerContext context;
+    private final BackupPlan plan;
+
+    public BackupPlanValidation(ServerContext context, BackupPlan plan) {
+        this.context = context;
+        this.plan = plan;
+    }
+
+    /**
+     * Returns the problem with the plan, including a hint, or empty if this host can take and restore backups with it.
+     */
+    public Optional<String> obstacle(Deadline deadline) throws InterruptedException {
+        Optional<String> programProblem = programProblem(deadline);
+        if (programProblem.isPresent()) {
+            return programProblem;
+        }
+        try {
+            Optional<String> directoryProblem = plan.repository().isPresent()
+                            && new PgBackRest(context, plan).host(deadline).isEmpty()
+                    ? unwritable(context, plan.repository().get(), deadline)
+                    : Optional.empty();
+            return directoryProblem.isPresent() ? directoryProblem : stanzaProblem(deadline);
+        } catch (IOException | OperationFailed e) {
+            String message = String.valueOf(e.getMessage());
+            return Optional.of(
+                    message.contains("sftp") && message.contains("not allowed")
+                            ? "an SFTP repository needs pgBackRest " + WITH_SFTP + " or later (" + message + ")"
+                            : message);
+        }
+    }
+
+    /**
+     * Allows this node to create the stanza if the change of the parameters introduces a new one. A stanza that only
+     * seems new, because the same repository is named differently while it is not mounted, gets no permission.
+     *
+     * @param before the cluster-wide parameters that are in effect
+     * @param wanted the parameters of this plan
+     */
+    public void permitNewStanza(Map<String, String> before, Map<String, String> wanted, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        StanzaRecord stanza = new StanzaRecord(context, plan);
+        if (new PgBackRest(context, plan).info(deadline).hasStanza()) {
+            stanza.noteExisting(Optional.empty(), Instant.now());
+            return;
+        }
+        Optional<BackupPlan> previous =
+                BackupPlan.errors(before).isEmpty() ? BackupPlan.of(before) : Optional.empty();
+        // "backup setup --off" leaves archive_command in place.
+        boolean isResumed = previous.isEmpty()
+                && before.containsKey(ARCHIVE_COMMAND)
+                && Objects.equals(before.get(ARCHIVE_COMMAND), wanted.get(ARCHIVE_COMMAND));
+        if (!isResumed && (previous.isEmpty() || differsFrom(previous.get(), deadline))) {
+            stanza.permitCreation(Instant.now());
+        }
+    }
+
+    /**
+     * Returns true if this plan, whose stanza does not exist, cannot refer to an existing stanza of the previous plan.
+     */
+    private boolean differsFrom(BackupPlan previous, Deadline deadline) throws IOException, InterruptedException {
+        if (!plan.mayShareStanzaWith(previous) || new StanzaRecord(context, previous).mayCreate(Instant.now())) {
+            return true;
+        }
+        try {
+            return new PgBackRest(context, previous).info(deadline).hasStanza();
+        } catch (IOException | OperationFailed unreadable) {
+            // Without the permission the primary raises an alarm that names the explicit command.
+            return false;
+        }
+    }
+
+    /** Returns a problem if pgBackRest is not installed, or does not support this node's PostgreSQL major version. */
+    public Optional<String> programProblem(Deadline deadline) throws InterruptedException {
+        return programProblem(context, DataDirectoryProbe.majorVersion(context.files().data()).orElse(0), deadline);
+    }
+
+    /** Returns a problem if pgBackRest is not installed, or does not support the given PostgreSQL major version. */
+    public static Optional<String> programProblem(ServerContext context, int postgresVersion, Deadline deadline)
+            throws InterruptedException {
+        String missing = "pgBackRest is not installed (Debian, Ubuntu: apt install pgbackrest)";
+        try {
+            ProgramRun run = context.programs().runExternal(List.of(PgBackRest.PROGRAM, "version"), deadline, line -> {});
+            Matcher version = VERSION.matcher(run.output());
+            return version.find()
+                    ? tooOld(version.group(1), postgresVersion)
+                    : Optional.of(missing + ": pgbackrest version " + run.summary());
+        } catch (OperationFailed notStarted) {
+            return Optional.of(missing);
+        }
+    }
+
+    static Optional<String> tooOld(String installed, int majorVersion) {
+        String needed = Objects.requireNonNull(NEEDED.floorEntry(majorVersion)).getValue();
+        return Arrays.compare(numbers(installed), numbers(needed)) >= 0
+                ? Optional.empty()
+                : Optional.of("pgBackRest " + installed + " is installed, but " + (needed.equals(OLDEST) ? "Quorate" : "PostgreSQL " + majorVersion) + " needs " + needed + " or later");
+    }
+
+    private static int[] numbers(String version) {
+        return Arrays.stream(version.split("\\.", -1))
+                .mapToInt(Integer::parseInt)
+                .toArray();
+    }
+
+    /**
+     * Returns a problem if the directory is not writable. A missing directory is not created, because its volume may
+     * not be mounted.
+     */
+    public static Optional<String> unwritable(ServerContext context, String directory, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        List<String> command = List.of("/bin/sh", "-c", "test -d \"$0\" && test -w \"$0\"", directory);
+        return context.programs().runExternal(command, deadline, line -> {}).isSuccess()
+                ? Optional.empty()
+                : Optional.of(
+                        directory + " is not a directory that the PostgreSQL user can write to on this node; mount or create it");
+    }
+
+    private Optional<String> stanzaProblem(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        PgBackRest tool = new PgBackRest(context, plan);
+        List<Long> systems = tool.info(deadline).systems();
+        Optional<Long> own = DataDirectoryProbe.systemIdentifier(context.files());
+        return systems.isEmpty() || own.isEmpty() || systems.contains(own.get())
+                ? Optional.empty()
+                : Optional.of(tool.foreignStanzaMessage(systems.get(systems.size() - 1)));
+    }
+}

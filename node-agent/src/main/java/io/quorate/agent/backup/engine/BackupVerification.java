@@ -1,0 +1,115 @@
+package io.quorate.agent.backup.engine;
+
+import io.quorate.agent.backup.engine.BackupInfo.Damage;
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.os.FileTree;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Verifies the newest backup: restores it into a separate directory, replays all WAL in the archive, reads every table,
+ * and removes the copy again. The temporary server accepts no other clients, and neither archives nor sends WAL.
+ */
+public final class BackupVerification {
+    private final ServerContext context;
+    private final Path directory;
+    private final ScratchServer server;
+
+    /**
+     * The result of a successful verification.
+     *
+     * @param what a description of what was read and checked
+     */
+    public record Result(StoredBackup backup, String what) {}
+
+    public BackupVerification(ServerContext context) {
+        this.context = context;
+        this.directory = context.files().sibling(".proving");
+        this.server = new ScratchServer(context, directory, ScratchServer.Use.PROOF);
+    }
+
+    public Result run(BackupPlan plan, Consumer<String> phases, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        PgBackRest tool = new PgBackRest(context, plan);
+        BackupInfo info = tool.info(deadline);
+        StoredBackup newest = info.newest()
+                .orElseThrow(() -> new OperationNotStarted(
+                        "this node finds no backup in the repository: either none exists yet, or the nodes do not share the repository"));
+        String last =
+                info.lastSegment().orElseThrow(() -> new OperationNotStarted("the archive has no WAL for " + newest.label()));
+        cleanUp();
+        requireDiskSpace(newest);
+        try {
+            phases.accept("restoring " + newest.label());
+            context.writer().makeDirectory(directory);
+            context.writer().makeDirectory(tablespaceDirectory());
+            List<String> options = new ArrayList<>(PgBackRest.NO_LINK_OPTIONS);
+            options.add("--tablespace-map-all=" + tablespaceDirectory());
+            tool.restore(newest, directory, options, phases, deadline);
+            phases.accept("replaying WAL");
+            String failure = "could not replay the archived WAL up to " + last;
+            server.serve(new WalSupply(plan, Optional.of(last), Optional.empty(), true), failure, deadline);
+            if (!server.hasReplayedAll()) {
+                throw new OperationFailed(failure + ": recovery ended at " + server.lastSegment().orElse("the end of the backup"));
+            }
+            phases.accept("reading every table");
+            String checks = new PageChecksums(server, directory, tablespaceDirectory(), tool)
+                    .verifyAfter(() -> new DataCheck(server).run(deadline), newest, deadline);
+            if (info.damage(newest.label())
+                    .filter(Damage::isClearedByVerification)
+                    .isPresent()) {
+                tool.annotate(newest.label(), BackupInfo.FAILED, "", deadline);
+            }
+            return new Result(newest, checks);
+        } catch (CorruptBackup | DamagedData failure) {
+            Damage damage = failure instanceof CorruptBackup ? Damage.CORRUPT_FILES : Damage.CORRUPT_DATA;
+            try {
+                tool.annotate(newest.label(), BackupInfo.FAILED, damage.name(), deadline);
+            } catch (OperationFailed e) {
+                throw new OperationFailed(
+                        failure.getMessage() + "; could not mark the backup as damaged in the repository", e);
+            }
+            throw failure;
+        } finally {
+            cleanUp();
+        }
+    }
+
+    /** Fails if there is not enough disk space for the copy. The space reserved for the Raft log stays free. */
+    private void requireDiskSpace(StoredBackup backup) throws OperationNotStarted {
+        long needed = backup.databaseBytes() + context.settings().reserved().bytes();
+        if (Objects.requireNonNull(directory.getParent()).toFile().getUsableSpace() < needed) {
+            throw new OperationNotStarted(
+                    "not enough disk space for a copy of the data in " + directory + ": " + (needed >> 20) + " MB are needed");
+        }
+    }
+
+    private Path tablespaceDirectory() {
+        return directory.resolveSibling(directory.getFileName() + ".tablespaces");
+    }
+
+    public boolean hasLeftovers() {
+        return Files.exists(directory) || Files.exists(tablespaceDirectory());
+    }
+
+    /** Removes everything that a verification has created, including one that was interrupted by an agent crash. */
+    public void cleanUp() throws IOException, InterruptedException {
+        server.stopAndCleanUp();
+        for (Path leftover : List.of(directory, tablespaceDirectory())) {
+            if (Files.exists(leftover)) {
+                FileTree.remove(leftover);
+            }
+        }
+    }
+}

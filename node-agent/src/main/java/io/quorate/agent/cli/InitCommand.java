@@ -1,0 +1,205 @@
+package io.quorate.agent.cli;
+
+import io.quorate.agent.bootstrap.FirstStart;
+import io.quorate.agent.bootstrap.JoinRefusal;
+import io.quorate.agent.config.Address;
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.config.ConfigException;
+import io.quorate.agent.config.NodeFile;
+import io.quorate.agent.config.SecretFiles;
+import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.pki.IdentityException;
+import io.quorate.agent.pki.JoinToken;
+import io.quorate.agent.pki.MemberIncarnation;
+import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.NodeId;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/**
+ * Implements {@code quorate-agent init}, which sets up the first node of a new cluster and prints a join command for
+ * each of the other nodes.
+ */
+@Command(
+        name = "init",
+        description =
+                "Set up this machine as the first node of a new cluster, and print a join command for each of the other nodes. The cluster is created once the agents on all nodes are running. Existing files are kept. Run this command again to print new join commands.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "  quorate-agent init demo n1=db1 n2=db2 n3=db3",
+            "  quorate-agent init demo n1=db1 n2=db2 n3=db3 --witness n3"
+        })
+final class InitCommand implements Callable<Integer> {
+    private final CliContext context;
+
+    @Mixin
+    private ConfigOption config = new ConfigOption();
+
+    @Mixin
+    private PathOptions paths = new PathOptions();
+
+    @Parameters(index = "0", paramLabel = "CLUSTER", description = "Name of the cluster.")
+    private String cluster = "";
+
+    @Parameters(
+            index = "1..*",
+            arity = "1..*",
+            paramLabel = "NODE=HOST",
+            description = "Name of each node and the host at which the other nodes reach it. List this machine first.")
+    private List<String> nodes = new ArrayList<>();
+
+    @Option(
+            names = "--witness",
+            split = ",",
+            paramLabel = "NODE",
+            description = "Make these nodes witnesses, which vote but do not run PostgreSQL.")
+    private Set<String> witnesses = new HashSet<>();
+
+    @Option(
+            names = "--adopt",
+            description = "Create the cluster from the existing data directory given by --data. Run 'adopt-check' to see what would change.")
+    private boolean adopts;
+
+    @Option(
+            names = "--raft-port",
+            paramLabel = "PORT",
+            defaultValue = "7400",
+            description = "Raft port of each node. Default: 7400.")
+    private int raftPort;
+
+    @Option(
+            names = "--api-port",
+            paramLabel = "PORT",
+            defaultValue = "7401",
+            description = "API port of each agent. Default: 7401.")
+    private int apiPort;
+
+    @Option(names = "--postgres-port", paramLabel = "PORT", defaultValue = "5432", description = "PostgreSQL port of each node. Default: 5432.")
+    private int postgresPort;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    InitCommand(CliContext context) {
+        this.context = context;
+    }
+
+    @Override
+    public Integer call() {
+        List<Member> members = nodes.stream().map(this::member).toList();
+        if (!NodeId.isValid(cluster)) {
+            throw new ParameterException(spec.commandLine(), "invalid value \"" + cluster + "\" for CLUSTER: expected " + NodeId.RULE);
+        }
+        PrintWriter err = spec.commandLine().getErr();
+        Path file = config.path(context.environment()).toAbsolutePath();
+        try {
+            Optional<Integer> exitCodeAsOwner = RunAsOwner.runNew(
+                    file, spec.root().commandLine().getParseResult().originalArgs(), err);
+            return exitCodeAsOwner.isPresent() ? exitCodeAsOwner.get() : checkAndInitialize(file, members).code();
+        } catch (ConfigException e) {
+            e.problems().forEach(err::println);
+            return AgentExit.CONFIGURATION.code();
+        } catch (JoinRefusal refusal) {
+            err.println("could not initialize the cluster: " + refusal.getMessage());
+            return AgentExit.NOT_FOUNDED.code();
+        } catch (NewSecrets.RefusedException | IdentityException | IOException e) {
+            err.println("could not initialize the cluster: " + e.getMessage());
+            return AgentExit.PRECONDITION.code();
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+            return AgentExit.PRECONDITION.code();
+        }
+    }
+
+    private AgentExit checkAndInitialize(Path file, List<Member> members)
+            throws ConfigException, JoinRefusal, NewSecrets.RefusedException, IdentityException, IOException {
+        PrintWriter err = spec.commandLine().getErr();
+        Map<String, String> own = adopts ? Map.of("postgres.adopt", "true") : Map.of();
+        NodeFile wanted =
+                new NodeFile(cluster, members.get(0).id(), members, Map.of(), paths.at(file, members.get(0)), own);
+        NodeFilePlan plan = NodeFilePlan.of(file, wanted, context.environment());
+        plan.requireMembers(members);
+        plan.warnings().forEach(warning -> err.println("warning: " + warning));
+        new FirstStart(plan.config()).check();
+        // Skip the checks if the configuration file exists. The agent may then be running and waiting for the other
+        // nodes, and the operator only wants new join commands.
+        List<String> obstacles = plan.isNew() ? context.newNodeChecks().apply(plan.config(), file) : List.of();
+        if (!obstacles.isEmpty()) {
+            obstacles.forEach(err::println);
+            return AgentExit.PRECONDITION;
+        }
+        initialize(plan, members);
+        return AgentExit.OK;
+    }
+
+    private void initialize(NodeFilePlan plan, List<Member> members)
+            throws IOException, NewSecrets.RefusedException, IdentityException, JoinRefusal {
+        PrintWriter out = spec.commandLine().getOut();
+        AgentConfig node = plan.config();
+        Path directory = node.directories().secrets();
+        NewSecrets secrets = NewSecrets.in(directory, "--secrets");
+        for (String name : SecretFiles.NAMES) {
+            out.println(secrets.createPassword(name));
+        }
+        secrets.createCertificateAuthority().forEach(out::println);
+        CertificateAuthority authority = CertificateAuthority.read(directory);
+        Instant now = Instant.now();
+        List<JoinToken> joinTokens = new ArrayList<>();
+        for (Member member : members) {
+            joinTokens.add(authority.createJoinToken(cluster, member.id(), MemberIncarnation.INITIAL, now));
+        }
+        new FirstStart(node).prepare(joinTokens.get(0).lastDay());
+        out.println(plan.write());
+        out.println();
+        printJoinCommands(members, joinTokens);
+    }
+
+    private void printJoinCommands(List<Member> members, List<JoinToken> joinTokens) {
+        PrintWriter out = spec.commandLine().getOut();
+        Member self = members.get(0);
+        if (members.size() == 1) {
+            out.println("Start the agent on " + self.id() + ".");
+            return;
+        }
+        out.println(
+                "Start the agent on " + self.id() + ". Then, on each of the other nodes, run its command below and start its agent:");
+        for (int i = 1; i < members.size(); i++) {
+            Address host = Address.parse(members.get(i).apiAddress());
+            out.println();
+            out.println("# " + members.get(i).id() + ", on " + host.host());
+            out.println("quorate-agent join " + self.apiAddress() + " "
+                    + joinTokens.get(i).text());
+        }
+        out.println();
+        out.println(
+                "Keep these commands secret: until the cluster has been created, anyone who has one can obtain the cluster's passwords and keys. The join tokens expire at the end of " + LocalDate.ofEpochDay(joinTokens.get(0).lastDay()) + ".");
+    }
+
+    private Member member(String text) {
+        NamedHost named = NamedHost.parse(spec.commandLine(), text);
+        try {
+            return named.member(
+                    witnesses.contains(named.node().name()), Member.DEFAULT_PRIORITY, raftPort, apiPort, postgresPort);
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), "'" + text + "': " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.quorate.agent.cli;
+
+import io.quorate.agent.config.Address;
+import io.quorate.agent.config.NodeFile;
+import io.quorate.consensus.model.Member;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/**
+ * The options for the directories and the listen address of a new node. They are shared by the commands that write an
+ * agent configuration file.
+ */
+final class PathOptions {
+    private static final String DIRECTORY = "/var/lib/quorate";
+    /**
+     * The runtime directory, which is in memory. The system packages create it, as is usual for a service's directory
+     * under /run.
+     */
+    private static final Path RUN = Path.of("/run/quorate");
+
+    private static final String WILDCARD_ADDRESS = "0.0.0.0";
+
+    @Option(
+            names = "--secrets",
+            paramLabel = "DIR",
+            description = "Directory for passwords and keys. Default: secrets, next to the agent configuration file.")
+    private @Nullable Path secrets;
+
+    @Option(
+            names = "--directory",
+            paramLabel = "DIR",
+            description =
+                    "Base directory for the agent's state and Raft log, and for the PostgreSQL data directory unless --data is given. Default: " + DIRECTORY + ".")
+    private @Nullable Path directory;
+
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            description = "PostgreSQL data directory. Default: the subdirectory data of --directory.")
+    private @Nullable Path data;
+
+    @Option(
+            names = "--listen",
+            paramLabel = "HOST",
+            description =
+                    "Host address to listen on. Default: the host at which the other nodes reach this node, or 0.0.0.0 if that name resolves to a loopback address on this machine.")
+    private @Nullable String host;
+
+    boolean isEmpty() {
+        return secrets == null && directory == null && data == null && host == null;
+    }
+
+    /**
+     * Returns the paths and the listen host for a new node.
+     *
+     * @param file the agent configuration file
+     * @param self this node, with the addresses at which the other nodes reach it
+     */
+    NodeFile.Locations at(Path file, Member self) {
+        return at(file, self, RUN);
+    }
+
+    /**
+     * Returns the paths and the listen host for a new node, using the given runtime directory.
+     *
+     * @param run the directory for files that need not survive a reboot; used only if it exists and is writable
+     */
+    NodeFile.Locations at(Path file, Member self, Path run) {
+        Path base = (directory == null ? Path.of(DIRECTORY) : directory).toAbsolutePath();
+        Path beside = Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory");
+        return new NodeFile.Locations(
+                base.resolve("state"),
+                base.resolve("raft"),
+                (secrets == null ? beside.resolve("secrets") : secrets).toAbsolutePath(),
+                // A node with a custom directory may be one of several on this machine, and nodes must not share a
+                // lease directory.
+                directory == null && Files.isWritable(run) ? Optional.of(run.resolve("lease")) : Optional.empty(),
+                (data == null ? base.resolve("data") : data).toAbsolutePath(),
+                host == null ? ownHost(Address.parse(self.apiAddress())) : Optional.of(host));
+    }
+
+    /**
+     * Returns the wildcard address if this node's host name resolves to a loopback address here. Many systems resolve
+     * their own name that way, such as Debian through {@code /etc/hosts}, and other nodes could not reach that address.
+     */
+    private static Optional<String> ownHost(Address known) {
+        InetSocketAddress here = known.toSocketAddress();
+        boolean isHidden =
+                !known.isLoopback() && !here.isUnresolved() && here.getAddress().isLoopbackAddress();
+        return isHidden ? Optional.of(WILDCARD_ADDRESS) : Optional.empty();
+    }
+}

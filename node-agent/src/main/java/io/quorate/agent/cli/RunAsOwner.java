@@ -1,0 +1,120 @@
+package io.quorate.agent.cli;
+
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.AgentConfig.PostgresConfig;
+import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.service.AgentLock;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Runs a command again as the agent's user when root has started it. PostgreSQL's programs refuse to run as root, and
+ * the agent's files must not be owned by root.
+ */
+final class RunAsOwner {
+    private static final String USER = "unix:uid";
+    private static final Path SELF = Path.of("/proc/self");
+
+    private final AgentConfig config;
+
+    RunAsOwner(AgentConfig config) {
+        this.config = config;
+    }
+
+    /**
+     * Runs this program with the given arguments as the agent's user, and returns its exit code. Returns empty if the
+     * user does not need to change.
+     *
+     * @param nothingToDoMessage the message to print if no agent has ever run here, so that there is nothing to do
+     */
+    Optional<Integer> run(List<String> arguments, String nothingToDoMessage, PrintWriter err)
+            throws IOException, InterruptedException {
+        if (!isRoot(SELF)) {
+            return Optional.empty();
+        }
+        Optional<Path> findAgentOwnedPath = findAgentOwnedPath();
+        if (findAgentOwnedPath.isEmpty()) {
+            err.println(nothingToDoMessage + ": node " + config.node() + " was never started on this machine");
+            return Optional.of(AgentExit.OK.code());
+        }
+        return run(findAgentOwnedPath.get(), arguments, err);
+    }
+
+    /**
+     * Works like {@link #run(List, String, PrintWriter)} for a node that is still being set up. The agent's user is
+     * taken from the owner of the configuration directory, which the system packages create.
+     *
+     * @param file the agent configuration file
+     */
+    static Optional<Integer> runNew(Path file, List<String> arguments, PrintWriter err)
+            throws IOException, InterruptedException {
+        Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory");
+        return runFor(directory, arguments, err);
+    }
+
+    /**
+     * Runs this program as the owner of the given directory, such as a data directory that no agent has managed yet.
+     * Returns empty if the directory does not exist or the user does not need to change.
+     */
+    static Optional<Integer> runFor(Path directory, List<String> arguments, PrintWriter err)
+            throws IOException, InterruptedException {
+        return isRoot(SELF) && Files.exists(directory) ? run(directory, arguments, err) : Optional.empty();
+    }
+
+    private static Optional<Integer> run(Path owned, List<String> arguments, PrintWriter err)
+            throws IOException, InterruptedException {
+        if (isRoot(owned)) {
+            return Optional.empty();
+        }
+        PosixFileAttributes owner = Files.readAttributes(owned, PosixFileAttributes.class);
+        List<String> command = new ArrayList<>(List.of(
+                "setpriv",
+                "--reuid=" + owner.owner().getName(),
+                "--regid=" + owner.group().getName(),
+                "--clear-groups",
+                Path.of(System.getProperty("quorate.home", "."), "bin", "quorate-agent")
+                        .toString()));
+        command.addAll(arguments);
+        try {
+            return Optional.of(new ProcessBuilder(command).inheritIO().start().waitFor());
+        } catch (IOException e) {
+            err.println("run this command as user " + owner.owner().getName() + " (" + e.getMessage() + ")");
+            return Optional.of(AgentExit.PRECONDITION.code());
+        }
+    }
+
+    /**
+     * Returns a path that only the agent's user can have created, to identify that user. The configured directories
+     * themselves are not suitable, because another user may have created them for the agent.
+     */
+    private Optional<Path> findAgentOwnedPath() throws IOException {
+        Optional<Path> data = config.postgres().map(PostgresConfig::data).filter(Files::exists);
+        // An agent that is still waiting to bootstrap or join has created nothing but its lock file.
+        Optional<Path> lock =
+                Optional.of(AgentLock.path(config.directories().state())).filter(Files::exists);
+        Path raft = config.directories().raft();
+        if (data.isPresent() || lock.isPresent() || Files.notExists(raft)) {
+            return data.or(() -> lock);
+        }
+        try (Stream<Path> logs = Files.list(raft)) {
+            return logs.findFirst();
+        }
+    }
+
+    /** Returns true if this process runs as root. */
+    static boolean isRoot() throws IOException {
+        return isRoot(SELF);
+    }
+
+    private static boolean isRoot(Path path) throws IOException {
+        return ((Number) Files.getAttribute(path, USER)).intValue() == 0;
+    }
+}

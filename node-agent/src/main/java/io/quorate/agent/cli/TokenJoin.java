@@ -1,0 +1,106 @@
+package io.quorate.agent.cli;
+
+import io.quorate.agent.bootstrap.JoinOffer;
+import io.quorate.agent.bootstrap.JoinClient;
+import io.quorate.agent.bootstrap.JoinRefusal;
+import io.quorate.agent.config.Address;
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.config.ConfigException;
+import io.quorate.agent.config.NodeFile;
+import io.quorate.agent.config.SecretFiles;
+import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.pki.IdentityException;
+import io.quorate.agent.pki.JoinToken;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Sets up a machine as a cluster node using only a join token. Nothing is written until all checks that can be made in
+ * advance have passed.
+ */
+final class TokenJoin {
+    private final CliContext context;
+    private final PathOptions paths;
+    private final Path file;
+    private final PrintWriter out;
+    private final PrintWriter err;
+
+    /**
+     * Creates the join procedure.
+     *
+     * @param file the agent configuration file, which may already exist
+     */
+    TokenJoin(CliContext context, PathOptions paths, Path file, PrintWriter out, PrintWriter err) {
+        this.context = context;
+        this.paths = paths;
+        this.file = file;
+        this.out = out;
+        this.err = err;
+    }
+
+    AgentExit run(Address member, JoinToken joinToken)
+            throws JoinRefusal, IdentityException, IOException, InterruptedException {
+        JoinOffer offer = JoinClient.request(joinToken, member);
+        try {
+            NodeFile wanted = new NodeFile(
+                    offer.cluster(),
+                    offer.self().id(),
+                    offer.members(),
+                    offer.settings(),
+                    paths.at(file, offer.self()));
+            NodeFilePlan plan = NodeFilePlan.of(file, wanted, context.environment());
+            AgentConfig node = plan.config();
+            if (offer.isBootstrap()) {
+                plan.requireMembers(offer.members());
+            }
+            offer.check(node);
+            Map<String, byte[]> secrets = secrets(offer, node.directories().secrets());
+            List<String> obstacles = plan.isNew() ? context.newNodeChecks().apply(node, file) : List.of();
+            if (!obstacles.isEmpty()) {
+                obstacles.forEach(err::println);
+                err.println("cannot join: this machine failed the checks above for node " + node.node() + " (" + member(offer) + "). Nothing was changed");
+                return AgentExit.PRECONDITION;
+            }
+            NewSecrets directory = NewSecrets.in(node.directories().secrets(), "--secrets");
+            for (Map.Entry<String, byte[]> secret : secrets.entrySet()) {
+                out.println(directory.store(secret.getKey(), secret.getValue()));
+            }
+            offer.apply(node);
+            out.println(plan.write());
+            out.println(node.node() + " is ready to join cluster " + node.cluster() + ": start its agent");
+            return AgentExit.OK;
+        } catch (ConfigException e) {
+            e.problems().forEach(err::println);
+            return AgentExit.CONFIGURATION;
+        } catch (NewSecrets.RefusedException e) {
+            err.println("cannot join: " + e.getMessage());
+            return AgentExit.PRECONDITION;
+        }
+    }
+
+    private static String member(JoinOffer offer) {
+        return "advertised to the other nodes as " + offer.self().apiAddress();
+    }
+
+    /**
+     * Returns the secrets in the order in which they must be written. The CA certificate comes last, because its
+     * presence marks the certificate authority as complete.
+     */
+    private static Map<String, byte[]> secrets(JoinOffer offer, Path directory)
+            throws JoinRefusal, IOException, NewSecrets.RefusedException {
+        Map<String, byte[]> secrets = new LinkedHashMap<>();
+        for (String name : Stream.concat(SecretFiles.NAMES.stream(), Stream.of(CertificateAuthority.KEY, CertificateAuthority.CERTIFICATES))
+                .toList()) {
+            byte[] content = offer.secret(name);
+            NewSecrets.requireSame(directory.resolve(name), content);
+            secrets.put(name, content);
+        }
+        return secrets;
+    }
+}

@@ -1,0 +1,125 @@
+package io.quorate.agent.decision;
+
+import io.quorate.agent.decision.Candidacy.Choice;
+import io.quorate.agent.decision.ClusterAction.Propose;
+import io.quorate.agent.decision.ClusterAction.Wait;
+import io.quorate.agent.observation.CoordinatorView;
+import io.quorate.common.LegacyText;
+import io.quorate.consensus.command.ClusterCommand.GrantLease;
+import io.quorate.consensus.command.Evidence;
+import io.quorate.consensus.command.Promise;
+import io.quorate.consensus.model.Durability;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Vacancy;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The coordinator's rules that grant the lease when no node holds it and the cluster already has data.
+ * {@link Candidacy} determines which nodes can be elected.
+ */
+final class GrantRules {
+    /** How long to wait for the target of a switchover before any node can be elected. */
+    private static final Duration SUCCESSOR_TIMEOUT = Duration.ofSeconds(3);
+
+    private GrantRules() {}
+
+    static Optional<ClusterAction> toOperatorsChoice(CoordinatorView view) {
+        if (!isVacant(view)) {
+            return Optional.empty();
+        }
+        Candidacy candidacy = Candidacy.of(view.cluster());
+        return candidacy
+                .manualFailover()
+                .map(request -> granted(candidacy.choice(), chosen -> {
+                    String reason =
+                            LegacyText.forcedFailoverReason(chosen.node().name(), request.requestedBy());
+                    return grant(
+                            view, chosen.node(), new Evidence.OperatorChoice(request.id(), candidacy.promises()), reason);
+                }));
+    }
+
+    static Optional<ClusterAction> toSuccessor(CoordinatorView view) {
+        Optional<Vacancy> vacancy = view.state().vacancy();
+        if (!isVacant(view) || vacancy.isEmpty() || vacancy.get().successor().isEmpty()) {
+            return Optional.empty();
+        }
+        NodeId successor = vacancy.get().successor().get();
+        Candidacy candidacy = Candidacy.of(view.cluster());
+        Optional<Promise> complete = candidacy.candidates().stream()
+                .filter(candidate -> candidate.node().equals(successor))
+                .filter(candidate -> new LossLimit(candidacy, candidate).missingBytes() == 0)
+                .findFirst();
+        if (complete.isPresent()) {
+            String reason =
+                    LegacyText.switchoverReason(vacancy.get().lastHolder().name(), successor.name())
+                            + view.state()
+                                    .switchover()
+                                    .map(request -> " by " + request.requestedBy())
+                                    .orElse("");
+            return Optional.of(grant(view, successor, new Evidence.Promises(List.of(complete.get())), reason));
+        }
+        boolean isGivenUp = view.withoutHolderFor().compareTo(SUCCESSOR_TIMEOUT) > 0;
+        return isGivenUp
+                ? Optional.empty()
+                : Optional.of(new Wait("waiting for the switchover target " + successor + " to report its WAL position"));
+    }
+
+    static Optional<ClusterAction> awaitPositions(CoordinatorView view) {
+        if (!isVacant(view)) {
+            return Optional.empty();
+        }
+        List<NodeId> awaited = AwaitedPromises.of(view);
+        return awaited.isEmpty() ? Optional.empty() : Optional.of(new Wait("waiting for the election promises of " + awaited));
+    }
+
+    static Optional<ClusterAction> toMostAdvanced(CoordinatorView view) {
+        if (!isVacant(view)) {
+            return Optional.empty();
+        }
+        Candidacy candidacy = Candidacy.of(view.cluster());
+        return Optional.of(granted(
+                candidacy.choice(),
+                best -> grant(
+                        view,
+                        best.node(),
+                        new Evidence.Promises(candidacy.promisesFor(best)),
+                        reason(view, best.node()))));
+    }
+
+    private static ClusterAction granted(Choice choice, Function<Promise, ClusterAction> granting) {
+        return choice.chosen()
+                .map(granting)
+                .orElseGet(() -> new Wait(choice.obstacle().orElseThrow().what()));
+    }
+
+    private static String reason(CoordinatorView view, NodeId to) {
+        return view.state()
+                .vacancy()
+                .map(vacancy -> vacancy.released()
+                        ? LegacyText.leaseReleasedReason(vacancy.lastHolder().name(), vacancy.reason())
+                        : LegacyText.leaseExpiredReason(vacancy.lastHolder().name()) + unknownLoss(view, vacancy, to))
+                .orElse(LegacyText.NO_LEASE_HOLDER_REASON);
+    }
+
+    /**
+     * Returns a note for the grant reason if an unknown amount of WAL may have been lost. The recorded loss counts only
+     * known WAL, and the last WAL of a holder that did not release the lease is unknown.
+     */
+    private static String unknownLoss(CoordinatorView view, Vacancy vacancy, NodeId to) {
+        boolean isAsync = view.state().settings().durability() == Durability.ASYNC;
+        return !isAsync || vacancy.positionIsFinal() || vacancy.lastHolder().equals(to)
+                ? ""
+                : "; it may have had more WAL than any standby received";
+    }
+
+    private static boolean isVacant(CoordinatorView view) {
+        return view.state().lease().isEmpty() && view.state().systemIdentifier().isPresent();
+    }
+
+    private static ClusterAction grant(CoordinatorView view, NodeId to, Evidence evidence, String reason) {
+        return new Propose(new GrantLease(to, view.state().lastEpoch().next(), evidence, reason));
+    }
+}

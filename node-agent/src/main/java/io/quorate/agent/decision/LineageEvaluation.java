@@ -1,0 +1,147 @@
+package io.quorate.agent.decision;
+
+import io.quorate.agent.decision.NodeFacts.Lineage;
+import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.observation.UpstreamAnswer;
+import io.quorate.agent.observation.UpstreamAnswer.Verdict;
+import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalHistory.Relation;
+import io.quorate.consensus.model.WalPosition;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Determines how this node's WAL relates to the timeline history of the recorded primary, using the recorded promotions
+ * and the primary's response to a query. Data is discarded only for a known reason. A standby that is merely not
+ * streaming is never rewound or cloned, because the cause may be a wrong password or a connection problem.
+ */
+final class LineageEvaluation {
+    private LineageEvaluation() {}
+
+    static Lineage read(NodeView view) {
+        Optional<Relation> recorded = recorded(view);
+        if (recorded.isEmpty()) {
+            return Lineage.NOT_TOLD;
+        }
+        Optional<Verdict> reported = answer(view).map(UpstreamAnswer::verdict);
+        return switch (recorded.get()) {
+            case DIVERGED ->
+                isOnlyReceivedBeyondFork(view)
+                        ? reported.filter(verdict -> verdict != Verdict.NOT_KNOWN)
+                                .map(LineageEvaluation::of)
+                                .orElse(Lineage.NOT_TOLD)
+                        : Lineage.DIVERGED;
+            case IN_LINE -> reported.map(LineageEvaluation::of).orElse(Lineage.IN_LINE);
+            case BEFORE_RECORDS ->
+                reported.filter(verdict -> verdict != Verdict.NOT_KNOWN)
+                        .map(LineageEvaluation::of)
+                        .orElse(Lineage.NOT_TOLD);
+            // Only the Raft log can confirm that the WAL is compatible, because it also names the primary to follow.
+            case NOT_TOLD -> reported.equals(Optional.of(Verdict.DIVERGED)) ? Lineage.DIVERGED : Lineage.NOT_TOLD;
+        };
+    }
+
+    private static Lineage of(Verdict verdict) {
+        return switch (verdict) {
+            case READY, FITS, NOT_KNOWN -> Lineage.IN_LINE;
+            case DIVERGED -> Lineage.DIVERGED;
+            case WAL_GONE -> Lineage.WAL_GONE;
+            case INCOMPLETE_RECORD -> Lineage.NOT_TOLD;
+        };
+    }
+
+    /**
+     * Returns true if a standby whose WAL has diverged has not replayed past the fork point. It may follow the primary
+     * if the remaining WAL is one incomplete record, but not if it could still replay a record there. Only the WAL
+     * files show which case applies, so the standby waits for the result of the upstream query.
+     */
+    private static boolean isOnlyReceivedBeyondFork(NodeView view) {
+        Timeline tip = view.state().primary().map(Promotion::timeline).orElseThrow();
+        Timeline own = view.server().position().orElseThrow().timeline();
+        return view.server()
+                .replayLsn()
+                .filter(lsn -> view.state().relationTo(tip, new WalPosition(own, lsn)) == Relation.IN_LINE)
+                .isPresent();
+    }
+
+    /** Returns true if this standby is not streaming and should query the primary, which is up, for the reason. */
+    static boolean isUpstreamQueryDue(NodeView view) {
+        Optional<Relation> recorded = recorded(view);
+        boolean isIdleStandby = view.server().process() == ServerProcess.IN_RECOVERY
+                && !view.server().receiver().isStreaming();
+        if (recorded.isEmpty() || !isIdleStandby || !FactEvaluation.isPrimaryUp(view)) {
+            return false;
+        }
+        Optional<Verdict> reported = answer(view).map(UpstreamAnswer::verdict);
+        boolean isSettled = reported.filter(verdict -> verdict == Verdict.DIVERGED || verdict == Verdict.WAL_GONE)
+                .isPresent();
+        boolean isLate = view.memory().notStreaming().compareTo(queryDelay(view)) > 0;
+        return !isSettled
+                && switch (recorded.get()) {
+                    case DIVERGED ->
+                        isOnlyReceivedBeyondFork(view)
+                                && (isLate || reported.isEmpty() || reported.get() == Verdict.INCOMPLETE_RECORD);
+                    case IN_LINE -> isLate;
+                    case BEFORE_RECORDS -> isLate || reported.isEmpty();
+                    case NOT_TOLD -> isLate && isManuallyPromoted(view);
+                };
+    }
+
+    /**
+     * Returns how long a standby may fail to stream before it queries the primary. The time is shorter if the standby
+     * requires TLS and the primary has disabled it, because waiting cannot help then.
+     */
+    private static Duration queryDelay(NodeView view) {
+        boolean isOff = view.state()
+                .primary()
+                .map(primary -> view.others().get(primary.holder()))
+                .flatMap(seen -> seen.status().acceptsTls())
+                .filter(acceptsTls -> !acceptsTls)
+                .isPresent();
+        return isOff && view.server().receiver().requiresTls()
+                ? NodeFactsReader.MAX_TIME_WITHOUT_TLS
+                : NodeFactsReader.MAX_TIME_WITHOUT_STREAMING;
+    }
+
+    private static Optional<Relation> recorded(NodeView view) {
+        Optional<WalPosition> position = view.server().position();
+        if (!FactEvaluation.isPrimaryRecorded(view) || position.isEmpty()) {
+            return Optional.empty();
+        }
+        Timeline tip = view.state().primary().map(Promotion::timeline).orElseThrow();
+        return Optional.of(view.state().relationTo(tip, position.get()));
+    }
+
+    private static Optional<UpstreamAnswer> answer(NodeView view) {
+        return view.memory()
+                .upstreamAnswer()
+                .filter(reported -> view.state()
+                        .primary()
+                        .filter(primary -> view.server()
+                                .position()
+                                .filter(end -> reported.appliesTo(primary.epoch(), end))
+                                .isPresent())
+                        .isPresent());
+    }
+
+    /**
+     * Returns true if the server must have been promoted manually. Its timeline was not created by a promotion of this
+     * cluster, nor by one that this node has yet to apply from the Raft log.
+     */
+    private static boolean isManuallyPromoted(NodeView view) {
+        Timeline timeline = view.server().position().orElseThrow().timeline();
+        boolean isReserved = view.state()
+                .lastTimeline()
+                .filter(last -> !timeline.isAfter(last.timeline()))
+                .isPresent();
+        boolean isPrimaryElsewhere = view.state()
+                .primary()
+                .map(primary -> view.others().get(primary.holder()))
+                .flatMap(seen -> seen.status().timeline())
+                .filter(primaryTimeline -> !primaryTimeline.equals(timeline))
+                .isPresent();
+        return !isReserved && isPrimaryElsewhere;
+    }
+}

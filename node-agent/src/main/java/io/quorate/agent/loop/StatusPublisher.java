@@ -1,0 +1,81 @@
+package io.quorate.agent.loop;
+
+import io.quorate.agent.loop.eager.SuspicionMonitor;
+import io.quorate.agent.observation.NodeRole;
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.SeenStatus;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Promotion;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Publishes this node's status to the other nodes, immediately if they are waiting for the change. Confined to the loop
+ * thread.
+ */
+final class StatusPublisher {
+    private final NodeParts parts;
+    private final LoopMemory memory;
+    private final StatusWriter writer;
+    private final Stopwatch sinceUrgent;
+    private Optional<NodeStatus> published = Optional.empty();
+
+    StatusPublisher(NodeParts parts, LoopMemory memory) {
+        this.parts = parts;
+        this.memory = memory;
+        sinceUrgent = new Stopwatch(parts.nanoTime());
+        sinceUrgent.restart();
+        writer = new StatusWriter(
+                parts.agentIncarnation(),
+                parts.agentVersion(),
+                parts.isWitness(),
+                parts.adoptionObstacle(),
+                parts.margin()::report);
+    }
+
+    void publish(NodeView view) {
+        NodeStatus written = writer.write(
+                view,
+                parts.clock().remaining(),
+                memory.recentlyFailedEpoch(),
+                memory.failure(),
+                memory.remarks(parts.server().remarks()));
+        // Keep reporting the last timeline while the server is down, because the number of a manually created timeline
+        // must not be reused.
+        NodeStatus status =
+                written.isInMaintenance() ? written.orTimeline(published.flatMap(NodeStatus::timeline)) : written;
+        boolean isUrgent = published
+                .filter(status::differsOnlyInDetails)
+                .filter(before ->
+                        view.state().switchover().isEmpty() || before.lsn().equals(status.lsn()))
+                .isEmpty();
+        isUrgent |= view.state().settings().eagerFailover()
+                && sinceUrgent.elapsed().compareTo(SuspicionMonitor.REPORT_INTERVAL) >= 0;
+        if (isUrgent) {
+            sinceUrgent.restart();
+        }
+        published = Optional.of(status);
+        parts.statuses().publish(status, isUrgent);
+    }
+
+    /** Returns the latest status of every node, including this one. */
+    Map<NodeId, SeenStatus> withOthers() {
+        Map<NodeId, SeenStatus> statuses = new HashMap<>(parts.statuses().others());
+        published.ifPresent(own -> statuses.put(parts.self(), new SeenStatus(own, Duration.ZERO)));
+        return statuses;
+    }
+
+    /** Returns true if another node is recorded as the primary and has recently reported that role itself. */
+    boolean isPrimaryUp(ClusterState state) {
+        return state.primary()
+                .map(Promotion::holder)
+                .map(parts.statuses().others()::get)
+                .filter(SeenStatus::isFresh)
+                .filter(status -> status.status().role() == NodeRole.PRIMARY)
+                .isPresent();
+    }
+}

@@ -1,0 +1,137 @@
+package io.quorate.agent.node;
+
+import io.grpc.BindableService;
+import io.quorate.agent.config.Address;
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.events.Journal;
+import io.quorate.agent.http.HttpRouter;
+import io.quorate.agent.http.HttpServer;
+import io.quorate.agent.http.ui.Page;
+import io.quorate.agent.http.ui.PageModel;
+import io.quorate.agent.loop.StatusSink;
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.routing.PoolService;
+import io.quorate.agent.routing.Pools;
+import io.quorate.agent.routing.RoleHook;
+import io.quorate.agent.rpc.ApiIdentity;
+import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.agent.rpc.ListenException;
+import io.quorate.consensus.log.ClusterLog;
+import io.quorate.consensus.model.NodeId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Forwards the node status from the control loop to everything that routes clients: connection pools, load balancers
+ * and the operator's role-change hook. This class also serves the status page.
+ */
+public final class ClientRouting implements StatusSink, AutoCloseable {
+    /** The timeout for the last call of the role-change hook. The command that stops the node waits for this call. */
+    private static final Duration LAST_HOOK_TIMEOUT = Duration.ofSeconds(10);
+
+    private final AgentConfig config;
+    private final ClusterLog log;
+    private final StatusSink agents;
+    private final Pools pools;
+    private final Optional<RoleHook> hook;
+    private final List<HttpServer> servers = new CopyOnWriteArrayList<>();
+    private volatile Optional<Page> page = Optional.empty();
+
+    /** The last published status. Only the control loop thread accesses this field. */
+    private Optional<NodeStatus> last = Optional.empty();
+
+    public ClientRouting(AgentConfig config, ClusterLog log, StatusSink agents, Journal journal) {
+        this.config = config;
+        this.log = log;
+        this.agents = agents;
+        this.pools = new Pools(() -> log.applied().state(), agents::others, journal, System::nanoTime);
+        this.hook = config.hooks()
+                .onRoleChange()
+                .filter(program -> config.postgres().isPresent())
+                .map(program ->
+                        RoleHook.start(program, config.hooks().timeout(), config.cluster(), config.node(), journal));
+    }
+
+    public BindableService service() {
+        return new PoolService(pools);
+    }
+
+    /**
+     * Starts the HTTP listeners.
+     *
+     * @param snapshots creates a snapshot supplier for each listener thread
+     * @return a handle that stops the listeners; it is closed before the control loop stops
+     */
+    public AutoCloseable listen(Supplier<NodeSnapshots> snapshots, ApiIdentity identity, ClusterViews views)
+            throws ListenException {
+        Optional<Address> http = config.listen().http();
+        if (http.isPresent()) {
+            Page shown = Page.start(identity, () -> PageModel.of(views.now(), views::answerSource), System::nanoTime);
+            page = Optional.of(shown);
+            HttpRouter answers = new HttpRouter(snapshots.get(), shown);
+            servers.add(HttpServer.start(http.get().toSocketAddress(), "listen.http", answers));
+        }
+        Optional<Address> role = config.listen().role();
+        if (role.isPresent()) {
+            servers.add(HttpServer.startForRole(role.get().toSocketAddress(), "listen.role", snapshots.get()));
+        }
+        return this::stopListening;
+    }
+
+    @Override
+    public void publish(NodeStatus status, boolean atOnce) {
+        agents.publish(status, atOnce);
+        pools.update(status);
+        hook.ifPresent(program -> program.update(status, log.applied().state().lastEpoch()));
+        if (last.filter(before -> isSameForClients(before, status)).isEmpty()) {
+            servers.forEach(HttpServer::changed);
+        }
+        last = Optional.of(status);
+    }
+
+    private static boolean isSameForClients(NodeStatus before, NodeStatus now) {
+        return before.differsOnlyInDetails(now)
+                && before.admitsClients().equals(now.admitsClients())
+                && before.holdsLease() == now.holdsLease();
+    }
+
+    @Override
+    public Map<NodeId, SeenStatus> others() {
+        return agents.others();
+    }
+
+    @Override
+    public boolean pausePools(long switchover, Consumer<String> phase) {
+        return pools.pause(switchover, phase);
+    }
+
+    /**
+     * Calls the role-change hook for the last time, after the node's server has been stopped. The agent remains in the
+     * Raft group while the hook runs.
+     */
+    public void serverStopped() throws InterruptedException {
+        if (hook.isPresent()) {
+            hook.get().awaitLastCall(log.applied().state().lastEpoch(), LAST_HOOK_TIMEOUT);
+        }
+    }
+
+    private void stopListening() {
+        pools.close();
+        servers.forEach(HttpServer::close);
+        servers.clear();
+        page.ifPresent(Page::close);
+        page = Optional.empty();
+    }
+
+    @Override
+    public void close() {
+        stopListening();
+        hook.ifPresent(RoleHook::close);
+    }
+}

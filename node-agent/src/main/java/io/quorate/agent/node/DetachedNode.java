@@ -1,0 +1,101 @@
+package io.quorate.agent.node;
+
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.detach.DetachFile;
+import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.service.ShippedLibraries;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What is left to do for a node whose cluster has ended, when its agent takes part no more: copies stop, and the owner's data lose their fence.
+ * A server on these is never ended: the cluster's had stopped before the log ended the cluster. Afterwards nothing is touched any more. For who
+ * has the {@link io.quorate.agent.service.AgentLock}.
+ */
+public final class DetachedNode {
+    private static final Logger LOG = LoggerFactory.getLogger(DetachedNode.class);
+    private static final Duration LIMIT = Duration.ofMinutes(1);
+
+    private final AgentConfig config;
+    private final DetachFile file;
+    private final Consumer<String> messages;
+
+    /**
+     * Creates the final detach step for a node.
+     *
+     * @param messages receives messages for the operator
+     */
+    public DetachedNode(AgentConfig config, Consumer<String> messages) {
+        this.config = config;
+        this.file = new DetachFile(config.directories().state());
+        this.messages = messages;
+    }
+
+    /**
+     * Completes any remaining detach steps, and returns the exit code for this process. Returns empty if the cluster
+     * has not been detached.
+     */
+    public Optional<AgentExit> finish() throws IOException, InterruptedException {
+        Optional<DetachFile.Note> note = file.read();
+        if (note.isEmpty()) {
+            return Optional.empty();
+        }
+        if (note.get().isDone()) {
+            messages.accept(describe(note.get()) + ". This node no longer needs an agent: disable its service. To create a new cluster, first remove " + config.directories().state() + " and " + config.directories().raft());
+            return Optional.of(AgentExit.NOT_FOUNDED);
+        }
+        Optional<String> failure = note.get().isHere()
+                ? detachData()
+                : new NodeShutdown(config, ShippedLibraries.guardScript(), DetachedNode::logStep)
+                        .run(StopLimit.withoutProgress(LIMIT));
+        if (failure.isPresent()) {
+            messages.accept("the cluster was detached, but this node could not finish the detach: " + failure.get());
+            return Optional.of(AgentExit.PRECONDITION);
+        }
+        file.write(note.get().done());
+        messages.accept(describe(note.get()));
+        return Optional.of(AgentExit.STOPPED);
+    }
+
+    /** Detaches this node's data directory. Returns the reason for a failure, or empty on success. */
+    private Optional<String> detachData() {
+        ActionResult<List<String>> detached =
+                LocalDataDirectories.detachOperation(config).detachWithRunningServer(LIMIT);
+        if (detached instanceof ActionResult.Failed<List<String>> failed) {
+            return Optional.of(failed.reason());
+        }
+        ((ActionResult.Done<List<String>>) detached).value().forEach(DetachedNode::logStep);
+        return Optional.empty();
+    }
+
+    private static void logStep(String what) {
+        LOG.atInfo().log("detach: {}", what);
+    }
+
+    private String describe(DetachFile.Note note) {
+        String prefix = "cluster " + config.cluster() + " was detached by " + note.requestedBy() + ": ";
+        String data = config.postgres().map(each -> each.data().toString()).orElse("");
+        if (note.isHere()) {
+            return prefix + data + " is now an ordinary PostgreSQL data directory. Start the server as you would without Quorate, for example with '" + program() + " -D " + data + " start' as user " + System.getProperty("user.name");
+        }
+        return prefix + "the current data is on " + note.holder() + (data.isEmpty() ? "" : ". The copy in " + data + " stays read-only; remove it when you no longer need it");
+    }
+
+    /**
+     * Returns the command for pg_ctl, with its directory if one is configured, because Linux distributions do not put
+     * it on the PATH.
+     */
+    private String program() {
+        return config.postgres()
+                .flatMap(AgentConfig.PostgresConfig::binaries)
+                .map(directory -> directory.resolve("pg_ctl").toString())
+                .orElse("pg_ctl");
+    }
+}

@@ -1,0 +1,52 @@
+package io.quorate.agent.node;
+
+import io.quorate.agent.decision.Wording;
+import io.quorate.agent.loop.StatusSink;
+import io.quorate.agent.observation.NodeRole;
+import io.quorate.agent.observation.NodeState;
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.service.SystemdNotifier;
+import io.quorate.common.Operation;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.NodeId;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Forwards the node status from the control loop to another sink, and also reports it to systemd. */
+public record SystemdStatusSink(StatusSink agents, SystemdNotifier notices, Supplier<Epoch> epoch) implements StatusSink {
+    @Override
+    public void publish(NodeStatus status, boolean atOnce) {
+        agents.publish(status, atOnce);
+        notices.status(describe(status, epoch.get()));
+    }
+
+    @Override
+    public Map<NodeId, SeenStatus> others() {
+        return agents.others();
+    }
+
+    @Override
+    public boolean pausePools(long switchover, Consumer<String> phase) {
+        return agents.pausePools(switchover, phase);
+    }
+
+    /** Returns a short status line, such as {@code primary, epoch 7} or {@code standby, streaming from n2}. */
+    static String describe(NodeStatus status, Epoch epoch) {
+        if (status.role() == NodeRole.WITNESS) {
+            return "witness";
+        }
+        if (status.role() == NodeRole.PRIMARY) {
+            return "primary, epoch " + epoch;
+        }
+        String role = status.role() == NodeRole.STANDBY ? "standby, " : "";
+        if (status.state() == NodeState.STREAMING) {
+            return role + "streaming from " + status.upstream().map(NodeId::name).orElse("another node");
+        }
+        return role
+                + status.operation()
+                        .map(Operation::text)
+                        .orElseGet(() -> Wording.word(status.state()).replace('_', ' '));
+    }
+}

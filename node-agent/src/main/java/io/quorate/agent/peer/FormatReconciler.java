@@ -1,0 +1,92 @@
+package io.quorate.agent.peer;
+
+import io.quorate.agent.decision.FormatPlan;
+import io.quorate.agent.events.Journal;
+import io.quorate.agent.events.Note;
+import io.quorate.agent.os.PeriodicTask;
+import io.quorate.common.EventCode;
+import io.quorate.consensus.command.ClusterCommand.UseFormat;
+import io.quorate.consensus.log.ClusterLog;
+import io.quorate.consensus.log.LogStorage;
+import io.quorate.consensus.log.ProposalOutcome;
+import io.quorate.consensus.model.ClusterState;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out the {@link FormatPlan} on the {@code format} thread. It raises the storage format of this node's Raft log
+ * and, on the coordinator, the format version of the cluster.
+ */
+public final class FormatReconciler implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(FormatReconciler.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(2);
+    private static final Duration PROPOSAL_DEADLINE = Duration.ofSeconds(2);
+
+    private final ClusterLog log;
+    private final LogStorage storage;
+    private final StatusBoard board;
+    private final Journal journal;
+    private final PeriodicTask task = PeriodicTask.of("format", this::reconcile, FormatReconciler::logFailure);
+
+    FormatReconciler(ClusterLog log, LogStorage storage, StatusBoard board, Journal journal) {
+        this.log = log;
+        this.storage = storage;
+        this.board = board;
+        this.journal = journal;
+    }
+
+    public static FormatReconciler start(ClusterLog log, LogStorage storage, StatusBoard board, Journal journal) {
+        FormatReconciler reconciler = new FormatReconciler(log, storage, board, journal);
+        reconciler.task.start(INTERVAL, INTERVAL);
+        return reconciler;
+    }
+
+    private static void logFailure(Exception e) {
+        LOG.atError().setCause(e).log("could not update the Raft log format, will retry");
+    }
+
+    void reconcile() {
+        ClusterState state = log.applied().state();
+        if (!state.isBootstrapped()) {
+            return;
+        }
+        FormatPlan plan = FormatPlan.of(state, board.all());
+        if (plan.storable() > storage.format()) {
+            storage.storeInFormat(plan.storable());
+        }
+        if (plan.usable() > state.formatVersion() && log.leadership().isSelfReady() && !hasRemovedVoter(state)) {
+            UseFormat next = new UseFormat(plan.usable());
+            var unused = log.propose(next, PROPOSAL_DEADLINE).thenAccept(outcome -> report(state, next, outcome));
+        }
+    }
+
+    /**
+     * Returns true if a removed member is still a Raft voter. Such a node could become the leader, and the plan does
+     * not check which formats its agent supports.
+     */
+    private boolean hasRemovedVoter(ClusterState state) {
+        return state.departed().stream()
+                .filter(removed -> state.members().values().stream()
+                        .noneMatch(member ->
+                                member.id().equals(removed.id()) && member.raftIncarnation() == removed.raftIncarnation()))
+                .anyMatch(log::isVoter);
+    }
+
+    /** Reports the outcome of the proposal. A proposal that was not applied is repeated by the next check. */
+    private void report(ClusterState state, UseFormat next, ProposalOutcome outcome) {
+        if (outcome instanceof ProposalOutcome.Applied) {
+            journal.note(Note.of(
+                    state.lastEpoch(),
+                    EventCode.LOG_FORMAT_UPGRADED,
+                    "the cluster switched to Raft log format " + next.version() + ", which all members support; older agents can no longer participate"));
+        } else {
+            LOG.atInfo().addKeyValue("command", next).log("could not switch to the next Raft log format yet: {}", outcome);
+        }
+    }
+
+    @Override
+    public void close() {
+        task.close();
+    }
+}

@@ -1,0 +1,102 @@
+package io.quorate.agent.peer;
+
+import io.quorate.agent.config.Address;
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.pki.IdentityException;
+import io.quorate.agent.transport.LocalTransport;
+import io.quorate.agent.transport.TlsMigrationStage;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Migrates this agent from plaintext to TLS together with the other agents. Afterwards it keeps the list of agent
+ * endpoints in the local client certificate file for clusterctl up to date. It runs on the {@code transport} thread.
+ */
+public final class TransportReconciler implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(TransportReconciler.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+    private final LocalTransport transport;
+    private final Address self;
+    private final PeerChannels channels;
+    private final PeriodicTask task = PeriodicTask.of("transport", this::reconcile, TransportReconciler::logFailure);
+    private final BooleanSupplier knowsMembers;
+    private boolean knewMembers;
+    private List<String> written = List.of();
+    private volatile Optional<String> problem = Optional.empty();
+
+    private TransportReconciler(LocalTransport transport, Address self, PeerChannels channels, BooleanSupplier knowsMembers) {
+        this.knowsMembers = knowsMembers;
+        this.transport = transport;
+        this.self = self;
+        this.channels = channels;
+    }
+
+    /**
+     * Starts the task, unless the agent is configured for plaintext.
+     *
+     * @param knowsMembers returns false while this agent's member list may be stale because it knows no Raft leader
+     */
+    public static TransportReconciler start(
+            LocalTransport transport, AgentConfig config, PeerChannels channels, BooleanSupplier knowsMembers) {
+        Address self = Address.parse(config.self().apiAddress());
+        TransportReconciler reconciler = new TransportReconciler(transport, self, channels, knowsMembers);
+        if (!config.isPlaintext()) {
+            reconciler.task.start(Duration.ZERO, INTERVAL);
+        }
+        return reconciler;
+    }
+
+    /** Returns the TLS problems of this agent that need an operator's attention. */
+    public List<String> problems() {
+        return problem.stream().toList();
+    }
+
+    private void reconcile() throws IOException, IdentityException, InterruptedException {
+        try {
+            List<Address> others =
+                    channels.others().values().stream().map(Address::parse).toList();
+            TlsMigrationStage before = transport.stage();
+            // Require two consecutive checks, because a node that has just found a leader is still applying the entries
+            // that it missed.
+            boolean knowsNow = knowsMembers.getAsBoolean();
+            problem = transport.advance(others, knowsNow && knewMembers);
+            knewMembers = knowsNow;
+            if (transport.stage() != before) {
+                LOG.atInfo().log("all agents use TLS; plaintext connections are now rejected");
+            }
+            if (transport.stage() == TlsMigrationStage.DONE) {
+                writeOperatorFile(others);
+            }
+        } catch (IOException | IdentityException | RuntimeException e) {
+            problem = Optional.of("could not write the agent's TLS files: " + e.getMessage());
+            throw e;
+        }
+    }
+
+    private static void logFailure(Exception e) {
+        LOG.atError().setCause(e).log("could not update the agent's TLS state, will retry");
+    }
+
+    private void writeOperatorFile(List<Address> others) throws IOException, IdentityException {
+        List<String> endpoints = Stream.concat(Stream.of(self), others.stream())
+                .map(Address::toString)
+                .toList();
+        if (!endpoints.equals(written)) {
+            transport.writeOperatorFile(endpoints);
+            written = endpoints;
+        }
+    }
+
+    @Override
+    public void close() {
+        task.close();
+    }
+}

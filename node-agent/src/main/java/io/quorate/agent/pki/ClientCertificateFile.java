@@ -1,0 +1,43 @@
+package io.quorate.agent.pki;
+
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * Creates the client certificate file for clusterctl, which contains a private key, its certificate, the CA
+ * certificates and the agents' addresses.
+ */
+public final class ClientCertificateFile {
+    private ClientCertificateFile() {}
+
+    /**
+     * Returns the content of a new client certificate file.
+     *
+     * @param expiry the expiry time; {@link #NO_EXPIRY} if the file is stored next to the CA key anyway
+     * @param endpoints the API addresses of the agents
+     * @throws IdentityException if the CA key is not available
+     */
+    public static String of(CertificateAuthority authority, Caller caller, Instant expiry, List<String> endpoints)
+            throws IdentityException {
+        CertificateAuthority.Signer signer = authority
+                .signer()
+                .orElseThrow(() -> new IdentityException(
+                        "cannot issue a client certificate on this node: " + CertificateAuthority.KEY + " is not in the secrets directory"));
+        try {
+            KeyPair keys = Certificates.newKeys();
+            X509Certificate certificate = signer.issue(caller, List.of(), expiry, keys.getPublic());
+            return "Client certificate of " + caller.name() + " for cluster " + caller.cluster() + ". Keep this file as secret as a password.\n" + "cluster: " + caller.cluster() + "\n" + "endpoints: " + String.join(",", endpoints) + "\n" + KeyFile.text(keys.getPrivate()) + KeyFile.text(certificate) + authority.trusted().stream().map(KeyFile::text).collect(Collectors.joining());
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("could not create a key on an elliptic curve that every JDK supports", e);
+        }
+    }
+
+    /**
+     * The expiry time of a certificate that never expires, for users who could issue themselves a new one at any time.
+     */
+    public static final Instant NO_EXPIRY = Certificates.NEVER;
+}

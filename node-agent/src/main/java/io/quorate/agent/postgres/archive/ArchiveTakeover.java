@@ -1,0 +1,308 @@
+package io.quorate.agent.postgres.archive;
+
+import io.quorate.agent.postgres.archive.ArchiveProbe.Result;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Makes a new primary archive the files that previous primaries did not archive: their last WAL segments, and a history
+ * file for each timeline below its own. PostgreSQL marks everything that a standby receives as archived. Without this
+ * step, recovery from an earlier base backup would end at the first missing file.
+ */
+public final class ArchiveTakeover {
+    /**
+     * Queries whether archiving is enabled, and the current segment. archive_library exists since PostgreSQL 15. The
+     * last column is NULL in recovery.
+     */
+    private static final String ARCHIVING_QUERY = "SELECT current_setting('archive_mode') <> 'off'"
+            + " AND (current_setting('archive_command') <> '' OR COALESCE(current_setting('archive_library', true), '') <> ''),"
+            + " CASE WHEN NOT pg_is_in_recovery() THEN pg_walfile_name(pg_current_wal_lsn()) END";
+
+    /** The time limit for searching the archive for segments that this node does not have. */
+    private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(30);
+
+    private final ServerContext context;
+    private final WalSegments wal;
+    private final ArchiveMark mark;
+
+    /** The takeover state, which is present while this node is a primary with archiving enabled. */
+    private Optional<Inheritance> inheritance = Optional.empty();
+
+    /** Holds the state of the takeover for one timeline. */
+    private static final class Inheritance {
+        final TimelineHistory own;
+        final long segmentBytes;
+        final InheritedFiles files;
+
+        /** The segments that this node marked as archived only because it received them. A later mark confirms them. */
+        final Set<String> received = new HashSet<>();
+
+        /** The inherited segments that have been marked as unarchived once. A mark that arrives late can add more. */
+        final Set<String> handled = new HashSet<>();
+
+        boolean hasPending = true;
+        boolean hasHistories;
+
+        Inheritance(ServerContext context, TimelineHistory own, long segmentBytes) {
+            this.own = own;
+            this.segmentBytes = segmentBytes;
+            this.files = new InheritedFiles(context, own, segmentBytes);
+        }
+    }
+
+    public ArchiveTakeover(ServerContext context) {
+        this.context = context;
+        this.wal = new WalSegments(context.files().data().resolve(ServerFiles.WAL));
+        this.mark = new ArchiveMark(context);
+    }
+
+    /** Returns the position up to which the archive is known to be complete. May be called from any thread. */
+    public Optional<WalPosition> mark() {
+        return mark.known();
+    }
+
+    /** Reads the mark again, because a stop of the server may have advanced it. */
+    public void refreshMark() throws IOException {
+        Optional<WalPosition> unused = mark.read();
+    }
+
+    /** Stores, on a standby, the archive mark that the primary has reported. */
+    public void recordPrimaryMark(WalPosition archivedUpTo) throws IOException {
+        endTakeover();
+        mark.move(archivedUpTo);
+    }
+
+    /** Ends the takeover when this node is not the primary. {@link LateArchiving} handles the remaining files. */
+    public void endTakeover() {
+        inheritance.ifPresent(takeover -> takeover.files.close());
+        inheritance = Optional.empty();
+    }
+
+    /** Returns whether inherited files are pending or the mark can advance. Lists no directory, since an outage of the archive can leave many files. */
+    public boolean isPollDue() throws IOException {
+        if (inheritance.isEmpty()) {
+            return false;
+        }
+        Inheritance takeover = inheritance.get();
+        Optional<WalPosition> archivedUpTo = markOn(takeover.own.timeline());
+        return archivedUpTo.isEmpty()
+                || !wal.firstUnarchivedFrom(archivedUpTo.get(), takeover.segmentBytes).equals(archivedUpTo.get())
+                || takeover.hasPending;
+    }
+
+    /**
+     * Archives inherited files and advances the archive mark. Called on a primary.
+     *
+     * @param promotions the promotions recorded in the Raft log
+     * @return messages that describe what was done
+     */
+    public List<String> poll(ServerSession session, List<Promotion> promotions, ArchiveReports reports)
+            throws IOException, SQLException, InterruptedException {
+        List<Optional<String>> row = session.row(ARCHIVING_QUERY);
+        Optional<String> segment = row.get(1);
+        if (segment.isEmpty() || row.get(0).filter("t"::equals).isEmpty()) {
+            endTakeover();
+            return List.of();
+        }
+        Timeline own = WalSegments.timeline(segment.get());
+        if (inheritance.filter(takeover -> takeover.own.timeline().equals(own)).isEmpty()) {
+            endTakeover();
+            TimelineHistory history =
+                    own.number() == 1 ? TimelineHistory.first() : context.history().read(own);
+            inheritance = Optional.of(new Inheritance(context, history, WalSegments.segmentSize(session)));
+        }
+        Inheritance left = inheritance.orElseThrow();
+        boolean isComplete = own.number() == 1 || markOn(own).isPresent();
+        List<String> events = new ArrayList<>();
+        if (!isComplete && !left.hasHistories) {
+            events.addAll(inherit(session, left, promotions, reports));
+        }
+        events.addAll(left.files.poll(session, isComplete || left.hasHistories || !reports.isFormerPrimaryFinishing()));
+        left.hasPending = !left.files.pending().isEmpty();
+        if (isComplete || (left.hasHistories && !left.hasPending)) {
+            advance(own, segment.get(), left.segmentBytes);
+        }
+        return events;
+    }
+
+    private Optional<WalPosition> markOn(Timeline timeline) throws IOException {
+        return mark.read().filter(archivedUpTo -> archivedUpTo.timeline().equals(timeline));
+    }
+
+    private List<String> inherit(
+            ServerSession session, Inheritance takeover, List<Promotion> promotions, ArchiveReports reports)
+            throws IOException, SQLException, InterruptedException {
+        adoptLatestMark(takeover.own, promotions, reports.marks());
+        Optional<WalPosition> archivedUpTo = mark.read().map(former(takeover.own, promotions)::toOwnHistory);
+        InheritedWal former = archivedUpTo.isPresent()
+                ? InheritedWal.of(wal.names(), takeover.own, archivedUpTo.get(), takeover.segmentBytes)
+                : InheritedWal.NONE;
+        withhold(takeover, former.segments());
+        boolean mayChange = reports.isFormerPrimaryFinishing() && (archivedUpTo.isEmpty() || !former.equals(InheritedWal.NONE));
+        // Wait until this timeline's own history file is archived. That shows that the archive works, and ensures that
+        // a placeholder is never the newest history file in the archive.
+        if (mayChange || !wal.isArchived(TimelineHistory.fileName(takeover.own.timeline()))) {
+            return List.of();
+        }
+        List<String> histories = histories(takeover.own, promotions);
+        for (String name : histories) {
+            if (!wal.isReady(name)) {
+                wal.withhold(context.writer(), name);
+            }
+        }
+        List<String> events = new ArrayList<>();
+        int files = histories.size() + former.segments().size();
+        if (files > 0) {
+            events.add("archiving files that previous primaries may not have archived (files: " + files + ")");
+        }
+        findGap(session, takeover, former.missingFrom()).ifPresent(events::add);
+        takeover.hasHistories = true;
+        return events;
+    }
+
+    /**
+     * Adopts the most advanced archive mark that another node reports. The previous primary reports its last segments
+     * only after it has stopped, and another standby may have received a later report.
+     */
+    private void adoptLatestMark(TimelineHistory own, List<Promotion> promotions, List<WalPosition> others)
+            throws IOException {
+        Stream<WalPosition> usable = others.stream()
+                .filter(other -> own.timeline().isAfter(other.timeline()))
+                .filter(other -> own.includes(other.timeline())
+                        || promotions.stream().anyMatch(made -> made.timeline().equals(other.timeline())));
+        Optional<WalPosition> latest = Stream.concat(mark.read().stream(), usable)
+                .max(Comparator.comparingLong(
+                                (WalPosition each) -> each.timeline().number())
+                        .thenComparing(WalPosition::lsn));
+        if (latest.isPresent()) {
+            mark.move(latest.get());
+        }
+    }
+
+    /**
+     * Withholds the segments immediately, even while the archive is unavailable, because a checkpoint removes segments
+     * that are marked as archived.
+     */
+    private void withhold(Inheritance takeover, List<String> segments) throws IOException {
+        if (!takeover.handled.containsAll(segments)) {
+            Set<String> unarchived = Set.copyOf(wal.unarchived());
+            for (String name : segments) {
+                if (!takeover.handled.contains(name) && !unarchived.contains(name)) {
+                    wal.withhold(context.writer(), name);
+                    takeover.received.add(name);
+                }
+                takeover.handled.add(name);
+            }
+        }
+        Set<String> unconfirmed = Set.copyOf(segments);
+        for (String name : List.copyOf(takeover.received)) {
+            if (!unconfirmed.contains(name)) {
+                wal.setArchived(context.writer(), name);
+                takeover.received.remove(name);
+            }
+        }
+    }
+
+    /**
+     * Returns a message if the archive has a gap. The mark is only a lower bound, so a segment that this node lacks is
+     * a gap only if the archive lacks it too.
+     */
+    private Optional<String> findGap(ServerSession session, Inheritance takeover, Optional<Lsn> firstMissing)
+            throws IOException, SQLException, InterruptedException {
+        Deadline deadline = Deadline.in(SEARCH_TIMEOUT);
+        Optional<Lsn> missing = firstMissing;
+        while (missing.isPresent()) {
+            String name = InheritedWal.nameOf(takeover.own, missing.get(), takeover.segmentBytes);
+            Result result = deadline.hasPassed()
+                    ? Result.UNKNOWN
+                    : new ArchiveProbe(context, ArchiverState.of(session).command()).find(name, takeover.segmentBytes);
+            if (result != Result.PRESENT) {
+                context.writer().write(context.files().archiveGap(), takeover.own.timeline().number() + "\n");
+                return Optional.of(describeGap(name, missing.get(), result));
+            }
+            WalPosition next =
+                    new WalPosition(takeover.own.timeline(), new Lsn(missing.get().value() + takeover.segmentBytes));
+            missing =
+                    InheritedWal.of(wal.names(), takeover.own, next, takeover.segmentBytes).missingFrom();
+        }
+        return Optional.empty();
+    }
+
+    private static String describeGap(String name, Lsn start, Result result) {
+        return result == Result.UNKNOWN
+                ? "could not determine whether WAL from " + start + " on (segment " + name + ") is in the archive, and" + " this node does not have it. Check the archive, or take a new base backup"
+                : "WAL starting at " + start + " is neither in the archive nor on this node: segment " + name + " is " + (result == Result.ABSENT ? "missing" : "incomplete") + ". Recovery from an earlier base backup ends there, unless a previous primary returns with" + " that WAL. Take a new base backup";
+    }
+
+    private PreviousTimelines former(TimelineHistory own, List<Promotion> promotions) throws IOException {
+        return new PreviousTimelines(own, context.history().text(own.timeline()).orElse(""), promotions);
+    }
+
+    /**
+     * Returns the names of the history files that the archive may lack, after creating any that do not exist locally.
+     */
+    private List<String> histories(TimelineHistory own, List<Promotion> promotions) throws IOException {
+        PreviousTimelines former = former(own, promotions);
+        Optional<Timeline> archivedUpTo = mark.read().map(WalPosition::timeline);
+        List<String> names = new ArrayList<>();
+        for (long number = 2; number < own.timeline().number(); number++) {
+            Timeline timeline = new Timeline(number);
+            String name = TimelineHistory.fileName(timeline);
+            boolean isLacking = archivedUpTo.isPresent()
+                    ? timeline.isAfter(archivedUpTo.get())
+                    : former.isUnused(timeline) && !wal.isArchived(name);
+            if (isLacking) {
+                names.add(name);
+                if (context.history().text(timeline).isEmpty()) {
+                    write(timeline, former);
+                }
+            }
+        }
+        return names;
+    }
+
+    private void write(Timeline timeline, PreviousTimelines former) throws IOException {
+        Optional<String> text = former.ancestorHistoryText(timeline);
+        if (text.isPresent()) {
+            context.history().write(timeline, text.get());
+        } else {
+            context.history().writePlaceholder(timeline);
+        }
+    }
+
+    /**
+     * Advances the mark to the first unarchived segment of this timeline. The server archives its own WAL in order, and
+     * all pending files are known.
+     */
+    private void advance(Timeline own, String segment, long segmentBytes) throws IOException {
+        List<String> waiting = wal.unarchived();
+        if (waiting.contains(TimelineHistory.fileName(own))) {
+            return;
+        }
+        Lsn first = waiting.stream()
+                .filter(name -> name.matches(WalSegments.NAME)
+                        && WalSegments.timeline(name).equals(own))
+                .map(name -> WalSegments.start(name, segmentBytes))
+                .min(Lsn::compareTo)
+                .orElse(WalSegments.start(segment, segmentBytes));
+        mark.move(wal.firstUnarchivedFrom(new WalPosition(own, first), segmentBytes));
+    }
+}

@@ -1,0 +1,73 @@
+package io.quorate.agent.postgres.monitor;
+
+import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.postgres.ServerError;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.Problems;
+import io.quorate.agent.postgres.datadir.ServerLog;
+import io.quorate.common.ProblemCode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Reports why a standby is not streaming, using the errors in its server log. The WAL receiver retries every 5s and
+ * logs an error each time, so an error that has not been repeated recently no longer applies. Only one thread may use
+ * an instance.
+ */
+final class StreamingErrorReporter {
+    static final Duration INTERVAL = Duration.ofSeconds(6);
+    private static final int MAX_LOG_BYTES = 64 << 10;
+
+    private final ServerLog log;
+    private final Problems problems;
+    private final Duration interval;
+    private Optional<Deadline> next = Optional.empty();
+    private long beforeLast;
+    private long last;
+
+    /**
+     * Creates a reader for the given server log.
+     *
+     * @param interval slightly more than the WAL receiver's retry interval
+     */
+    StreamingErrorReporter(ServerLog log, Problems problems, Duration interval) {
+        this.log = log;
+        this.problems = problems;
+        this.interval = interval;
+    }
+
+    /** Updates the reported error. The log is read only while a responsive standby should be streaming but is not. */
+    void update(ServerObservation server) {
+        boolean isMissing = server.process() == ServerProcess.IN_RECOVERY
+                && server.receiver().upstream().isPresent()
+                && !server.receiver().isStreaming();
+        if (!isMissing) {
+            problems.setServerError(Optional.empty());
+            next = Optional.empty();
+            return;
+        }
+        try {
+            read();
+        } catch (IOException e) {
+            problems.setServerError(Optional.of(ProblemCode.SERVER_LOG_UNREADABLE.remark(
+                    "the cause is unknown, because the server log could not be read: " + e.getMessage())));
+        }
+    }
+
+    private void read() throws IOException {
+        if (next.isEmpty()) {
+            last = log.currentFileSize();
+            beforeLast = last;
+        } else if (!next.get().hasPassed()) {
+            return;
+        } else {
+            problems.setServerError(ServerError.streamingError(log.since(beforeLast, MAX_LOG_BYTES))
+                    .map(message -> ProblemCode.WAL_RECEIVER_ERROR.remark("PostgreSQL reports: " + message)));
+            beforeLast = last;
+            last = log.currentFileSize();
+        }
+        next = Optional.of(Deadline.in(interval));
+    }
+}

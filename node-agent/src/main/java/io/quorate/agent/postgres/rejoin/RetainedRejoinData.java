@@ -1,0 +1,253 @@
+package io.quorate.agent.postgres.rejoin;
+
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.FileTree;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages the data that rejoins have discarded and that is still retained. Copies of WAL are stored in the state
+ * directory under a quota, and the oldest are removed when it is exceeded. Whole data directories are stored next to
+ * the data directory; the agent counts them but never deletes them.
+ */
+public final class RetainedRejoinData {
+    private static final Logger LOG = LoggerFactory.getLogger(RetainedRejoinData.class);
+    private static final Pattern COPY_NAME = Pattern.compile("[0-9]{8}T[0-9]{6}\\.[0-9]{3}Z");
+
+    /** The suffix of a copy that is not complete yet. The originals are then still in place. */
+    private static final String COPYING = ".copying";
+
+    private final ServerFiles files;
+    private final DurableFiles writer;
+    private final RetainedDataIndex index;
+    private final long quota;
+
+    RetainedRejoinData(ServerFiles files, DurableFiles writer, long quota) {
+        this.files = files;
+        this.writer = writer;
+        this.index = new RetainedDataIndex(files, writer);
+        this.quota = quota;
+    }
+
+    public static RetainedRejoinData of(ServerContext context) {
+        return new RetainedRejoinData(context.files(), context.writer(), context.settings().divergentWalQuota());
+    }
+
+    /**
+     * A directory with retained WAL, or with only a summary.
+     *
+     * @param bytes the size of its files
+     * @param text the content of its summary; empty if there is none
+     */
+    record RetainedCopy(Path path, long bytes, String text) {
+        Optional<DivergenceSummary> summary() {
+            return DivergenceSummary.parse(text);
+        }
+
+        /** Returns the location of the WAL that the summary describes. */
+        Path wal() {
+            return DivergenceSummary.value(text, DivergenceSummary.LOCATION_KEY)
+                    .filter(name -> name.indexOf('\0') < 0)
+                    .map(Path::of)
+                    .orElse(path);
+        }
+
+        String name() {
+            return String.valueOf(path.getFileName());
+        }
+    }
+
+    /**
+     * A retained data directory.
+     *
+     * @param bytes its size; empty if it has not been measured
+     */
+    public record RetainedDirectory(Path path, Optional<Long> bytes) {}
+
+    long quota() {
+        return quota;
+    }
+
+    public RetainedDataIndex index() {
+        return index;
+    }
+
+    /** Returns the retained copies of WAL, oldest first. */
+    List<RetainedCopy> copies() throws IOException {
+        List<RetainedCopy> found = new ArrayList<>();
+        for (Path path :
+                directories(files.divergent(), name -> COPY_NAME.matcher(name).matches())) {
+            Path summary = path.resolve(DivergenceSummary.FILE);
+            found.add(new RetainedCopy(path, bytesBelow(path), Files.exists(summary) ? read(summary) : ""));
+        }
+        return found;
+    }
+
+    /** Returns the retained data directories, oldest first. */
+    public List<RetainedDirectory> movedDirectories() throws IOException {
+        Map<String, Long> sizes = index.movedBytes();
+        String prefix = files.sibling(".moved-").getFileName() + "";
+        Path parent = files.data().getParent();
+        return parent == null
+                ? List.of()
+                : directories(parent, name -> name.startsWith(prefix)).stream()
+                        .map(path ->
+                                new RetainedDirectory(path, Optional.ofNullable(sizes.get(String.valueOf(path.getFileName())))))
+                        .toList();
+    }
+
+    /** Creates a directory for copies in progress. {@link #finishCopies} makes it one of the {@link #copies}. */
+    Path beginCopies() throws IOException {
+        Path path = files.divergent().resolve(DataDirectorySwap.timestamp() + COPYING);
+        writer.makeDirectory(path);
+        return path;
+    }
+
+    Path finishCopies(Path copying) throws IOException {
+        String name = String.valueOf(copying.getFileName());
+        Path path = copying.resolveSibling(name.substring(0, name.length() - COPYING.length()));
+        DurableFiles.syncDirectory(copying);
+        writer.rename(copying, path);
+        return path;
+    }
+
+    /**
+     * Removes the oldest copies until the given number of additional bytes fits under the quota. Each removal is
+     * recorded in the agent log and the index.
+     *
+     * @param spared the copy that was just made, which is never removed
+     */
+    void removeBeyondQuota(long moreBytes, Optional<Path> spared) throws IOException {
+        List<RetainedCopy> copies = copies();
+        long total = moreBytes + copies.stream().mapToLong(RetainedCopy::bytes).sum();
+        for (RetainedCopy oldest : copies) {
+            if (total <= quota) {
+                return;
+            }
+            if (holdsWal(oldest) && !spared.equals(Optional.of(oldest.path()))) {
+                String why = "the copies of discarded WAL used " + total + " bytes, more than postgres.divergent_wal_quota (" + quota + ")";
+                index.removed(oldest.name(), oldest.bytes(), why);
+                remove(oldest.path());
+                LOG.atWarn()
+                        .addKeyValue("operation", "rewind")
+                        .log(
+                                "removed the oldest copy of discarded WAL, {} ({} bytes): {}",
+                                oldest.path(),
+                                oldest.bytes(),
+                                why);
+                total -= oldest.bytes();
+            }
+        }
+    }
+
+    /** Returns the number of bytes that {@link #removeBeyondQuota} would free. */
+    long removable(long moreBytes) throws IOException {
+        List<RetainedCopy> copies = copies();
+        long total = moreBytes + copies.stream().mapToLong(RetainedCopy::bytes).sum();
+        long freed = 0;
+        for (RetainedCopy oldest : copies) {
+            if (total - freed <= quota) {
+                break;
+            }
+            freed += holdsWal(oldest) ? oldest.bytes() : 0;
+        }
+        return freed;
+    }
+
+    /** Reads a file leniently, because it may contain invalid bytes after a power failure. */
+    private static String read(Path file) throws IOException {
+        return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    }
+
+    /** Returns true if the directory contains WAL. The summary of a retained data directory takes almost no space. */
+    private static boolean holdsWal(RetainedCopy kept) {
+        return kept.wal().equals(kept.path());
+    }
+
+    /**
+     * Returns the total size of the files in a directory. Unreadable entries are skipped: the PostgreSQL user may not
+     * read {@code lost+found}, and the server may remove WAL concurrently.
+     */
+    public static long bytesBelow(Path directory) throws IOException {
+        return bytesBelow(directory, List.of());
+    }
+
+    /**
+     * Returns the total size of the files in a directory.
+     *
+     * @param excluded the subdirectories to exclude, because they belong to other data
+     */
+    static long bytesBelow(Path directory, Collection<Path> excluded) throws IOException {
+        AtomicLong bytes = new AtomicLong();
+        Files.walkFileTree(directory, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path below, BasicFileAttributes attributes) {
+                return excluded.contains(below) ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                bytes.addAndGet(attributes.isRegularFile() ? attributes.size() : 0);
+                return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException unread) {
+                return FileVisitResult.CONTINUE;
+            }
+        });
+        return bytes.get();
+    }
+
+    /**
+     * Removes the copies that an interrupted attempt has left. Its rewind never began, so the originals are still in
+     * place.
+     */
+    void removeUnfinishedCopies() throws IOException {
+        for (Path path : directories(files.divergent(), name -> name.endsWith(COPYING))) {
+            LOG.atInfo().log("removing unfinished copies of WAL; the originals were not discarded: {}", path);
+            remove(path);
+        }
+    }
+
+    private static List<Path> directories(Path parent, Predicate<String> names) throws IOException {
+        List<Path> found = new ArrayList<>();
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(parent)) {
+            for (Path entry : entries) {
+                boolean isNamed = names.test(String.valueOf(entry.getFileName()));
+                if (isNamed && Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
+                    found.add(entry);
+                }
+            }
+        } catch (NoSuchFileException nothingKept) {
+            return List.of();
+        }
+        found.sort(Comparator.naturalOrder());
+        return found;
+    }
+
+    public static void remove(Path directory) throws IOException {
+        FileTree.remove(directory);
+    }
+}

@@ -1,0 +1,116 @@
+package io.quorate.agent.postgres.slots;
+
+import io.quorate.agent.postgres.config.EpochSetting;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.PermanentSlot;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes over the permanent replication slots during a promotion, before the server accepts client connections. Slot
+ * copies that are not valid for failover are dropped, and {@link PermanentSlots} re-creates them.
+ */
+public final class SlotTakeover implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SlotTakeover.class);
+
+    /**
+     * The longest time that a failover waits for slots. A logical slot that is not taken over in this time is lost, and
+     * its consumer then needs a new copy of the data.
+     */
+    private static final Duration LIMIT = Duration.ofSeconds(5);
+
+    /**
+     * The number of WAL bytes to skip after a promotion. A consumer may have received commits that no standby had. It
+     * requests changes after that position, so it would never receive what this server writes before that position.
+     */
+    private static final long SKIP_BYTES = 16L << 20;
+
+    private final ServerContext context;
+    /** The epoch that the server belongs to until it is promoted. */
+    private final Epoch previousEpoch;
+
+    /**
+     * Starts the takeover, and must be called before the promotion. Until this object is closed, {@link PermanentSlots}
+     * does not touch the slots of a primary.
+     */
+    public SlotTakeover(ServerContext context) throws IOException {
+        this.context = context;
+        this.previousEpoch = EpochSetting.lastIn(context.files().epoch());
+        context.slotMarks().setTakeoverInProgress(true);
+    }
+
+    @Override
+    public void close() {
+        context.slotMarks().setTakeoverInProgress(false);
+    }
+
+    /**
+     * Takes over the slots after the promotion. A failure here does not fail the promotion, because the slot marks
+     * record which slots are not valid.
+     */
+    public void run(Epoch epoch, Deadline deadline) {
+        try {
+            List<PermanentSlot> wanted = context.shared().recorded().settings().slots();
+            if (!wanted.isEmpty()) {
+                context.slotMarks().takeOver(previousEpoch, epoch, wanted);
+                takeOver(wanted, epoch, deadline.atMost(LIMIT));
+            }
+        } catch (IOException | SQLException | RuntimeException e) {
+            LOG.atWarn()
+                    .addKeyValue("node", context.settings().node())
+                    .setCause(e)
+                    .log("could not take over the replication slots of the previous primary yet");
+        }
+    }
+
+    private void takeOver(List<PermanentSlot> wanted, Epoch epoch, Deadline deadline) throws IOException, SQLException {
+        List<String> taken = new ArrayList<>();
+        try (ServerSession session = context.sessions().open(deadline)) {
+            for (PermanentSlot slot : wanted) {
+                boolean isInvalid = context.slotMarks().isInvalid(slot.name());
+                if (isInvalid || slot.isLogical()) {
+                    free(session, slot, isInvalid, deadline);
+                }
+                if (!isInvalid && slot.isLogical() && context.slotMarks().isValid(slot.name(), previousEpoch)) {
+                    taken.add(slot.name());
+                }
+            }
+            // A primary that is promoted again in its own epoch still has all the WAL that it sent.
+            if (!taken.isEmpty() && !previousEpoch.equals(epoch)) {
+                new SkippedWal(session).skip(SKIP_BYTES);
+            }
+        }
+        for (String slot : taken) {
+            context.slotMarks().markValid(slot, epoch);
+        }
+    }
+
+    /**
+     * Terminates the session that uses the slot, which may be this agent advancing it, and drops the slot if it is not
+     * valid. If that fails, the slot's mark causes it to be dropped later.
+     */
+    private void free(ServerSession session, PermanentSlot slot, boolean isInvalid, Deadline deadline) {
+        try {
+            if (!deadline.hasPassed()) {
+                ReplicationSlot.terminateConsumer(session, slot.name());
+                if (isInvalid) {
+                    ReplicationSlot.drop(session, slot.name());
+                }
+            }
+        } catch (SQLException e) {
+            LOG.atWarn()
+                    .addKeyValue("node", context.settings().node())
+                    .addKeyValue("slot", slot.name())
+                    .addKeyValue("reason", e.getMessage())
+                    .log("could not release a replication slot");
+        }
+    }
+}

@@ -1,0 +1,175 @@
+package io.quorate.agent.reconcile;
+
+import io.quorate.agent.events.Journal;
+import io.quorate.agent.events.Note;
+import io.quorate.agent.observation.NodeRole;
+import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.peer.StatusBoard;
+import io.quorate.agent.postgres.archive.ArchiveReports;
+import io.quorate.agent.postgres.archive.ServerArchive;
+import io.quorate.common.EventCode;
+import io.quorate.consensus.log.ClusterLog;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reconciles the WAL archive. Runs on its own thread, {@code archive}, because the user's archive command may be slow.
+ */
+public final class ArchiveReconciler implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ArchiveReconciler.class);
+    /**
+     * The interval at which files are checked. The server is checked equally often while a new primary has inherited
+     * files to archive.
+     */
+    private static final Duration INTERVAL = Duration.ofMillis(250);
+
+    /** For this long after a promotion, the server is checked at every interval if there is work. */
+    private static final Duration TAKEOVER = Duration.ofSeconds(30);
+
+    /** The time between two checks of the server afterwards, with and without work. */
+    private static final Duration BUSY = Duration.ofSeconds(1);
+
+    private static final Duration QUIET = Duration.ofSeconds(10);
+
+    /**
+     * How long to wait for the previous primary's archive position. It gives its archiver 5 s after the shutdown, and
+     * then reports the position.
+     */
+    private static final Duration FORMER_PRIMARY_STOPS = Duration.ofSeconds(7);
+
+    /**
+     * How long to wait once the previous primary is a standby. Its archive position is then final, and arrives with one
+     * of its next status reports.
+     */
+    private static final Duration FORMER_PRIMARY_REPORTS = Duration.ofSeconds(3);
+
+    private static final Duration LIMIT = Duration.ofSeconds(5);
+
+    private final NodeId self;
+    private final ClusterLog log;
+    private final StatusBoard board;
+    private final Journal journal;
+    private final Optional<ServerArchive> serverArchive;
+    private final PeriodicTask task = PeriodicTask.conditional("archive", this::reconcile, this::logFailure);
+    private Optional<Promotion> checkedPromotion = Optional.empty();
+    private long promotedAtNanos;
+    private long checkedAtNanos;
+
+    private ArchiveReconciler(
+            NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<ServerArchive> archive) {
+        this.self = self;
+        this.log = log;
+        this.board = board;
+        this.journal = journal;
+        this.serverArchive = archive;
+    }
+
+    /**
+     * Starts the reconciler.
+     *
+     * @param archive the server's WAL archive; empty on a witness
+     */
+    public static ArchiveReconciler start(
+            NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<ServerArchive> archive) {
+        ArchiveReconciler reconciler = new ArchiveReconciler(self, log, board, journal, archive);
+        if (archive.isPresent()) {
+            reconciler.task.start(INTERVAL, INTERVAL);
+        }
+        return reconciler;
+    }
+
+    private boolean reconcile() throws IOException {
+        ServerArchive archive = serverArchive.orElseThrow();
+        ClusterState state = log.applied().state();
+        Optional<NodeId> primary = state.primary().map(Promotion::holder);
+        archive.refreshMark();
+        if (primary.isEmpty() || state.isInMaintenance(self)) {
+            return false;
+        }
+        if (primary.get().equals(self)) {
+            if (!isDue(state, archive)) {
+                return false;
+            }
+            for (String event : archive.poll(state.history(), reports(state), LIMIT)) {
+                journal.note(Note.of(state.lastEpoch(), EventCode.WAL_ARCHIVE_CHECKED, event));
+            }
+        } else {
+            follow(state.primary().orElseThrow(), archive);
+        }
+        return true;
+    }
+
+    /**
+     * Adopts the archive position that the primary reports. A new primary reports an old position until it has archived
+     * the WAL that it inherited, and that must not replace the later position of the previous primary.
+     */
+    private void follow(Promotion primary, ServerArchive archive) throws IOException {
+        archive.standBy();
+        Optional<WalPosition> archivedUpTo = board.last(primary.holder())
+                .flatMap(seen -> seen.status().archived())
+                .filter(mark -> mark.timeline().equals(primary.timeline())
+                        || archive.mark().isEmpty());
+        if (archivedUpTo.isPresent()) {
+            archive.recordPrimaryMark(archivedUpTo.get());
+        }
+    }
+
+    /**
+     * Returns true if the server should be checked now. A new primary is checked immediately, because until it has
+     * archived its inherited WAL, a restore to the latest state would silently lack rows.
+     */
+    private boolean isDue(ClusterState state, ServerArchive archive) throws IOException {
+        if (!checkedPromotion.equals(state.primary())) {
+            checkedPromotion = state.primary();
+            promotedAtNanos = System.nanoTime();
+        } else if (isWithin(QUIET, checkedAtNanos)) {
+            boolean mayCheck = isWithin(TAKEOVER, promotedAtNanos) || !isWithin(BUSY, checkedAtNanos);
+            if (!mayCheck || !archive.isPollDue()) {
+                return false;
+            }
+        }
+        checkedAtNanos = System.nanoTime();
+        return true;
+    }
+
+    private ArchiveReports reports(ClusterState state) {
+        List<WalPosition> marks = board.all().values().stream()
+                .map(SeenStatus::status)
+                .filter(status -> status.systemIdentifier().equals(state.systemIdentifier()))
+                .flatMap(status -> status.archived().stream())
+                .toList();
+        Optional<Timeline> parent = state.primary().map(Promotion::parentTimeline);
+        boolean isFinishing = state.history().stream()
+                .filter(former -> parent.equals(Optional.of(former.timeline()))
+                        && !former.holder().equals(self))
+                .flatMap(former -> board.last(former.holder()).stream())
+                .filter(SeenStatus::isFresh)
+                .anyMatch(seen -> isWithin(
+                        seen.status().role() == NodeRole.STANDBY ? FORMER_PRIMARY_REPORTS : FORMER_PRIMARY_STOPS,
+                        promotedAtNanos));
+        return new ArchiveReports(marks, isFinishing);
+    }
+
+    private static boolean isWithin(Duration span, long startNanos) {
+        return System.nanoTime() - startNanos < span.toNanos();
+    }
+
+    private void logFailure(Exception failure) {
+        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("could not reconcile the WAL archive");
+    }
+
+    @Override
+    public void close() {
+        task.close();
+    }
+}

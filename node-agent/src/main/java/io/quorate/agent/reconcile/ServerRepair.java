@@ -1,0 +1,179 @@
+package io.quorate.agent.reconcile;
+
+import io.quorate.agent.postgres.archive.LateArchiving;
+import io.quorate.agent.postgres.archive.ServerArchive;
+import io.quorate.agent.postgres.config.ForeignSettings;
+import io.quorate.agent.postgres.config.HbaError;
+import io.quorate.agent.postgres.config.ManagedFiles;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.config.SessionObservation;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.monitor.ConfigFileCheck;
+import io.quorate.agent.postgres.monitor.PendingRestarts;
+import io.quorate.agent.postgres.monitor.ServerHealth;
+import io.quorate.agent.postgres.repair.ClusterRoles;
+import io.quorate.agent.postgres.repair.PreloadedLibraries;
+import io.quorate.agent.postgres.repair.SessionWarnings;
+import io.quorate.agent.postgres.repair.ServerTlsReconciler;
+import io.quorate.agent.postgres.repair.RepairResult;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.slots.StandbySlots;
+import io.quorate.common.ProblemCode;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repairs the roles and settings that the cluster relies on when they have been changed on this node's server. It runs
+ * concurrently with all operations. Anything that cannot be repaired is reported as a problem. Only one thread may use
+ * an instance.
+ */
+public final class ServerRepair {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerRepair.class);
+    private static final String ROLES = "roles";
+    private static final String SESSIONS = "settings for sessions";
+    private static final String LIBRARIES = "libraries";
+
+    private final ServerContext context;
+    private final ClusterRoles roles;
+    private final SessionWarnings warnings;
+    private final ForeignSettings settings;
+    private final LateSync lateSync;
+    private final ConfigFileCheck configFileCheck;
+    private final LateArchiving lateArchiving;
+    private final ServerTlsReconciler tls;
+    private final ServerArchive archive;
+
+    public ServerRepair(ServerContext context) {
+        this.context = context;
+        this.roles = new ClusterRoles(context.settings(), context.secrets());
+        this.warnings = new SessionWarnings(context);
+        this.settings = new ForeignSettings(context);
+        this.lateSync = new LateSync(context);
+        this.configFileCheck = new ConfigFileCheck(context);
+        this.lateArchiving = new LateArchiving(context);
+        this.tls = new ServerTlsReconciler(context);
+        this.archive = new ServerArchive(context);
+    }
+
+    /**
+     * Runs one repair pass, which is cheap when nothing has changed. It blocks, for minutes only after writes with
+     * fsync off. Does nothing if no session can be opened.
+     *
+     * @param isPromoted true if the Raft log records this node as primary; roles are then repaired here, and reach the
+     *     other nodes through WAL
+     * @return messages that describe what was repaired
+     * @throws IOException if the pass cannot run now; the caller should retry
+     */
+    public List<String> reconcile(boolean isPromoted, Duration limit) throws IOException, InterruptedException {
+        Deadline deadline = Deadline.in(limit);
+        maintainSpareSession(deadline);
+        try (ServerSession session = context.sessions().open(deadline)) {
+            return reconcile(session, isPromoted, deadline);
+        } catch (SQLException refused) {
+            // The server observer reports the connection failure.
+            return List.of();
+        }
+    }
+
+    /**
+     * Returns {@code max_connections} as the configuration files have it. It needs no session, and may be called from any thread.
+     *
+     * @throws IOException if PostgreSQL cannot read its configuration
+     */
+    public int maxConnections() throws IOException, InterruptedException {
+        try {
+            return Integer.parseInt(context.programs().configured("max_connections", Deadline.in(Duration.ofSeconds(10))));
+        } catch (OperationFailed | NumberFormatException e) {
+            throw new IOException("could not read max_connections: " + e.getMessage(), e);
+        }
+    }
+
+    /** Creates the health checks of this server, to be run on their own thread. */
+    public ServerHealth health() {
+        return new ServerHealth(context, System::nanoTime);
+    }
+
+    /** Returns the component for this server's WAL archive, to be used on its own thread. */
+    public ServerArchive archive() {
+        return archive;
+    }
+
+    /**
+     * Returns whether this node's server accepts TLS connections from the other nodes, or empty while that is unknown.
+     * May be called from any thread.
+     */
+    public Optional<Boolean> acceptsTls() {
+        return context.tlsAcceptance().isAccepted();
+    }
+
+    private void maintainSpareSession(Deadline deadline) {
+        try {
+            context.sessions().maintainSpareSession(deadline, ServerRepair::warmUp);
+        } catch (SQLException e) {
+            LOG.atDebug().setCause(e).log("could not renew the spare session; keeping the current one");
+        }
+    }
+
+    private static void warmUp(ServerSession session) throws SQLException {
+        SessionObservation unused = SessionObservation.of(session);
+        HbaError.all(session);
+        StandbySlots.warmUp(session);
+    }
+
+    private List<String> reconcile(ServerSession session, boolean isPromoted, Deadline deadline)
+            throws IOException, InterruptedException {
+        List<String> done = new ArrayList<>();
+        try {
+            boolean isInRecovery = session.isTrue("SELECT pg_is_in_recovery()");
+            new PendingRestarts(context.programs(), context.files()).report(session, context.problems(), deadline);
+            new ManagedFiles(context).writePassFile();
+            context.problems().report(LIBRARIES, ProblemCode.LIBRARY_MISSING, missingLibraries(session));
+            configFileCheck.check(session);
+            lateSync.check(session);
+            done.addAll(settings.reset(session, isInRecovery));
+            done.addAll(isPromoted && !isInRecovery ? reconcileRoles(session) : clearRoleProblems());
+            lateSync.run(session, !isInRecovery);
+            lateArchiving.poll(session).stream().map(this::log).forEach(done::add);
+            tls.reconcile(session, deadline);
+            return done;
+        } catch (SQLException | OperationFailed e) {
+            throw new IOException("could not reconcile the roles and settings that the cluster relies on: " + e.getMessage(), e);
+        }
+    }
+
+    private static List<String> missingLibraries(ServerSession session) throws SQLException {
+        List<String> problems = new ArrayList<>(PreloadedLibraries.obstaclesToStart(session));
+        problems.addAll(PreloadedLibraries.skippedAtStart(session));
+        problems.addAll(PreloadedLibraries.obstaclesToSessions(session));
+        return problems;
+    }
+
+    private List<String> reconcileRoles(ServerSession session) throws SQLException, OperationFailed {
+        RepairResult kept = roles.reconcile(session);
+        context.problems().report(ROLES, ProblemCode.ROLES_INVALID, kept.problems());
+        context.problems().report(SESSIONS, ProblemCode.SESSION_SETTING_UNSAFE, warnings.check(session));
+        return kept.done().stream().map(this::logRepair).toList();
+    }
+
+    private List<String> clearRoleProblems() {
+        context.problems().report(ROLES, List.of());
+        context.problems().report(SESSIONS, List.of());
+        return List.of();
+    }
+
+    private String logRepair(String repaired) {
+        return log("repaired a role or privilege that the cluster needs: " + repaired);
+    }
+
+    private String log(String what) {
+        LOG.atWarn().addKeyValue("node", context.settings().node()).log(what);
+        return what;
+    }
+}

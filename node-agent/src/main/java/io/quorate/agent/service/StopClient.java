@@ -1,0 +1,88 @@
+package io.quorate.agent.service;
+
+import io.quorate.agent.observation.StopLimit;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Asks the agent on this machine to stop its node, and waits until the agent has exited. */
+public final class StopClient {
+    private static final Logger LOG = LoggerFactory.getLogger(StopClient.class);
+    /** The time allowed for the steps before and after the clean shutdown of PostgreSQL. */
+    private static final Duration OTHER_STEPS_TIMEOUT = Duration.ofSeconds(60);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(15);
+
+    private final Path socket;
+
+    public StopClient(Path stateDirectory) {
+        this.socket = StopListener.socketPath(stateDirectory);
+    }
+
+    /** The result of a stop request. */
+    public enum Outcome {
+        /** No agent is listening on the socket. */
+        NO_AGENT,
+        /** The agent accepted the request but exited before completing it, so it is unknown what is still running. */
+        BROKEN_OFF,
+        STOPPED,
+        /** The stop failed, and the reason has been reported. */
+        FAILED
+    }
+
+    /**
+     * Sends the stop request and waits for its outcome.
+     *
+     * @param limit the time limit for the clean shutdown of PostgreSQL
+     * @param progress receives progress messages, line by line
+     */
+    public Outcome requestStop(StopLimit limit, Consumer<String> progress) throws InterruptedException {
+        Outcome withoutAnswer = Outcome.NO_AGENT;
+        try (TimedLines agent = new TimedLines(SocketChannel.open(UnixDomainSocketAddress.of(socket)))) {
+            agent.write(StopListener.request(limit));
+            withoutAnswer = Outcome.BROKEN_OFF;
+            Optional<String> line = agent.next(limit.time().plus(OTHER_STEPS_TIMEOUT));
+            while (line.isPresent()) {
+                String message = line.get();
+                if (message.startsWith(NodeStopRequest.DONE)) {
+                    return awaitExit(message.substring(NodeStopRequest.DONE.length()), progress);
+                }
+                if (message.startsWith(NodeStopRequest.FAILED)) {
+                    progress.accept(message.substring(NodeStopRequest.FAILED.length()));
+                    return Outcome.FAILED;
+                }
+                progress.accept(message.substring(NodeStopRequest.PROGRESS.length()));
+                line = agent.next(limit.time().plus(OTHER_STEPS_TIMEOUT));
+            }
+        } catch (SocketTimeoutException silent) {
+            progress.accept("the agent does not respond: if the agent log shows no reason, kill the agent and repeat this command");
+            return Outcome.FAILED;
+        } catch (IOException notThere) {
+            LOG.atDebug().setCause(notThere).log("could not connect to an agent on socket {}", socket);
+        }
+        return withoutAnswer;
+    }
+
+    private static Outcome awaitExit(String pid, Consumer<String> progress) throws InterruptedException {
+        Optional<ProcessHandle> agent = ProcessHandle.of(Long.parseLong(pid));
+        long start = System.nanoTime();
+        while (agent.filter(ProcessHandle::isAlive).isPresent()) {
+            if (System.nanoTime() - start > EXIT_TIMEOUT.toNanos()) {
+                progress.accept("PostgreSQL and the guards have stopped, but the agent is still running as process " + pid);
+                return Outcome.FAILED;
+            }
+            // Poll, because the JDK checks only every 5 s whether a process that is not a child has exited.
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL.toMillis());
+        }
+        return Outcome.STOPPED;
+    }
+}

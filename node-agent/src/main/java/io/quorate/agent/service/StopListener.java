@@ -1,0 +1,126 @@
+package io.quorate.agent.service;
+
+import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.os.DaemonThreads;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+import jdk.net.ExtendedSocketOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Accepts local requests to stop the node, on the thread {@code stop-door}. It listens on a Unix socket in the state
+ * directory, where the operating system identifies the caller. A request is one line with a number of seconds, and
+ * {@link NodeStopRequest} defines the response.
+ */
+public final class StopListener implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(StopListener.class);
+    private static final String ROOT = "root";
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+
+    private final Path path;
+    private final ServerSocketChannel socket;
+    private final UserPrincipal self;
+    private final Consumer<NodeStopRequest> onRequest;
+    private Optional<NodeStopRequest> order = Optional.empty();
+
+    private StopListener(Path path, ServerSocketChannel socket, Consumer<NodeStopRequest> onRequest) throws IOException {
+        this.path = path;
+        this.socket = socket;
+        this.self = Files.getOwner(path);
+        this.onRequest = onRequest;
+    }
+
+    static Path socketPath(Path stateDirectory) {
+        return stateDirectory.resolve("agent.socket");
+    }
+
+    /**
+     * Starts listening. The caller must hold the {@link AgentLock}, so an existing socket file is a leftover of an
+     * agent that was killed.
+     *
+     * @param onRequest receives the first request; later callers wait for the same stop
+     */
+    public static StopListener open(Path stateDirectory, Consumer<NodeStopRequest> onRequest) throws IOException {
+        Path path = socketPath(stateDirectory);
+        Files.deleteIfExists(path);
+        ServerSocketChannel socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+        try {
+            socket.bind(UnixDomainSocketAddress.of(path));
+            StopListener listener = new StopListener(path, socket, onRequest);
+            Thread thread = DaemonThreads.create("stop-door", listener::serve);
+            thread.start();
+            return listener;
+        } catch (IOException e) {
+            socket.close();
+            throw e;
+        }
+    }
+
+    private void serve() {
+        while (socket.isOpen()) {
+            try {
+                SocketChannel caller = socket.accept();
+                serve(caller);
+            } catch (ClosedChannelException closed) {
+                return;
+            } catch (IOException e) {
+                LOG.atWarn().setCause(e).log("could not read a request to stop this node");
+            }
+        }
+    }
+
+    private void serve(SocketChannel channel) throws IOException {
+        UserPrincipal caller =
+                channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user();
+        TimedLines lines = new TimedLines(channel);
+        if (!caller.equals(self) && !caller.getName().equals(ROOT)) {
+            lines.write(NodeStopRequest.FAILED + "user " + caller.getName() + " may not stop this node: only " + self.getName() + " and root may");
+            lines.close();
+            return;
+        }
+        Optional<StopLimit> limit = lines.next(REQUEST_TIMEOUT).flatMap(StopListener::parseLimit);
+        if (limit.isEmpty()) {
+            lines.close();
+            throw new IOException("the stop request does not contain a timeout in seconds");
+        }
+        boolean isFirst = order.isEmpty();
+        NodeStopRequest joined = order.orElseGet(() -> new NodeStopRequest(limit.get()));
+        order = Optional.of(joined);
+        joined.join(lines);
+        if (isFirst) {
+            onRequest.accept(joined);
+        }
+    }
+
+    /**
+     * Formats a stop request. A leading zero marks a limit on the time without progress. Older agents accept only
+     * digits, and read it as a fixed limit.
+     */
+    static String request(StopLimit limit) {
+        return (limit.isFixed() ? "" : "0") + limit.time().toSeconds();
+    }
+
+    private static Optional<StopLimit> parseLimit(String request) {
+        return Optional.of(request)
+                .filter(digits -> digits.matches("[0-9]{1,6}"))
+                .map(digits -> new StopLimit(Duration.ofSeconds(Long.parseLong(digits)), !digits.startsWith("0")));
+    }
+
+    /** Stops accepting requests. Callers that are already connected continue to receive progress messages. */
+    @Override
+    public void close() throws IOException {
+        socket.close();
+        Files.deleteIfExists(path);
+    }
+}

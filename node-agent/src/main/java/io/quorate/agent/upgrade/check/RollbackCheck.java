@@ -1,0 +1,88 @@
+package io.quorate.agent.upgrade.check;
+
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.rejoin.RetainedDirectories;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.upgrade.model.Findings;
+import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.staging.RetainedData;
+import io.quorate.agent.upgrade.staging.ReplacementDirectories;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Checks on one node whether the cluster can return to retained data, for {@code restore --undo} and {@code upgrade-server --back}. */
+final class RollbackCheck {
+    private static final Duration QUERIES = Duration.ofSeconds(30);
+
+    private final ServerContext context;
+    private final boolean isUndo;
+    private final long system;
+    private final int present;
+
+    RollbackCheck(ServerContext context, UpgradeOrder order, int presentVersion) {
+        this.context = context;
+        this.isUndo = order.isUndo();
+        this.system = order.backTo().orElseThrow();
+        this.present = presentVersion;
+    }
+
+    /**
+     * Checks a standby. It will be cloned, so it needs only the programs. Their version is taken from the copy that its
+     * last clone has retained.
+     */
+    Findings checkStandby(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        Optional<Path> copy = new RetainedDirectories(context.files()).copyOf(system);
+        Optional<Integer> version = copy.flatMap(DataDirectoryProbe::majorVersion);
+        if (version.isPresent()) {
+            return Findings.of(UpgradeCheck.versionObstacles(context, version.get(), copy.orElseThrow(), deadline));
+        }
+        String unknown = "this node has no copy of the retained data, so it could not check that the required version of" + " PostgreSQL is installed; make sure that it is";
+        return new Findings(List.of(), List.of(new Findings.Warning(unknown, false)), Optional.empty());
+    }
+
+    Findings checkPrimary(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException {
+        Optional<Path> found = ReplacementDirectories.retained(context, system);
+        if (found.isEmpty()) {
+            return Findings.of(List.of("the retained data (system identifier " + Long.toUnsignedString(system) + ") was not found next to " + context.files().data() + ": it was removed" + (isUndo ? ", or has no pg_control" : ", or shared its files with the new data (--link)")));
+        }
+        Path path = found.get();
+        int version = DataDirectoryProbe.majorVersion(path)
+                .orElseThrow(() -> new OperationFailed("the retained data in " + path + " has no PG_VERSION"));
+        if (isUndo && version < present && !ReplacementDirectories.isRetainedByRestore(path)) {
+            return Findings.of(List.of("there is no restore to undo: the current data comes from the upgrade from" + " PostgreSQL " + version + " to " + present + ". Use 'clusterctl upgrade-server --back' to roll back an upgrade"));
+        }
+        RetainedData data = new RetainedData(context, path);
+        List<String> obstacles = new ArrayList<>(UpgradeCheck.versionObstacles(context, version, path, deadline));
+        List<String> defects = data.defects();
+        if (!defects.isEmpty()) {
+            obstacles.add(
+                    "the retained data in " + path + " cannot be used: " + String.join(", and ", defects) + ". Correct this (check that all volumes are mounted), or restore that state from a backup with 'clusterctl restore --to'");
+        }
+        return new Findings(
+                obstacles,
+                subscriptions(deadline),
+                Optional.of(new Findings.Retained(path, system, version, present, data.stoppedAt())));
+    }
+
+    /**
+     * Returns a warning for each subscription, because a publisher does not resend changes that its subscriber has
+     * confirmed.
+     */
+    private List<Findings.Warning> subscriptions(Deadline deadline) throws SQLException {
+        try (ServerSession session = context.sessions().open(deadline.atMost(QUERIES))) {
+            return session.rows("SELECT DISTINCT quote_ident(subname) FROM pg_subscription ORDER BY 1").stream()
+                    .map(row -> new Findings.Warning(
+                            "the publisher of subscription " + row.get(0).orElseThrow() + " will not resend the changes that the current data has received; after the rollback, drop the" + " subscription, truncate its tables and create it again",
+                            false))
+                    .toList();
+        }
+    }
+}

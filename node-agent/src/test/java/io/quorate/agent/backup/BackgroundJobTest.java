@@ -1,0 +1,74 @@
+package io.quorate.agent.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.postgres.ActionResult;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class BackgroundJobTest {
+    private static final BackgroundJob.Work FAILING = phases -> {
+        throw new IOException("the disk is full");
+    };
+
+    private final AtomicLong now = new AtomicLong();
+    private final BackgroundJob chore = new BackgroundJob(
+            "backup", new BackgroundJob.Backoff(Duration.ofSeconds(10), Duration.ofSeconds(30), 1), now::get, () -> {});
+
+    @AfterEach
+    void close() {
+        chore.close();
+    }
+
+    private ActionResult<String> run(BackgroundJob.Work work) throws Exception {
+        return chore.submit(work, phase -> {}).get(20, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void second_consecutive_failure_raises_an_alarm_until_a_run_succeeds() throws Exception {
+        assertThat(run(FAILING)).isEqualTo(ActionResult.failed("the disk is full"));
+        assertThat(chore.alarm()).isEmpty();
+        assertThat(run(FAILING)).isInstanceOf(ActionResult.Failed.class);
+        assertThat(chore.alarm()).contains("the disk is full");
+
+        assertThat(run(phases -> Optional.of("made one"))).isEqualTo(ActionResult.done("made one"));
+        assertThat(chore.alarm()).isEmpty();
+    }
+
+    @Test
+    void the_schedule_waits_longer_after_each_failure_up_to_a_limit() throws Exception {
+        for (int i = 0; i < 70; i++) {
+            assertThat(run(FAILING)).isInstanceOf(ActionResult.Failed.class);
+        }
+        now.set(Duration.ofSeconds(29).toNanos());
+        assertThat(chore.offer(FAILING)).isFalse();
+        now.set(Duration.ofSeconds(30).toNanos());
+        assertThat(chore.offer(FAILING)).isTrue();
+    }
+
+    @Test
+    void queues_a_limited_number_of_operator_requests_behind_the_running_job() throws Exception {
+        CountDownLatch end = new CountDownLatch(1);
+        BackgroundJob.Work slow = phases -> Optional.of("ended: " + end.await(20, TimeUnit.SECONDS));
+        List<String> reportedPhases = new ArrayList<>();
+        assertThat(chore.offer(slow)).isTrue();
+        assertThat(chore.offer(slow)).isFalse();
+        CompletableFuture<ActionResult<String>> second = chore.submit(slow, reportedPhases::add);
+        CompletableFuture<ActionResult<String>> third = chore.submit(slow, reportedPhases::add);
+
+        assertThat(run(slow)).isInstanceOf(ActionResult.Failed.class);
+        assertThat(reportedPhases).containsOnly("waiting for the backup that is under way");
+        end.countDown();
+        assertThat(List.of(second.get(20, TimeUnit.SECONDS), third.get(20, TimeUnit.SECONDS)))
+                .containsOnly(ActionResult.done("ended: true"));
+    }
+}

@@ -1,0 +1,315 @@
+package io.quorate.agent.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.ManagedChannel;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.quorate.agent.bootstrap.BootstrapProcess;
+import io.quorate.agent.bootstrap.BootstrapResult;
+import io.quorate.agent.bootstrap.BootstrapTiming;
+import io.quorate.agent.bootstrap.BootstrapSleeper;
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.config.ConfigFile;
+import io.quorate.agent.transport.LocalTransport;
+import io.quorate.consensus.ports.FreePorts;
+import io.quorate.proto.v1.ClusterServiceGrpc;
+import io.quorate.proto.v1.GetStatusRequest;
+import java.io.ByteArrayInputStream;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the creation of a cluster from scratch, and the use of valid and spent join tokens. Uses real sockets on
+ * loopback addresses.
+ */
+class InitAndJoinTest {
+    private static final BootstrapTiming TIMING =
+            new BootstrapTiming(Optional.empty(), Duration.ofMillis(50), Duration.ofSeconds(2), Duration.ofSeconds(30));
+    private static final int TIMEOUT_SECONDS = 30;
+
+    @TempDir
+    private Path root;
+
+    private final ExecutorService agents = Executors.newCachedThreadPool();
+    private final List<BootstrapResult.Proceed> answering = new ArrayList<>();
+    private final int api = FreePorts.next();
+    private final int raft = FreePorts.next();
+
+    private record Run(int exit, String out, String err) {
+        String all() {
+            return out + err;
+        }
+    }
+
+    @AfterEach
+    void tearDown() throws InterruptedException {
+        agents.shutdownNow();
+        for (BootstrapResult.Proceed proceed : answering) {
+            proceed.stopBootstrapServer();
+        }
+    }
+
+    private Run run(String machine, String... arguments) {
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        List<String> whole = new ArrayList<>(Arrays.asList(arguments));
+        whole.addAll(List.of(
+                "--config",
+                file(machine).toString(),
+                "--directory",
+                root.resolve(machine).toString()));
+        int exit = new AgentCli(
+                        (config, isBootstrap, timeout) -> 42,
+                        new UnusedDataDirectoryWork(),
+                        Map.of(),
+                        config -> List.of(),
+                        new PrintWriter(out, true),
+                        new PrintWriter(err, true))
+                .run(whole.toArray(String[]::new));
+        return new Run(exit, out.toString(), err.toString());
+    }
+
+    private Path file(String machine) {
+        return root.resolve(machine).resolve("etc/quorate-agent.yaml");
+    }
+
+    private Run init() {
+        return run(
+                "db1",
+                "init",
+                "demo",
+                "n1=127.0.0.1",
+                "n2=127.0.0.2",
+                "--api-port=" + api,
+                "--raft-port=" + raft,
+                "--witness=n2");
+    }
+
+    /** Returns the join command that must be run on the second machine. */
+    private static String[] joinCommand(Run initialized) {
+        return initialized.out()
+                .lines()
+                .filter(line -> line.startsWith("quorate-agent join "))
+                .map(line -> line.split(" "))
+                .map(fields -> Arrays.copyOfRange(fields, 1, fields.length))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(initialized.all()));
+    }
+
+    /** Starts the agent as the service does, without options. */
+    private Future<BootstrapResult> start(String machine) throws Exception {
+        AgentConfig config = ConfigFile.read(file(machine), Map.of()).config();
+        LocalTransport transport = LocalTransport.of(config, BootstrapProcess.mayBootstrap(config, false));
+        return agents.submit(() -> new BootstrapProcess(config, TIMING, BootstrapSleeper.SLEEP, transport.connections()).run(false));
+    }
+
+    private static BootstrapResult result(Future<BootstrapResult> start) throws Exception {
+        return start.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    private void proceeds(Future<BootstrapResult> start) throws Exception {
+        BootstrapResult result = result(start);
+        assertThat(result).isInstanceOf(BootstrapResult.Proceed.class);
+        answering.add((BootstrapResult.Proceed) result);
+    }
+
+    @Test
+    void two_machines_create_a_cluster_with_one_command_each_and_only_once() throws Exception {
+        Run initialized = init();
+        assertThat(initialized.exit()).as(initialized.all()).isZero();
+        String[] line = joinCommand(initialized);
+        assertThat(run("db2", line).all()).contains("127.0.0.1:" + api + ": does not listen: start its agent first");
+        Future<BootstrapResult> first = start("db1");
+        awaitListening();
+
+        Run joined = run("db2", line);
+
+        assertThat(joined.exit()).as(joined.all()).isZero();
+        assertThat(joined.out()).endsWith("n2 may join cluster demo: start its agent\n");
+        for (String secret :
+                List.of("authority.pem", "authority.key", "replication.password", "application.password")) {
+            Path copy = file("db2").resolveSibling("secrets").resolve(secret);
+            assertThat(copy)
+                    .hasSameBinaryContentAs(
+                            file("db1").resolveSibling("secrets").resolve(secret));
+            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(copy)))
+                    .isEqualTo("rw-------");
+        }
+        assertThat(run("db2", line).exit()).as("repeating the join command").isZero();
+        assertThat(joinCommand(init())).as("repeating init while the first node waits").isEqualTo(line);
+
+        Future<BootstrapResult> second = start("db2");
+        proceeds(first);
+        proceeds(second);
+
+        assertThat(run("db3", line).all()).contains("the invitation is spent").doesNotContain(line[2].substring(10));
+        assertThat(root.resolve("db3")).doesNotExist();
+        Run again = init();
+        assertThat(again.exit()).isEqualTo(AgentExit.NOT_FOUNDED.code());
+        assertThat(again.err()).contains("n1 has been initialised already, and founds no cluster again");
+    }
+
+    @Test
+    void adopt_option_creates_a_cluster_from_existing_data() throws Exception {
+        assertThat(run("db1", "init", "demo", "n1=127.0.0.1", "--data=/srv/main", "--adopt")
+                        .exit())
+                .isZero();
+
+        assertThat(ConfigFile.read(file("db1"), Map.of()).config().postgres().orElseThrow())
+                .matches(AgentConfig.PostgresConfig::adopt)
+                .extracting(AgentConfig.PostgresConfig::data)
+                .isEqualTo(Path.of("/srv/main"));
+    }
+
+    @Test
+    void listens_on_all_addresses_if_its_own_name_resolves_to_loopback() throws IOException {
+        // 127.1 is a loopback address that does not look like one, like a Debian host's own name in /etc/hosts.
+        Run initialized = run("db1", "init", "demo", "n1=127.1", "n2=127.0.0.2", "--api-port=7401");
+
+        assertThat(initialized.exit()).as(initialized.all()).isZero();
+        assertThat(initialized.err()).contains("warning: peers: 2 voters");
+        assertThat(file("db1")).content().contains("  api: \"0.0.0.0:7401\"", "api: \"127.1:7401\"");
+    }
+
+    @Test
+    void wiped_node_creates_no_cluster_when_its_service_starts() throws Exception {
+        init();
+        Path state = root.resolve("db1/state");
+        Files.delete(state.resolve("founding"));
+
+        BootstrapResult result = result(start("db1"));
+
+        assertThat(result)
+                .isInstanceOfSatisfying(
+                        BootstrapResult.Refused.class,
+                        refused -> assertThat(refused.message()).contains("this node has never been initialised"));
+    }
+
+    @Test
+    void reports_the_configuration_file_of_another_node_and_changes_nothing() throws Exception {
+        init();
+        byte[] before = Files.readAllBytes(file("db1"));
+
+        Run other = run("db1", "init", "test", "n1=127.0.0.1");
+        Run more = run("db1", "init", "demo", "n1=127.0.0.1", "--api-port=" + api, "--raft-port=" + raft);
+
+        assertThat(other.exit()).isEqualTo(AgentExit.PRECONDITION.code());
+        assertThat(other.err()).contains(file("db1") + " is there already, for node n1 of cluster demo");
+        assertThat(more.err()).contains(file("db1") + " is there already, and its peers are others");
+        assertThat(Files.readAllBytes(file("db1"))).isEqualTo(before);
+    }
+
+    @Test
+    void secrets_of_another_cluster_are_not_replaced() throws Exception {
+        String[] line = joinCommand(init());
+        Future<BootstrapResult> first = start("db1");
+        awaitListening();
+        Path other = file("db2").resolveSibling("secrets");
+        assertThat(run("db2", "secrets", "--directory", other.toString()).exit())
+                .isNotZero();
+        Files.createDirectories(other);
+        Files.writeString(other.resolve("application.password"), "mine");
+
+        Run joined = run("db2", line);
+
+        assertThat(joined.exit()).isEqualTo(AgentExit.PRECONDITION.code());
+        assertThat(joined.err()).contains(other.resolve("application.password") + " is there already");
+        assertThat(other).isDirectoryNotContaining("glob:**authority*");
+        assertThat(file("db2")).doesNotExist();
+        assertThat(first.isDone()).isFalse();
+    }
+
+    @Test
+    void reads_the_join_token_from_standard_input_and_never_prints_it() throws Exception {
+        String[] line = joinCommand(init());
+        String code = line[2];
+        Future<BootstrapResult> first = start("db1");
+        awaitListening();
+
+        InputStream before = System.in;
+        System.setIn(new ByteArrayInputStream((code + "\n").getBytes(StandardCharsets.US_ASCII)));
+        try {
+            Run joined = run("db2", "join", line[1], "-");
+            assertThat(joined.exit()).as(joined.all()).isZero();
+            assertThat(joined.all()).doesNotContain(code.substring(10));
+        } finally {
+            System.setIn(before);
+        }
+        for (int cut : new int[] {9, 15, 32}) {
+            Run broken = run("db3", "join", line[1], code.substring(0, cut), code.substring(cut));
+            assertThat(broken.exit()).isEqualTo(AgentExit.USAGE.code());
+            assertThat(broken.err())
+                    .contains("a blank or a line break after " + cut)
+                    .doesNotContain(code.substring(cut));
+        }
+        assertThat(run("db3", "join", line[1], code, "--nodes", "3").err()).contains("after the invitation: '--nodes'");
+        assertThat(run("db3", "join", "--endpoint", line[1]).err()).contains("Unknown option: '--endpoint'");
+        assertThat(run("db3", "join").exit()).isEqualTo(AgentExit.USAGE.code());
+        assertThat(first.isDone()).isFalse();
+    }
+
+    @Test
+    void status_request_during_bootstrap_reports_that_the_cluster_is_being_created() throws Exception {
+        init();
+        Future<BootstrapResult> first = start("db1");
+        awaitListening();
+        File access = root.resolve("db1/state/tls/operator.pem").toFile();
+        ManagedChannel channel = NettyChannelBuilder.forAddress(
+                        InetAddress.getLoopbackAddress().getHostAddress(), api)
+                .overrideAuthority("node.demo.quorate")
+                .sslContext(GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+                        .trustManager(access)
+                        .keyManager(access, access)
+                        .build())
+                .build();
+        try {
+            ClusterServiceGrpc.ClusterServiceBlockingStub cluster =
+                    ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+
+            assertThatThrownBy(() -> cluster.getStatus(GetStatusRequest.getDefaultInstance()))
+                    .hasMessage("UNAVAILABLE: cluster demo is being founded, which takes the agents of n1, n2:"
+                            + " the log of each says whom it waits for");
+        } finally {
+            channel.shutdownNow();
+        }
+        assertThat(first.isDone()).isFalse();
+    }
+
+    private void awaitListening() {
+        await().atMost(Duration.ofSeconds(TIMEOUT_SECONDS)).until(() -> {
+            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), api)) {
+                return socket.isConnected();
+            } catch (IOException notYet) {
+                return false;
+            }
+        });
+    }
+}

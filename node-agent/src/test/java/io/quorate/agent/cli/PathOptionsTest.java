@@ -1,0 +1,56 @@
+package io.quorate.agent.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.config.NodeFile;
+import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.MemberKind;
+import io.quorate.consensus.model.NodeId;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+class PathOptionsTest {
+    private static final Path FILE = Path.of("/etc/quorate/quorate-agent.yaml");
+
+    @TempDir
+    Path run;
+
+    @Test
+    void lease_directory_is_in_the_runtime_directory_if_that_exists() {
+        assertThat(text(MemberKind.DATA, run)).contains("\nlease_directory: " + run.resolve("lease") + "\n");
+    }
+
+    @Test
+    void lease_directory_defaults_to_the_state_directory_otherwise() {
+        assertThat(text(MemberKind.DATA, run.resolve("missing"))).doesNotContain("lease_directory");
+    }
+
+    @Test
+    void a_witness_has_no_lease() {
+        assertThat(text(MemberKind.WITNESS, run)).doesNotContain("lease_directory");
+    }
+
+    @Test
+    void node_with_a_custom_directory_does_not_use_the_shared_runtime_directory() {
+        assertThat(text(MemberKind.DATA, run, "--directory", "/srv/second")).doesNotContain("lease_directory");
+    }
+
+    private static String text(MemberKind kind, Path run, String... options) {
+        boolean isData = kind == MemberKind.DATA;
+        Member self = new Member(
+                new NodeId("n1"),
+                kind,
+                "127.0.0.1:7400",
+                "127.0.0.1:7401",
+                isData ? "127.0.0.1:5432" : "",
+                Member.DEFAULT_PRIORITY,
+                Member.FIRST_INCARNATION);
+        NodeFile.Locations paths =
+                CommandLine.populateCommand(new PathOptions(), options).at(FILE, self, run);
+        return new NodeFile("demo", self.id(), List.of(self), Map.of(), paths).text();
+    }
+}

@@ -1,0 +1,111 @@
+package io.quorate.agent.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.quorate.agent.config.ConfigFile;
+import io.quorate.agent.service.AgentLock;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/** Tests commands that root runs on behalf of the owning user, with a fake launcher. */
+class RunAsOwnerTest {
+    private static final String HOME = "quorate.home";
+    private static final int NOBODY = 65_534;
+
+    @TempDir
+    Path folder;
+
+    private String homeBefore = "";
+    private final StringWriter err = new StringWriter();
+
+    @BeforeEach
+    void lay_out_a_distribution() throws IOException {
+        assumeTrue("root".equals(System.getProperty("user.name")), "only root can switch to another user");
+        homeBefore = System.getProperty(HOME, "");
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
+        Path launcher = Files.createDirectories(folder.resolve("bin")).resolve("quorate-agent");
+        Files.writeString(
+                launcher, "#!/bin/sh\nfor word; do echo \"$(id -u) $word\"; done >" + folder + "/heard\nexit 5\n");
+        Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwxr-xr-x"));
+        System.setProperty(HOME, folder.toString());
+    }
+
+    @AfterEach
+    void restore_home_property() {
+        System.setProperty(HOME, homeBefore);
+    }
+
+    private Optional<Integer> run(Path file) throws Exception {
+        return RunAsOwner.runNew(file, List.of("found", "a b"), new PrintWriter(err, true));
+    }
+
+    @Test
+    void new_node_is_created_as_the_owner_of_its_directory() throws Exception {
+        Path etc = Files.createDirectory(folder.resolve("etc"));
+        Files.setAttribute(etc, "unix:uid", NOBODY);
+        Files.setAttribute(etc, "unix:gid", NOBODY);
+
+        assertThat(run(etc.resolve("quorate-agent.yaml"))).contains(5);
+        assertThat(folder.resolve("heard")).content().isEqualTo(NOBODY + " found\n" + NOBODY + " a b\n");
+    }
+
+    @Test
+    void secrets_are_created_as_the_owner_of_their_directory() throws Exception {
+        Path secrets = Files.createDirectory(folder.resolve("secrets"));
+        Files.setAttribute(secrets, "unix:uid", NOBODY);
+        Files.setAttribute(secrets, "unix:gid", NOBODY);
+
+        assertThat(new CommandLine(new SecretsCommand()).execute("--directory", secrets.toString()))
+                .isEqualTo(5);
+
+        assertThat(Files.readAllLines(folder.resolve("heard")))
+                .containsExactly(NOBODY + " secrets", NOBODY + " --directory", NOBODY + " " + secrets);
+        assertThat(secrets).isEmptyDirectory();
+    }
+
+    /** Such an agent has neither a data directory nor a Raft log. */
+    @Test
+    void bootstrapping_agent_is_also_stopped_as_its_user() throws Exception {
+        Path file = Files.writeString(folder.resolve("agent.yaml"), """
+                cluster: demo
+                node: node-a
+                state_directory: %1$s/state
+                raft_directory: %1$s/raft
+                peers: [{name: node-a, raft: "127.0.0.1:1", api: "127.0.0.1:2", postgres: "127.0.0.1:3"}]
+                postgres: {data: %1$s/data, binaries: /srv/bin}
+                """.formatted(folder));
+        RunAsOwner program =
+                new RunAsOwner(ConfigFile.read(file, Map.of()).config());
+        PrintWriter out = new PrintWriter(err, true);
+        assertThat(program.run(List.of("stop"), "nothing runs", out)).contains(0);
+        assertThat(err.toString()).contains("nothing runs");
+
+        Path lock = AgentLock.path(Files.createDirectory(folder.resolve("state")));
+        Files.setAttribute(Files.createFile(lock), "unix:uid", NOBODY);
+        Files.setAttribute(lock, "unix:gid", NOBODY);
+
+        assertThat(program.run(List.of("stop"), "nothing runs", out)).contains(5);
+        assertThat(folder.resolve("heard")).content().isEqualTo(NOBODY + " stop\n");
+    }
+
+    @Test
+    void does_not_switch_user_if_the_directory_is_missing_or_owned_by_root() throws Exception {
+        assertThat(run(folder.resolve("missing/quorate-agent.yaml"))).isEmpty();
+        assertThat(run(Files.createDirectory(folder.resolve("roots")).resolve("quorate-agent.yaml")))
+                .isEmpty();
+        assertThat(folder.resolve("heard")).doesNotExist();
+    }
+}

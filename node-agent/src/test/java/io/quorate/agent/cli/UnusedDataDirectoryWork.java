@@ -1,0 +1,45 @@
+package io.quorate.agent.cli;
+
+import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.observation.StopLimit;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+final class UnusedDataDirectoryWork implements DataDirectoryOperations {
+    @Override
+    public boolean stop(AgentConfig config, StopLimit limit, Consumer<String> progress) {
+        return true;
+    }
+
+    @Override
+    public Report checkAdoption(AgentConfig config) {
+        throw new AssertionError("unexpected call");
+    }
+
+    @Override
+    public Report detach(AgentConfig config) {
+        throw new AssertionError("unexpected call");
+    }
+
+    @Override
+    public Report detachCopy(Optional<Path> own, Path copy) {
+        throw new AssertionError("unexpected call");
+    }
+
+    @Override
+    public Report restore(AgentConfig config, RestorePoint point, Consumer<String> progress) {
+        throw new AssertionError("unexpected call");
+    }
+
+    @Override
+    public Report undoDetach(AgentConfig config) {
+        throw new AssertionError("unexpected call");
+    }
+
+    @Override
+    public boolean killServer(AgentConfig config) {
+        throw new AssertionError("unexpected call");
+    }
+}

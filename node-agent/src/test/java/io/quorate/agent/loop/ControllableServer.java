@@ -1,0 +1,88 @@
+package io.quorate.agent.loop;
+
+import io.quorate.agent.loop.FakeSteps.Step;
+import io.quorate.agent.observation.Remarks;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
+import io.quorate.consensus.model.NodeId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/** A fake server that a test can block, fail or disconnect. */
+public abstract class ControllableServer extends CountedServer {
+    final Freeze freeze = new Freeze();
+    final FakeSteps steps;
+    final FakeHang hang = new FakeHang();
+    final FakeSenders senders = new FakeSenders();
+
+    private volatile List<Remark> progress = List.of();
+
+    ControllableServer(FakeServers world, NodeId node) {
+        super(world);
+        steps = new FakeSteps(node.name(), freeze);
+    }
+
+    /** Sets the progress notes. A recovery advances while there is one. */
+    final void report(String... notes) {
+        progress =
+                Stream.of(notes).map(ProblemCode.OPERATION_IN_PROGRESS::remark).toList();
+    }
+
+    final void report(Remark note) {
+        progress = List.of(note);
+    }
+
+    @Override
+    public final Remarks remarks() {
+        return new Remarks(
+                Optional.empty(),
+                problems().stream().map(ProblemCode.UNKNOWN::remark).toList(),
+                progress,
+                false);
+    }
+
+    @Override
+    public final boolean isRecoveryAdvancing() {
+        return !progress.isEmpty();
+    }
+
+    @Override
+    public final ActionResult<Void> checkpoint(Duration deadline, BooleanSupplier mayContinue) {
+        boolean fails = steps.pass(Step.CHECKPOINT).isPresent() || !mayContinue.getAsBoolean();
+        return fails ? ActionResult.failed("checkpoint: cancelled") : checkpoint(deadline);
+    }
+
+    /** Blocks the next call that reaches this step. */
+    final Gate holdAt(Step step) {
+        return steps.holdAt(step);
+    }
+
+    /** Fails the next call that reaches this step. */
+    final void failAt(Step step) {
+        steps.failAt(step);
+    }
+
+    /** Returns the control for blocking calls, and for failing them repeatedly. */
+    final FakeSteps steps() {
+        return steps;
+    }
+
+    /** Returns the control that blocks every call of the agent. */
+    final Freeze freeze() {
+        return freeze;
+    }
+
+    /** Returns the control that makes this server hang until it is killed or resumed. */
+    final FakeHang hang() {
+        return hang;
+    }
+
+    /** Returns the control for what this server sends to its standbys as a primary. */
+    final FakeSenders senders() {
+        return senders;
+    }
+}

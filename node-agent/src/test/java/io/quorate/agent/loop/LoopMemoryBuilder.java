@@ -1,0 +1,52 @@
+package io.quorate.agent.loop;
+
+import io.quorate.agent.observation.CrashPolicy;
+import io.quorate.agent.observation.ElectionPromise;
+import io.quorate.agent.observation.NodeMemory;
+import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.observation.UpstreamAnswer;
+import io.quorate.consensus.model.Epoch;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Builds a control loop's memory for tests. It uses the real {@code LoopMemory}, so that no test gets a state that a
+ * real loop could not have.
+ */
+public final class LoopMemoryBuilder {
+    private final AtomicLong nanoTime = new AtomicLong();
+    private final LoopMemory memory = new LoopMemory(nanoTime::get, CrashPolicy.DEFAULT);
+
+    /** Records that the server was seen as the primary in the given epoch. */
+    public LoopMemoryBuilder served(Epoch epoch) {
+        memory.served(epoch);
+        return this;
+    }
+
+    public LoopMemoryBuilder cutAt(ElectionPromise position) {
+        memory.recordReceiverStop(position);
+        return this;
+    }
+
+    /** Records that the server was in the given state for the given time, while a primary was running. */
+    public LoopMemoryBuilder saw(ServerObservation server, Duration time) {
+        memory.recordObservation(server, true);
+        nanoTime.addAndGet(time.toNanos());
+        return this;
+    }
+
+    /** Records the primary's response about its WAL. */
+    public LoopMemoryBuilder withUpstreamAnswer(UpstreamAnswer answer) {
+        memory.recordUpstreamAnswer(answer);
+        return this;
+    }
+
+    public LoopMemoryBuilder withInterruptedRewind() {
+        memory.recordInterruptedRewind(true);
+        return this;
+    }
+
+    public NodeMemory remembered() {
+        return memory.view();
+    }
+}

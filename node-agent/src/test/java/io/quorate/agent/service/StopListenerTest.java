@@ -1,0 +1,165 @@
+package io.quorate.agent.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.service.StopClient.Outcome;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests requests from a local process to stop the node, over a real socket. */
+class StopListenerTest {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+
+    @TempDir
+    Path state;
+
+    private final BlockingQueue<NodeStopRequest> requests = new ArrayBlockingQueue<>(10);
+    private final List<String> messages = new CopyOnWriteArrayList<>();
+    private StopListener listener;
+
+    @BeforeEach
+    void open() throws IOException {
+        listener = StopListener.open(state, requests::add);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        listener.close();
+    }
+
+    @Test
+    void the_caller_receives_the_progress_and_the_outcome() throws Exception {
+        CompletableFuture<Outcome> answer = ask(messages);
+        NodeStopRequest request = nextRequest();
+        assertThat(request.limit()).isEqualTo(StopLimit.withoutProgress(LIMIT));
+
+        request.report("handed over");
+        request.failed("a process\nis left");
+
+        assertThat(answer.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(Outcome.FAILED);
+        assertThat(messages).containsExactly("handed over", "a process is left");
+    }
+
+    @Test
+    void a_later_caller_joins_the_same_stop_and_receives_all_messages() throws Exception {
+        CompletableFuture<Outcome> first = ask(new CopyOnWriteArrayList<>());
+        NodeStopRequest request = nextRequest();
+        request.report("handed over");
+
+        CompletableFuture<Outcome> second = ask(messages);
+        request.failed("too late");
+
+        assertThat(first.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(Outcome.FAILED);
+        assertThat(second.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(Outcome.FAILED);
+        assertThat(messages).containsExactly("handed over", "too late");
+        assertThat(requests).as("further stop requests").isEmpty();
+    }
+
+    @Test
+    void callers_that_disconnect_or_send_invalid_input_do_not_block_others() throws Exception {
+        try (TimedLines nonsense = connect()) {
+            nonsense.write("now!");
+            assertThat(nonsense.next(LIMIT)).isEmpty();
+        }
+        connect().close();
+        CompletableFuture<Outcome> answer = ask(messages);
+        try (TimedLines impatient = connect()) {
+            impatient.write("5");
+        }
+
+        NodeStopRequest request = nextRequest();
+        request.report("one");
+        request.failed("two");
+
+        assertThat(answer.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(Outcome.FAILED);
+        assertThat(messages).containsExactly("one", "two");
+    }
+
+    @Test
+    void the_request_of_an_older_caller_is_a_fixed_limit_and_an_older_agent_can_read_ours() throws Exception {
+        try (TimedLines caller = connect()) {
+            caller.write("60");
+            assertThat(nextRequest().limit()).isEqualTo(StopLimit.fixed(Duration.ofSeconds(60)));
+        }
+        assertThat(StopListener.request(StopLimit.withoutProgress(Duration.ofSeconds(60))))
+                .matches("[0-9]{1,6}");
+    }
+
+    @Test
+    void the_final_message_names_the_process_that_is_about_to_exit() throws Exception {
+        try (TimedLines caller = connect()) {
+            caller.write("5");
+            nextRequest().done();
+            assertThat(caller.next(LIMIT))
+                    .contains("done " + ProcessHandle.current().pid());
+        }
+    }
+
+    @Test
+    void a_missing_agent_is_reported_even_if_a_killed_agent_left_its_socket() throws Exception {
+        listener.close();
+        assertThat(new StopClient(state).requestStop(StopLimit.withoutProgress(LIMIT), messages::add))
+                .isEqualTo(Outcome.NO_AGENT);
+
+        Files.createFile(StopListener.socketPath(state));
+        assertThat(new StopClient(state).requestStop(StopLimit.withoutProgress(LIMIT), messages::add))
+                .isEqualTo(Outcome.NO_AGENT);
+        listener = StopListener.open(state, requests::add);
+        CompletableFuture<Outcome> answer = ask(messages);
+        nextRequest().failed("heard");
+        assertThat(answer.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(Outcome.FAILED);
+    }
+
+    @Test
+    void an_agent_that_exits_during_the_stop_is_distinguished_from_no_agent() throws Exception {
+        listener.close();
+        try (ServerSocketChannel agent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            agent.bind(UnixDomainSocketAddress.of(StopListener.socketPath(state)));
+            CompletableFuture<Outcome> answer = ask(messages);
+            try (TimedLines caller = new TimedLines(agent.accept())) {
+                assertThat(caller.next(LIMIT)).contains("030");
+                caller.write("- handing over");
+            }
+
+            assertThat(answer.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(Outcome.BROKEN_OFF);
+        }
+        assertThat(messages).containsExactly("handing over");
+    }
+
+    private NodeStopRequest nextRequest() throws InterruptedException {
+        NodeStopRequest request = requests.poll(LIMIT.toSeconds(), TimeUnit.SECONDS);
+        assertThat(request).as("a stop request").isNotNull();
+        return request;
+    }
+
+    private TimedLines connect() throws IOException {
+        return new TimedLines(SocketChannel.open(UnixDomainSocketAddress.of(StopListener.socketPath(state))));
+    }
+
+    private CompletableFuture<Outcome> ask(List<String> received) {
+        return CompletableFuture.supplyAsync(() -> {
+            try {
+                return new StopClient(state).requestStop(StopLimit.withoutProgress(LIMIT), received::add);
+            } catch (InterruptedException e) {
+                throw new AssertionError(e);
+            }
+        });
+    }
+}

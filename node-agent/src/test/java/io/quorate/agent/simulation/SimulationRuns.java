@@ -1,0 +1,71 @@
+package io.quorate.agent.simulation;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/**
+ * Executes many simulation runs in sequence, collects statistics, and reports the first run that violates an invariant.
+ */
+final class SimulationRuns {
+    private final Parts parts;
+    private final long startedAt = System.nanoTime();
+    private long runs;
+    private long events;
+    private long writes;
+    private long acknowledged;
+    private long epochs;
+    private Overlaps.Count suspicions = new Overlaps.Count(0, 0, 0);
+
+    SimulationRuns() {
+        this(Parts.REAL);
+    }
+
+    SimulationRuns(Parts parts) {
+        this.parts = parts;
+    }
+
+    void run(long first, int count) {
+        for (long seed = first; seed < first + count; seed++) {
+            run(seed);
+        }
+    }
+
+    Overlaps.Count suspicions() {
+        return suspicions;
+    }
+
+    private void run(long seed) {
+        SimulationRun.Result end = SimulationRun.of(seed, parts);
+        runs++;
+        events += end.events();
+        writes += end.writes();
+        acknowledged += end.acknowledged();
+        epochs += end.epochs();
+        suspicions = suspicions.plus(end.suspicions());
+        if (end.violation().isPresent()) {
+            throw new AssertionError(report(FaultShrinker.shrink(end, parts)));
+        }
+    }
+
+    private String report(SimulationRun.Result end) {
+        String faults = end.faults().stream().map(Fault::toString).collect(Collectors.joining("\n"));
+        return "seed " + end.seed() + ": " + end.violation().orElseThrow() + "\n\nfaults needed to reproduce the violation:\n" + faults + "\n\nlast events:\n" + SimulationRun.trace(end.seed(), end.faults(), parts) + "\n\nto repeat the run with all faults: mvn -pl node-agent -am test -Dtest=SimulationTest -Dsimulation.seed=" + end.seed() + " -Dsimulation.seeds=1 -Dsurefire.failIfNoSpecifiedTests=false";
+    }
+
+    private long elapsed() {
+        return System.nanoTime() - startedAt;
+    }
+
+    @Override
+    public String toString() {
+        double seconds = elapsed() / 1e9;
+        List<Object> figures =
+                List.of(runs, seconds, runs / seconds * 60, events / seconds, epochs, writes, acknowledged);
+        return String.format(
+                        Locale.ROOT,
+                        "%d runs in %.1f s (%.0f per minute, %.0f events per second), %d epochs, %d writes, %d acknowledged",
+                        figures.toArray())
+                + (parts.isEager() ? "; " + suspicions : "");
+    }
+}
