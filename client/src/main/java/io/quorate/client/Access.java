@@ -83,7 +83,8 @@ public record Access(String origin, String cluster, List<Endpoint> endpoints, SS
             }
         }
         if (keys.size() != 1 || certificates.size() < 2) {
-            throw new IllegalArgumentException("it contains " + keys.size() + " keys and " + certificates.size() + " certificates, but should contain one key and at least two certificates");
+            throw new IllegalArgumentException("it contains " + keys.size() + " keys and " + certificates.size()
+                    + " certificates, but should contain one key and at least two certificates");
         }
         SSLContext context = SSLContext.getInstance("TLSv1.3");
         context.init(

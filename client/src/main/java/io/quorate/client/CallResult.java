@@ -107,7 +107,8 @@ record CallResult(Endpoint endpoint, Status status, Metadata trailers, boolean s
         if (failure instanceof SSLException || failure instanceof GeneralSecurityException) {
             return message != null && message.startsWith(NOT_TLS)
                     ? "the agent does not use TLS (use --access none to connect in plaintext)"
-                    : "the server is not a node of the cluster that the client certificate file belongs to (" + message + ")";
+                    : "the server is not a node of the cluster that the client certificate file belongs to (" + message
+                            + ")";
         }
         return message == null ? failure.getClass().getSimpleName() : message;
     }

@@ -44,7 +44,8 @@ final class Channels implements AutoCloseable {
     }
 
     private ManagedChannel connect(Endpoint endpoint) {
-        return customizer.apply(builder(endpoint))
+        return customizer
+                .apply(builder(endpoint))
                 // A retry could run a command twice. Without retries, a call also shows reliably whether it was sent.
                 .disableRetry()
                 .disableServiceConfigLookUp()

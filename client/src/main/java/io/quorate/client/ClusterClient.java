@@ -350,8 +350,8 @@ public final class ClusterClient implements AutoCloseable {
                 request,
                 MemberRequests.addresses(status, nodes),
                 after(timeout));
-        nodes.forEach(
-                node -> answers.putIfAbsent(node, new Outcome.Unreached<>("the address of the node's agent is unknown")));
+        nodes.forEach(node ->
+                answers.putIfAbsent(node, new Outcome.Unreached<>("the address of the node's agent is unknown")));
         return answers;
     }
 
@@ -429,8 +429,8 @@ public final class ClusterClient implements AutoCloseable {
                 new CoordinatorSearch(channels, endpoints, patience).run(method, request, after(timeout), phases);
         if (outcome instanceof Outcome.Done<SwitchoverProgress> done
                 && !done.value().getFinished()) {
-            return new Outcome.Unknown<>(
-                    "the agent closed the call without a result after the phase '" + done.value().getPhase() + "'");
+            return new Outcome.Unknown<>("the agent closed the call without a result after the phase '"
+                    + done.value().getPhase() + "'");
         }
         return outcome;
     }

@@ -62,7 +62,9 @@ final class CoordinatorSearch {
             if (outcome.isPresent()) {
                 return outcome.get();
             }
-            obstacle = lastFailures.isEmpty() ? "no agent responded: " + found.describeUnresponsive() : "no coordinator is available: " + lastFailures;
+            obstacle = lastFailures.isEmpty()
+                    ? "no agent responded: " + found.describeUnresponsive()
+                    : "no coordinator is available: " + lastFailures;
             if (lastFailures.isEmpty() && !found.hasTimedOutEndpoint()) {
                 break;
             }
@@ -115,7 +117,8 @@ final class CoordinatorSearch {
      * Makes the hinted coordinator the next candidate. Prefers the endpoint at which that agent just responded to the
      * address in the hint.
      */
-    private void follow(CoordinatorHint hint, StatusSurvey.Result survey, Set<Endpoint> tried, Deque<Endpoint> candidates) {
+    private void follow(
+            CoordinatorHint hint, StatusSurvey.Result survey, Set<Endpoint> tried, Deque<Endpoint> candidates) {
         known.add(hint.endpoint());
         candidates.addFirst(survey.answers().stream()
                 .filter(answer -> answer.status().getAnsweredBy().equals(hint.name()))
@@ -150,7 +153,9 @@ final class CoordinatorSearch {
      */
     private static Set<Endpoint> likeliestFirst(StatusSurvey.Result survey) {
         Set<Endpoint> order = new LinkedHashSet<>();
-        survey.answers().stream().filter(StatusSurvey.Answer::isConfirmed).forEach(answer -> order.add(answer.endpoint()));
+        survey.answers().stream()
+                .filter(StatusSurvey.Answer::isConfirmed)
+                .forEach(answer -> order.add(answer.endpoint()));
         Set<String> named = new LinkedHashSet<>();
         survey.answers().forEach(answer -> named.add(answer.status().getCoordinator()));
         survey.answers().stream()

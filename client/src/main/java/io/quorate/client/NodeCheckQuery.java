@@ -25,7 +25,10 @@ final class NodeCheckQuery {
             String name = member.getMember().getName();
             Optional<Endpoint> address = StatusSurvey.addressOf(member);
             address.ifPresent(endpoint -> names.put(endpoint, name));
-            answers.put(name, unreached(address.isPresent() ? CallResult.TIMED_OUT : "the address of the node's agent is unknown"));
+            answers.put(
+                    name,
+                    unreached(
+                            address.isPresent() ? CallResult.TIMED_OUT : "the address of the node's agent is unknown"));
         }
         try (ParallelCall<CheckNodeRequest, CheckNodeReply> inquiry = new ParallelCall<>(
                 channels, ClusterServiceGrpc.getCheckNodeMethod(), CheckNodeRequest.getDefaultInstance(), deadline)) {

@@ -184,7 +184,9 @@ public final class PrimaryWatch implements AutoCloseable {
         private void ended(CallResult end) {
             boolean isOld = end.status().getCode() == Status.Code.UNIMPLEMENTED;
             end(
-                    isOld ? "the agent's version does not support following the primary: upgrade the agent" : end.reason(),
+                    isOld
+                            ? "the agent's version does not support following the primary: upgrade the agent"
+                            : end.reason(),
                     end.verdict() == CallResult.Verdict.REFUSED);
         }
 

@@ -40,8 +40,9 @@ final class RecoveryChoice {
             return new Outcome.Refused<>(obstacle.get());
         }
         if (BY_LOG.compare(chosen, furthest) < 0) {
-            return new Outcome.Refused<>(
-                    chosen.getKey() + " has already accepted a recovery order that is based on an older Raft log than that of " + furthest.getKey() + ", and cannot accept another: add one of the two nodes to --lost");
+            return new Outcome.Refused<>(chosen.getKey()
+                    + " has already accepted a recovery order that is based on an older Raft log than that of "
+                    + furthest.getKey() + ", and cannot accept another: add one of the two nodes to --lost");
         }
         return new Outcome.Done<>(chosen.getValue());
     }
@@ -52,16 +53,22 @@ final class RecoveryChoice {
             Map.Entry<String, PlanRecoveryReply> other) {
         PlanRecoveryReply plan = other.getValue();
         if (!survivors.equals(Set.copyOf(plan.getSurvivorsList()))) {
-            return Optional.of(other.getKey() + (plan.getAlreadyTaken() ? " has already accepted a recovery order" : " would continue") + " with the survivors " + String.join(", ", plan.getSurvivorsList()) + " instead of " + String.join(", ", survivors) + ": list all other nodes in --lost");
+            return Optional.of(other.getKey()
+                    + (plan.getAlreadyTaken() ? " has already accepted a recovery order" : " would continue")
+                    + " with the survivors " + String.join(", ", plan.getSurvivorsList()) + " instead of "
+                    + String.join(", ", survivors) + ": list all other nodes in --lost");
         }
         if (plan.getRecovery() != chosen.getValue().getRecovery()) {
-            return Optional.of(other.getKey() + " is at recovery " + plan.getRecovery() + ", but " + chosen.getKey() + " is at recovery " + chosen.getValue().getRecovery() + ": they are not survivors of the same Raft group");
+            return Optional.of(other.getKey() + " is at recovery " + plan.getRecovery() + ", but " + chosen.getKey()
+                    + " is at recovery " + chosen.getValue().getRecovery()
+                    + ": they are not survivors of the same Raft group");
         }
         boolean isAnother = plan.getAlreadyTaken()
                 && !plan.getOrder().equals(chosen.getValue().getOrder());
         return isAnother
                 ? Optional.of(
-                        chosen.getKey() + " and " + other.getKey() + " have already accepted different recovery orders, and cannot accept another: add one of the two nodes to --lost")
+                        chosen.getKey() + " and " + other.getKey()
+                                + " have already accepted different recovery orders, and cannot accept another: add one of the two nodes to --lost")
                 : Optional.empty();
     }
 }

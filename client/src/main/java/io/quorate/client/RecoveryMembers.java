@@ -17,17 +17,22 @@ record RecoveryMembers(List<MemberStatus> lost, List<MemberStatus> survivors) {
      */
     static Outcome<RecoveryMembers> of(ClusterStatus status, SortedSet<String> names) {
         if (status.getMembersCount() == 0) {
-            return new Outcome.Refused<>("no responding agent knows the members of cluster " + status.getCluster() + ": a survivor has accepted a recovery order and is waiting for the others. Copy its file recovery-order to the other survivors," + " stop their agents, and run 'quorate-agent recover-quorum --order' on each");
+            return new Outcome.Refused<>("no responding agent knows the members of cluster " + status.getCluster()
+                    + ": a survivor has accepted a recovery order and is waiting for the others. Copy its file recovery-order to the other survivors,"
+                    + " stop their agents, and run 'quorate-agent recover-quorum --order' on each");
         }
         SortedSet<String> members = new TreeSet<>();
         status.getMembersList().forEach(member -> members.add(nameOf(member)));
         Optional<String> unknown =
                 names.stream().filter(name -> !members.contains(name)).findFirst();
         if (unknown.isPresent()) {
-            return new Outcome.Invalid<>("invalid value \"" + unknown.get() + "\" for --lost: expected nodes of cluster " + status.getCluster() + " (" + String.join(", ", members) + ")");
+            return new Outcome.Invalid<>(
+                    "invalid value \"" + unknown.get() + "\" for --lost: expected nodes of cluster "
+                            + status.getCluster() + " (" + String.join(", ", members) + ")");
         }
         if (names.size() == members.size()) {
-            return new Outcome.Invalid<>("--lost lists every node of cluster " + status.getCluster() + " (" + String.join(", ", members) + "), but at least one node must survive");
+            return new Outcome.Invalid<>("--lost lists every node of cluster " + status.getCluster() + " ("
+                    + String.join(", ", members) + "), but at least one node must survive");
         }
         return new Outcome.Done<>(new RecoveryMembers(
                 status.getMembersList().stream()
@@ -51,7 +56,8 @@ record RecoveryMembers(List<MemberStatus> lost, List<MemberStatus> survivors) {
         for (MemberStatus member : survivors) {
             Optional<Endpoint> address = StatusSurvey.addressOf(member);
             if (address.isEmpty()) {
-                return new Outcome.Refused<>("could not contact the agent of " + nameOf(member) + ": invalid value \"" + member.getMember().getApiAddress() + "\" for its address: expected " + Endpoint.ALLOWED);
+                return new Outcome.Refused<>("could not contact the agent of " + nameOf(member) + ": invalid value \""
+                        + member.getMember().getApiAddress() + "\" for its address: expected " + Endpoint.ALLOWED);
             }
             addresses.put(nameOf(member), address.get());
         }

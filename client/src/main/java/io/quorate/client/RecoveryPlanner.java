@@ -35,14 +35,16 @@ final class RecoveryPlanner {
 
     Outcome<RecoveryPlan> plan(String requestedBy, Deadline deadline) {
         if (status.getSource() == StatusSource.STATUS_SOURCE_QUORUM) {
-            return new Outcome.Refused<>("a majority of cluster " + status.getCluster() + " is responding (" + coordinator() + "): no quorum recovery is needed");
+            return new Outcome.Refused<>("a majority of cluster " + status.getCluster() + " is responding ("
+                    + coordinator() + "): no quorum recovery is needed");
         }
         return RecoveryMembers.of(status, lost).then(groups -> {
             Optional<String> present = groups.lost().stream()
                     .flatMap(member -> signOfLife(member).stream())
                     .findFirst();
             return present.isPresent()
-                    ? new Outcome.Refused<>(present.get() + ", so it is not lost: stop its agent and its PostgreSQL server first")
+                    ? new Outcome.Refused<>(
+                            present.get() + ", so it is not lost: stop its agent and its PostgreSQL server first")
                     : groups.addresses().then(survivors -> ask(survivors, requestedBy, deadline));
         });
     }
@@ -120,7 +122,9 @@ final class RecoveryPlanner {
 
             @Override
             public Outcome<PlanRecoveryReply> unreached(String reason) {
-                return new Outcome.Unreached<>(name + " did not respond (" + reason + "), but every survivor must respond; nothing was changed. If this node is lost too, add it to --lost");
+                return new Outcome.Unreached<>(
+                        name + " did not respond (" + reason
+                                + "), but every survivor must respond; nothing was changed. If this node is lost too, add it to --lost");
             }
 
             /** Treats an unknown outcome as unreached, because a planning request changes nothing. */

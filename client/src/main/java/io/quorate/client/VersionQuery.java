@@ -25,7 +25,8 @@ final class VersionQuery {
                 }
                 versions.add(versionOf(reply.get()));
             }
-            inquiry.outstanding().forEach(silent -> versions.add(new AgentVersion.Silent(silent, CallResult.TIMED_OUT)));
+            inquiry.outstanding()
+                    .forEach(silent -> versions.add(new AgentVersion.Silent(silent, CallResult.TIMED_OUT)));
         }
         versions.sort(Comparator.comparingInt(version -> endpoints.indexOf(version.endpoint())));
         return versions;

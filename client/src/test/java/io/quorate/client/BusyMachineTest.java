@@ -38,8 +38,8 @@ class BusyMachineTest {
     }
 
     private Outcome<PauseState> pause(Duration retryTimeout, Duration timeout) {
-        try (ClusterClient client =
-                new ClusterClient(List.of(n1.endpoint()), new Patience(retryTimeout, retryMessages::add), Optional.empty())) {
+        try (ClusterClient client = new ClusterClient(
+                List.of(n1.endpoint()), new Patience(retryTimeout, retryMessages::add), Optional.empty())) {
             return client.pause("a@b", timeout);
         }
     }
@@ -66,7 +66,10 @@ class BusyMachineTest {
 
         try (Channels channels = new Channels(Optional.empty())) {
             Outcome<PauseReply> outcome = new CoordinatorSearch(
-                            channels, List.of(n1.endpoint()), new Patience(LONG, retryMessages::add), Duration.ofMillis(200))
+                            channels,
+                            List.of(n1.endpoint()),
+                            new Patience(LONG, retryMessages::add),
+                            Duration.ofMillis(200))
                     .run(
                             ClusterServiceGrpc.getPauseMethod(),
                             PauseRequest.getDefaultInstance(),

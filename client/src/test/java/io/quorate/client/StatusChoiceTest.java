@@ -55,12 +55,15 @@ class StatusChoiceTest {
     @Test
     void a_silent_endpoint_is_a_problem_unless_the_cluster_misses_that_node_too() {
         ClusterStatus status = Statuses.degraded().build();
-        StatusSurvey.Unresponsive missed = new StatusSurvey.Unresponsive(Endpoint.parse("127.0.0.3:7001"), "Connection refused", false);
+        StatusSurvey.Unresponsive missed =
+                new StatusSurvey.Unresponsive(Endpoint.parse("127.0.0.3:7001"), "Connection refused", false);
         StatusSurvey.Unresponsive reachableForOthers =
                 new StatusSurvey.Unresponsive(Endpoint.parse("127.0.0.2:7001"), "no answer in time", true);
-        StatusSurvey.Unresponsive strange = new StatusSurvey.Unresponsive(Endpoint.parse("typo:7001"), "unknown host", false);
+        StatusSurvey.Unresponsive strange =
+                new StatusSurvey.Unresponsive(Endpoint.parse("typo:7001"), "unknown host", false);
 
-        ClusterStatus merged = StatusChoice.withUnresponsiveEndpoints(status, List.of(missed, reachableForOthers, strange));
+        ClusterStatus merged =
+                StatusChoice.withUnresponsiveEndpoints(status, List.of(missed, reachableForOthers, strange));
 
         assertThat(merged.getProblemsList()).extracting(Problem::getNode).containsExactly("n2", "");
         assertThat(merged.getProblemsList())

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.api.ApiServer;
-import io.quorate.agent.pki.ClientCertificateFile;
-import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.Caller.Role;
+import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.pki.ClientCertificateFile;
 import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.agent.transport.AgentTransport;
 import io.quorate.client.Access;

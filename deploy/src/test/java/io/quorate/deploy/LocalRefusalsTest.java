@@ -135,7 +135,9 @@ class LocalRefusalsTest {
                             command[0] + ": NODE is 'n3'; allowed: n1 n2 PRIMARY"
                                     + " (n3 is the witness: it has neither PostgreSQL nor guards)\n"));
         }
-        assertThat(cluster.up(3).exitCode()).as("the existing topology is accepted").isZero();
+        assertThat(cluster.up(3).exitCode())
+                .as("the existing topology is accepted")
+                .isZero();
         assertThat(cluster.up(3, "--priority=n2=9").output())
                 .startsWith("up: --priority is 'n2=9'; allowed: n2=60, or");
     }

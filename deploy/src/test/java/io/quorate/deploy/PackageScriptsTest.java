@@ -52,7 +52,8 @@ class PackageScriptsTest {
     @Test
     void warns_about_units_and_programs_that_shadow_the_packaged_ones() throws IOException {
         Files.createFile(prepareFile(UNIT));
-        Files.createSymbolicLink(prepareFile("usr/local/bin/clusterctl"), Files.createFile(prepareFile("opt/bin/clusterctl")));
+        Files.createSymbolicLink(
+                prepareFile("usr/local/bin/clusterctl"), Files.createFile(prepareFile("opt/bin/clusterctl")));
 
         CommandRun configured = run("postinst", "configure");
 
@@ -67,7 +68,8 @@ class PackageScriptsTest {
     void a_masked_unit_and_links_to_the_packages_programs_hide_nothing() throws IOException {
         Files.createSymbolicLink(prepareFile(UNIT), Path.of("/dev/null"));
         Files.createSymbolicLink(
-                prepareFile("usr/local/bin/clusterctl"), Files.createFile(prepareFile("usr/lib/quorate/bin/clusterctl")));
+                prepareFile("usr/local/bin/clusterctl"),
+                Files.createFile(prepareFile("usr/lib/quorate/bin/clusterctl")));
 
         assertThat(run("postinst", "configure")).isEqualTo(new CommandRun(0, ""));
     }

@@ -155,7 +155,9 @@ class PackagesIT {
         assertThat(removed("active", "74").exitCode()).isEqualTo(1);
         assertThat(removed("active", "74").output()).contains("systemctl stop quorate-agent");
         assertThat(removed("activating", "2").exitCode()).isEqualTo(1);
-        assertThat(removed("failed", "12").exitCode()).as("PostgreSQL keeps running").isEqualTo(1);
+        assertThat(removed("failed", "12").exitCode())
+                .as("PostgreSQL keeps running")
+                .isEqualTo(1);
         assertThat(removed("failed", "[not set]")).isEqualTo(new CommandRun(0, ""));
         assertThat(removed("inactive", "[not set]")).isEqualTo(new CommandRun(0, ""));
         assertThat(removed("", "")).as("no systemd").isEqualTo(new CommandRun(0, ""));

@@ -62,9 +62,7 @@ class VerifyStyleTest {
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.output()).contains("the style does not hold");
-        assertThat(folder.resolve("passed"))
-                .as("the record of any passed part")
-                .doesNotExist();
+        assertThat(folder.resolve("passed")).as("the record of any passed part").doesNotExist();
         assertThat(folder.resolve("client/target/classes")).doesNotExist();
     }
 

@@ -26,9 +26,9 @@ import io.quorate.agent.loop.AgentLoop;
 import io.quorate.agent.loop.LoopThreads;
 import io.quorate.agent.loop.NodeParts;
 import io.quorate.agent.node.ClientRouting;
-import io.quorate.agent.node.ObsoleteGroupFence;
 import io.quorate.agent.node.LocalServer;
 import io.quorate.agent.node.NodeSnapshots;
+import io.quorate.agent.node.ObsoleteGroupFence;
 import io.quorate.agent.node.RaftSetup;
 import io.quorate.agent.node.StatusExchange;
 import io.quorate.agent.node.SystemdStatusSink;
@@ -57,9 +57,9 @@ import io.quorate.agent.recovery.RecoveryOrders;
 import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.ListenException;
-import io.quorate.agent.service.SystemdNotifier;
 import io.quorate.agent.service.NodeStopRequest;
 import io.quorate.agent.service.StopWait;
+import io.quorate.agent.service.SystemdNotifier;
 import io.quorate.agent.settings.SettingsReconciler;
 import io.quorate.agent.settings.SettingsValidator;
 import io.quorate.agent.transport.LocalTransport;
@@ -155,7 +155,8 @@ public final class Agent implements AutoCloseable {
         }
     }
 
-    private void open(BootstrapResult.Proceed bootstrap) throws LogStartException, ListenException, InterruptedException {
+    private void open(BootstrapResult.Proceed bootstrap)
+            throws LogStartException, ListenException, InterruptedException {
         NodeId self = config.node();
         RatisClusterLog log = openLog(bootstrap);
         PeerChannels channels = openChannels(bootstrap, log);
@@ -163,7 +164,8 @@ public final class Agent implements AutoCloseable {
         GroupWatch group = group(bootstrap, leftBehind);
         ProposalRouter router = opened(new ProposalRouter(self, log, channels, group));
         StatusBoard board = new StatusBoard(System::nanoTime);
-        TransportReconciler transportTask = opened(TransportReconciler.start(transport, config, channels, () -> knowsMembers(log)));
+        TransportReconciler transportTask =
+                opened(TransportReconciler.start(transport, config, channels, () -> knowsMembers(log)));
         StatusExchange exchange = opened(new StatusExchange(
                 self, config.httpUrl(), log, board, channels, group, local, transportTask::problems, this::health));
         LeaseClock clock = new LeaseClock(new ProcUptimeClock());
@@ -193,7 +195,8 @@ public final class Agent implements AutoCloseable {
         PeerService peers = new PeerService(log, board, channels, answers(bootstrap, log, board), group);
         bootstrap.stopBootstrapServer();
         openApi(List.of(peers, cluster, clients.service()));
-        openClientListeners(clients, () -> new NodeSnapshots(identity(), exchange, clock, log, cluster.views()), cluster.views());
+        openClientListeners(
+                clients, () -> new NodeSnapshots(identity(), exchange, clock, log, cluster.views()), cluster.views());
         opened(space).start(loop, () -> isServerStarting(log, exchange));
         opened(new HealthMonitor(self, health, cluster.views()::now, router, journal))
                 .start();
@@ -228,7 +231,8 @@ public final class Agent implements AutoCloseable {
     }
 
     private static boolean knowsMembers(ClusterLog log) {
-        return log.applied().state().isBootstrapped() && log.leadership().leader().isPresent();
+        return log.applied().state().isBootstrapped()
+                && log.leadership().leader().isPresent();
     }
 
     private ProbeAnswers answers(BootstrapResult.Proceed bootstrap, RatisClusterLog log, StatusBoard board) {
@@ -328,7 +332,8 @@ public final class Agent implements AutoCloseable {
      * bootstrap command.
      */
     private ClusterCommand firstCommand(BootstrapResult.Proceed bootstrap) {
-        return bootstrap.recovery()
+        return bootstrap
+                .recovery()
                 .<ClusterCommand>map(RecoveryOrder::command)
                 .orElseGet(() -> new FoundCluster(config.cluster(), config.members(), config.toClusterSettings()));
     }

@@ -6,19 +6,19 @@ import io.quorate.agent.bootstrap.BootstrapTiming;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.health.RaftSpace;
+import io.quorate.agent.node.DetachedNode;
 import io.quorate.agent.node.LocalServer;
 import io.quorate.agent.node.LocalServers;
 import io.quorate.agent.node.NodeShutdown;
-import io.quorate.agent.node.DetachedNode;
 import io.quorate.agent.os.scheduling.ProtectionMethod;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.postgres.LocalSocket;
 import io.quorate.agent.rpc.ListenException;
 import io.quorate.agent.service.AgentShutdown;
-import io.quorate.agent.service.SystemdNotifier;
+import io.quorate.agent.service.NodeStopRequest;
 import io.quorate.agent.service.ShippedLibraries;
 import io.quorate.agent.service.SocketLink;
-import io.quorate.agent.service.NodeStopRequest;
+import io.quorate.agent.service.SystemdNotifier;
 import io.quorate.agent.transport.LocalTransport;
 import io.quorate.consensus.ratis.LogStartException;
 import java.io.IOException;
@@ -92,7 +92,8 @@ public final class AgentRun {
         if (!end.begin(config.directories().state())) {
             return refuse(
                     AgentExit.PRECONDITION,
-                    "another agent is already running for node " + config.node() + ", or 'quorate-agent stop' is stopping the processes that an agent left behind");
+                    "another agent is already running for node " + config.node()
+                            + ", or 'quorate-agent stop' is stopping the processes that an agent left behind");
         }
         DetachedNode detached = new DetachedNode(config, this::printMessage);
         Optional<AgentExit> before = detached.finish();
@@ -110,7 +111,9 @@ public final class AgentRun {
             link.ifPresent(SocketLink::close);
         }
         Optional<NodeStopRequest> order = end.order();
-        return order.isPresent() ? stopNode(config, order.get()) : detached.finish().orElse(exit);
+        return order.isPresent()
+                ? stopNode(config, order.get())
+                : detached.finish().orElse(exit);
     }
 
     private static Optional<SocketLink> linkSocket(AgentConfig config) {
@@ -133,7 +136,10 @@ public final class AgentRun {
             boolean mayBootstrap = BootstrapProcess.mayBootstrap(config, isBootstrap);
             LocalTransport transport = LocalTransport.of(config, mayBootstrap);
             BootstrapResult bootstrap = new BootstrapProcess(
-                            config, BootstrapTiming.DEFAULT.withDeadline(bootstrapTimeout), this::waitForOtherNodes, transport.connections())
+                            config,
+                            BootstrapTiming.DEFAULT.withDeadline(bootstrapTimeout),
+                            this::waitForOtherNodes,
+                            transport.connections())
                     .run(isBootstrap);
             return bootstrap.accept(new AfterBootstrap(config, local, transport));
         } catch (IdentityException e) {
@@ -183,7 +189,8 @@ public final class AgentRun {
             }
             return detached.get();
         }
-        Optional<String> failure = new NodeShutdown(config, ShippedLibraries.guardScript(), order::report).run(order.limit());
+        Optional<String> failure =
+                new NodeShutdown(config, ShippedLibraries.guardScript(), order::report).run(order.limit());
         if (failure.isPresent()) {
             order.failed(failure.get());
             return AgentExit.FENCED;

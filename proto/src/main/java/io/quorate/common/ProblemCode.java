@@ -76,7 +76,10 @@ public enum ProblemCode {
             "a switchover or failover is taking unusually long",
             Hint.of("wait: the coordinator cancels it when it makes no progress; the agent log on NODE shows what"
                     + " it waits for")),
-    PAUSED(ProblemSeverity.NO_SUCCESSOR, "automatic failover is paused", Hint.of("clusterctl resume", "clusterctl resume")),
+    PAUSED(
+            ProblemSeverity.NO_SUCCESSOR,
+            "automatic failover is paused",
+            Hint.of("clusterctl resume", "clusterctl resume")),
     RESUMING(
             ProblemSeverity.NO_SUCCESSOR,
             "automatic failover is being resumed",
@@ -85,7 +88,8 @@ public enum ProblemCode {
             ProblemSeverity.NO_SUCCESSOR,
             "no standby could be promoted",
             Hint.of("repair a standby or add one; the problems of the nodes show why they cannot be promoted")),
-    EVEN_VOTER_COUNT(ProblemSeverity.ADVICE, "the number of voters is even", Hint.of("add a witness, or remove a node")),
+    EVEN_VOTER_COUNT(
+            ProblemSeverity.ADVICE, "the number of voters is even", Hint.of("add a witness, or remove a node")),
     AGENT_OUTDATED(
             ProblemSeverity.ADVICE,
             "an agent does not support the newest Raft log format",
@@ -155,11 +159,15 @@ public enum ProblemCode {
             "the node has data of another database system",
             Hint.of("move the data directory aside, so that the node clones the primary")),
     DATA_UNMANAGED(ProblemSeverity.NODE, "the data directory does not belong to this cluster", Hints.AGENT_LOG),
-    DATA_DIRECTORY_MOVED(ProblemSeverity.NODE, "the data directory was moved while PostgreSQL was running", Hints.AGENT_LOG),
-    INCARNATION_UNKNOWN(ProblemSeverity.NODE, "could not determine the incarnation of the data directory", Hints.AGENT_LOG),
-    TIMELINE_UNKNOWN(ProblemSeverity.NODE, "the WAL is on a timeline that this cluster did not create", Hints.AGENT_LOG),
+    DATA_DIRECTORY_MOVED(
+            ProblemSeverity.NODE, "the data directory was moved while PostgreSQL was running", Hints.AGENT_LOG),
+    INCARNATION_UNKNOWN(
+            ProblemSeverity.NODE, "could not determine the incarnation of the data directory", Hints.AGENT_LOG),
+    TIMELINE_UNKNOWN(
+            ProblemSeverity.NODE, "the WAL is on a timeline that this cluster did not create", Hints.AGENT_LOG),
     TABLESPACE_SHARED(ProblemSeverity.NODE, "a tablespace shares a directory with retained data", Hints.AGENT_LOG),
-    RETAINED_DATA_UNREADABLE(ProblemSeverity.NODE, "could not inspect the retained WAL and data directories", Hints.AGENT_LOG),
+    RETAINED_DATA_UNREADABLE(
+            ProblemSeverity.NODE, "could not inspect the retained WAL and data directories", Hints.AGENT_LOG),
 
     // Replication
     NOT_STREAMING(
@@ -187,10 +195,12 @@ public enum ProblemCode {
                     "if the delay is not intended, set it to 0 and run 'clusterctl reload NODE'",
                     "clusterctl reload NODE")),
     WAL_RECEIVER_ERROR(ProblemSeverity.NODE, "the WAL receiver reports an error", Hints.RETRIED),
-    WAL_RECEIVER_IDLE(ProblemSeverity.NODE, "the standby has not requested the WAL that the primary has", Hints.RETRIED),
+    WAL_RECEIVER_IDLE(
+            ProblemSeverity.NODE, "the standby has not requested the WAL that the primary has", Hints.RETRIED),
     WAL_DIVERGED(ProblemSeverity.NODE, "the standby's WAL has diverged from the primary's", Hints.RETRIED),
     WAL_REMOVED(ProblemSeverity.NODE, "the primary has removed WAL that the standby needs", Hints.RETRIED),
-    UPSTREAM_CHECK_FAILED(ProblemSeverity.NODE, "could not compare the standby's WAL with the primary's", Hints.RETRIED),
+    UPSTREAM_CHECK_FAILED(
+            ProblemSeverity.NODE, "could not compare the standby's WAL with the primary's", Hints.RETRIED),
     CLONE_FAILED(
             ProblemSeverity.NODE,
             "could not clone the primary",
@@ -206,18 +216,23 @@ public enum ProblemCode {
                             + " reinit NODE' starts a clone now",
                     "clusterctl reinit NODE")),
     REJOIN_UNFINISHED(ProblemSeverity.NODE, "a clone or rewind is unfinished", Hints.AGENT_LOG),
-    REPLICATION_LOGIN_REFUSED(ProblemSeverity.NODE, "PostgreSQL refuses replication connections of the agent", Hints.AGENT_LOG),
-    REPLICATION_TLS_REFUSED(ProblemSeverity.NODE, "PostgreSQL refuses replication connections over TLS", Hints.AGENT_LOG),
-    SLOT_NOT_READY(ProblemSeverity.NODE, "a permanent replication slot is not in its configured state", Hints.AGENT_LOG),
+    REPLICATION_LOGIN_REFUSED(
+            ProblemSeverity.NODE, "PostgreSQL refuses replication connections of the agent", Hints.AGENT_LOG),
+    REPLICATION_TLS_REFUSED(
+            ProblemSeverity.NODE, "PostgreSQL refuses replication connections over TLS", Hints.AGENT_LOG),
+    SLOT_NOT_READY(
+            ProblemSeverity.NODE, "a permanent replication slot is not in its configured state", Hints.AGENT_LOG),
     SLOT_DATA_LOST(ProblemSeverity.NODE, "the consumer of a replication slot has missed changes", Hints.AGENT_LOG),
-    SLOTS_EXCEED_SETTINGS(ProblemSeverity.NODE, "logical replication slots prevent lowering a parameter", Hints.AGENT_LOG),
+    SLOTS_EXCEED_SETTINGS(
+            ProblemSeverity.NODE, "logical replication slots prevent lowering a parameter", Hints.AGENT_LOG),
 
     // Configuration
     RESTART_PENDING(
             ProblemSeverity.NODE,
             "a change requires a restart",
             Hint.of("run 'clusterctl restart --pending' to apply it", "clusterctl restart --pending")),
-    SETTINGS_NOT_APPLIED(ProblemSeverity.NODE, "the cluster-wide settings are not in effect on this node", Hints.AGENT_LOG),
+    SETTINGS_NOT_APPLIED(
+            ProblemSeverity.NODE, "the cluster-wide settings are not in effect on this node", Hints.AGENT_LOG),
     SETTINGS_RAISED(ProblemSeverity.NODE, "parameters were raised to match the primary", Hints.AGENT_LOG),
     SETTING_IGNORED(ProblemSeverity.NODE, "a parameter in a configuration file has no effect", Hints.AGENT_LOG),
     SETTING_REVERTED(ProblemSeverity.NODE, "the agent reverted a parameter change", Hints.AGENT_LOG),
@@ -231,9 +246,12 @@ public enum ProblemCode {
     ROLES_INVALID(ProblemSeverity.NODE, "the database roles that Quorate needs could not be repaired", Hints.AGENT_LOG),
 
     // Conditions that the health checks find
-    XID_LIMIT(ProblemSeverity.WRITES_WAIT, "PostgreSQL refuses writes to avoid transaction ID wraparound", Hints.VACUUM),
+    XID_LIMIT(
+            ProblemSeverity.WRITES_WAIT, "PostgreSQL refuses writes to avoid transaction ID wraparound", Hints.VACUUM),
     MULTIXACT_LIMIT(
-            ProblemSeverity.WRITES_WAIT, "PostgreSQL refuses shared row locks to avoid multixact wraparound", Hints.VACUUM),
+            ProblemSeverity.WRITES_WAIT,
+            "PostgreSQL refuses shared row locks to avoid multixact wraparound",
+            Hints.VACUUM),
     READ_ONLY(
             ProblemSeverity.WRITES_WAIT,
             "the application's transactions are read-only",
@@ -242,7 +260,8 @@ public enum ProblemCode {
     CONNECTIONS_REFUSED(
             ProblemSeverity.WRITES_WAIT,
             "PostgreSQL refuses the application's connections",
-            Hint.of("correct the cause as a superuser; if the application uses another role or database, set postgres.application_role and postgres.application_database in the agent configuration files")),
+            Hint.of(
+                    "correct the cause as a superuser; if the application uses another role or database, set postgres.application_role and postgres.application_database in the agent configuration files")),
     CONNECTIONS_EXHAUSTED(
             ProblemSeverity.WRITES_WAIT,
             "PostgreSQL has no free connection for clients",
@@ -253,7 +272,9 @@ public enum ProblemCode {
             Hint.of("check the standbys in pg_stat_replication; with synchronous_commit = remote_apply, also check"
                     + " their replay")),
     CERTIFICATE_INVALID(
-            ProblemSeverity.WRITES_WAIT, "clients that verify the server certificate cannot connect", Hints.CERTIFICATE),
+            ProblemSeverity.WRITES_WAIT,
+            "clients that verify the server certificate cannot connect",
+            Hints.CERTIFICATE),
     VOLUME_FULL(ProblemSeverity.WRITES_WAIT, "a volume of PostgreSQL is full or not writable", Hints.DISK),
     REPLAY_STALLED(
             ProblemSeverity.NODE,
@@ -287,7 +308,8 @@ public enum ProblemCode {
             Hint.of("fix the error of archive_command, which is in the server log. Until then WAL accumulates on"
                     + " disk and is lost if the nodes are lost")),
     INHERITED_WAL_NOT_ARCHIVED(ProblemSeverity.NODE, "could not archive WAL of a previous primary", Hints.AGENT_LOG),
-    OWN_WAL_NOT_ARCHIVED(ProblemSeverity.NODE, "could not archive WAL that this node wrote as primary", Hints.AGENT_LOG),
+    OWN_WAL_NOT_ARCHIVED(
+            ProblemSeverity.NODE, "could not archive WAL that this node wrote as primary", Hints.AGENT_LOG),
     REPOSITORY_FULL(
             ProblemSeverity.NODE,
             "the backup repository is low on disk space",
@@ -391,7 +413,8 @@ public enum ProblemCode {
     LOAD_UNPROTECTED(ProblemSeverity.NOTE, "the agent is not protected from PostgreSQL's CPU load", Hint.NONE),
     WAL_DISCARDED(ProblemSeverity.NOTE, "a rewind or clone discarded WAL, and a copy is retained", Hint.NONE),
     DATA_DIRECTORY_RETAINED(ProblemSeverity.NOTE, "a previous data directory is retained", Hint.NONE),
-    UNCONFIRMED_WAL_RETAINED(ProblemSeverity.NOTE, "copies of WAL segments that archive_command refused are retained", Hint.NONE),
+    UNCONFIRMED_WAL_RETAINED(
+            ProblemSeverity.NOTE, "copies of WAL segments that archive_command refused are retained", Hint.NONE),
     SETTING_NOT_ADOPTED(ProblemSeverity.NOTE, "a setting of the adopted server was not made cluster-wide", Hint.NONE),
     DATABASE_NOT_DUMPED(ProblemSeverity.NOTE, "the newest dump omits a database", Hint.NONE),
     EXTERNAL_BACKUPS(ProblemSeverity.NOTE, "backups are started on the repository host", Hint.NONE),
@@ -406,7 +429,8 @@ public enum ProblemCode {
         static final Hint RETRIED = Hint.of(
                 "fix the error; the agent retries automatically. The agent log and the server log have details",
                 Hint.SHOW_AGENT_LOG);
-        static final Hint VACUUM = Hint.of("remove whatever holds back the oldest transaction ID (ROLLBACK PREPARED, pg_drop_replication_slot, pg_terminate_backend), then run VACUUM in that database as a superuser; a switchover does not help");
+        static final Hint VACUUM = Hint.of(
+                "remove whatever holds back the oldest transaction ID (ROLLBACK PREPARED, pg_drop_replication_slot, pg_terminate_backend), then run VACUUM in that database as a superuser; a switchover does not help");
         static final Hint CERTIFICATE =
                 Hint.of("replace the file in ssl_cert_file; the agent reloads it within seconds");
         static final Hint DISK = Hint.of(

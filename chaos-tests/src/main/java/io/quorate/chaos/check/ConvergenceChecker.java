@@ -55,7 +55,8 @@ public record ConvergenceChecker(Set<String> nodes, List<NodeReport> reports) im
     private static void compare(NodeReport standby, NodeReport primary, Findings findings) {
         if (!standby.upstream().equals(Optional.of(primary.node()))) {
             findings.offend(
-                    standby.node() + " streams from " + standby.upstream().orElse("no node") + ", not " + primary.node(),
+                    standby.node() + " streams from " + standby.upstream().orElse("no node") + ", not "
+                            + primary.node(),
                     List.of());
         }
         if (standby.timeline() != primary.timeline()) {
@@ -65,7 +66,8 @@ public record ConvergenceChecker(Set<String> nodes, List<NodeReport> reports) im
                     List.of());
         }
         if (standby.digest().isEmpty() || primary.digest().isEmpty()) {
-            findings.markInconclusive("the content of " + standby.node() + " was not compared with that of " + primary.node());
+            findings.markInconclusive(
+                    "the content of " + standby.node() + " was not compared with that of " + primary.node());
         } else if (!standby.digest().equals(primary.digest())) {
             findings.offend("the content of " + standby.node() + " differs from that of " + primary.node(), List.of());
         }

@@ -49,9 +49,11 @@ public final class CounterChecker implements Checker {
                     : 0;
             long upper = before(upperBounds, read.last().index());
             if (value < lower) {
-                findings.reportViolation("the counter is " + value + ", below the " + lower + " acknowledged before the read", read);
+                findings.reportViolation(
+                        "the counter is " + value + ", below the " + lower + " acknowledged before the read", read);
             } else if (value > upper) {
-                findings.reportViolation("the counter is " + value + ", above the " + upper + " requested so far", read);
+                findings.reportViolation(
+                        "the counter is " + value + ", above the " + upper + " requested so far", read);
             }
         }
         if (reads.stream().noneMatch(epochs::isOfNewestPrimary)) {

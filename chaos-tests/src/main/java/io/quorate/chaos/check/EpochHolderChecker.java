@@ -48,7 +48,8 @@ public final class EpochHolderChecker implements Checker {
         Stamp stamp = answer.stamp().orElseThrow();
         String holder = first.stamp().orElseThrow().node();
         if (!holder.equals(stamp.node())) {
-            findings.reportViolation("epoch " + stamp.epoch() + " is held by both " + holder + " and " + stamp.node(), first, answer);
+            findings.reportViolation(
+                    "epoch " + stamp.epoch() + " is held by both " + holder + " and " + stamp.node(), first, answer);
         }
     }
 
@@ -56,7 +57,8 @@ public final class EpochHolderChecker implements Checker {
         Stamp stamp = answer.stamp().orElseThrow();
         index.newerBefore(answer, stamp.epoch())
                 .ifPresent(earlier -> findings.reportViolation(
-                        stamp.node() + " went back from epoch " + NewestEpochIndex.epoch(earlier) + " to " + stamp.epoch(),
+                        stamp.node() + " went back from epoch " + NewestEpochIndex.epoch(earlier) + " to "
+                                + stamp.epoch(),
                         earlier,
                         answer));
         index.add(answer);

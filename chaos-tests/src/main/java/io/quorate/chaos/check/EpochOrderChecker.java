@@ -21,7 +21,9 @@ public final class EpochOrderChecker implements Checker {
                 .filter(attempt -> attempt.stamp().isPresent())
                 .forEach(attempt -> epochs.supersededBy(attempt)
                         .ifPresent(newer -> findings.reportViolation(
-                                "a write was acknowledged in epoch " + NewestEpochIndex.epoch(attempt) + " although epoch " + NewestEpochIndex.epoch(newer) + " had acknowledged a write before it began",
+                                "a write was acknowledged in epoch " + NewestEpochIndex.epoch(attempt)
+                                        + " although epoch " + NewestEpochIndex.epoch(newer)
+                                        + " had acknowledged a write before it began",
                                 newer,
                                 attempt)));
         return findings.result(name(), "no epoch acknowledged a write after a later epoch had done so");

@@ -21,7 +21,8 @@ public final class EvidenceChecker implements Checker {
         }
         faults.stream()
                 .filter(window -> window.evidence().isEmpty())
-                .forEach(window -> findings.markInconclusive("there is no evidence that fault " + window.fault().id() + " (" + window.fault().name() + ") took effect"));
+                .forEach(window -> findings.markInconclusive("there is no evidence that fault "
+                        + window.fault().id() + " (" + window.fault().name() + ") took effect"));
         return findings.result(name(), faults.size() + " faults, each with evidence that it took effect");
     }
 }

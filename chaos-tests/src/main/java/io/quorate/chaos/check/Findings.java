@@ -49,7 +49,8 @@ public final class Findings {
     /** Records how many reads were checked, and how many of them were served by standbys. */
     void reads(List<Attempt> reads) {
         recordStatistic("reads", reads.size());
-        recordStatistic("reads-of-standbys", reads.stream().filter(Attempt::isOfStandby).count());
+        recordStatistic(
+                "reads-of-standbys", reads.stream().filter(Attempt::isOfStandby).count());
     }
 
     /**

@@ -50,7 +50,8 @@ public record LivenessChecker(List<TimeInterval> calm, Duration limit) implement
         }
         findings.recordStatistic("stretches-judged", judged.size());
         findings.recordStatistic("longest-gap-ms", worst / 1_000_000);
-        return findings.result(name(), "acknowledgements were never more than " + limit + " apart in fault-free periods");
+        return findings.result(
+                name(), "acknowledgements were never more than " + limit + " apart in fault-free periods");
     }
 
     private static List<TimeInterval> gaps(TimeInterval stretch, List<Event> inside) {

@@ -150,7 +150,8 @@ public final class SetFullChecker implements Checker {
             for (Element element : elements.values()) {
                 if (element.evidence != null && element.missedBy != null) {
                     String end = element.hasReappeared ? " is missing in a stale read" : " is missing later";
-                    findings.reportViolation(element.id + ", " + element.violation + "," + end, element.evidence, element.missedBy);
+                    findings.reportViolation(
+                            element.id + ", " + element.violation + "," + end, element.evidence, element.missedBy);
                 } else if (element.missedBy != null && !element.hasReappeared) {
                     lost++;
                 }

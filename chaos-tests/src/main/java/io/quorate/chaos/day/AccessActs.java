@@ -35,8 +35,9 @@ final class AccessActs {
 
     private static Act application(String what, String change, String back) {
         return Act.at(DATABASE, "the application's role " + what, "sql 'ALTER ROLE app " + change + "'")
-                .revertedBy("is \"count(*) = 1 FROM pg_roles WHERE rolname = 'app' AND rolcanlogin AND rolconnlimit < 0\""
-                        + " || sql '" + back + "'")
+                .revertedBy(
+                        "is \"count(*) = 1 FROM pg_roles WHERE rolname = 'app' AND rolcanlogin AND rolconnlimit < 0\""
+                                + " || sql '" + back + "'")
                 .rejectsClients();
     }
 

@@ -52,10 +52,7 @@ final class LoadActs {
 
     static List<Act> onStandbys() {
         return List.of(
-                Act.at(
-                                STANDBY,
-                                "a long query runs on a standby",
-                                "during 'SELECT count(*), pg_sleep(80) FROM account'")
+                Act.at(STANDBY, "a long query runs on a standby", "during 'SELECT count(*), pg_sleep(80) FROM account'")
                         .revertedBy(LEAVE),
                 Act.at(
                                 STANDBY,

@@ -39,7 +39,10 @@ final class RoleActs {
                                 "session_preload_libraries")
                         .expectingProblems(LIBRARY)
                         .rejectsClients(),
-                forAllRoles("read-only transactions", "default_transaction_read_only = on", "default_transaction_read_only")
+                forAllRoles(
+                                "read-only transactions",
+                                "default_transaction_read_only = on",
+                                "default_transaction_read_only")
                         .rejectsClients());
     }
 

@@ -37,7 +37,8 @@ final class SettingActs {
                 unmanaged(STANDBY, "max_standby_streaming_delay", "-1"),
                 unmanaged(STANDBY, "logging_collector", "on").expectingProblems("logging_collector"),
                 unmanaged(PRIMARY, "max_connections", "150").expectingProblems("max_connections"),
-                unmanaged(STANDBY, "shared_preload_libraries", "no_such_tracker").expectingProblems("no_such_tracker"),
+                unmanaged(STANDBY, "shared_preload_libraries", "no_such_tracker")
+                        .expectingProblems("no_such_tracker"),
                 appended(EVERY_SERVER, "a comment in Latin-1", OWN, "# B\\374ro"),
                 appended(EVERY_SERVER, "a comment in Latin-1", OWN_HBA, "# B\\374ro"),
                 included(OWN, "include_if_exists = day.conf", "work_mem = 5MB"),
@@ -80,7 +81,8 @@ final class SettingActs {
                         EVERY_SERVER,
                         name(file) + " of every server includes another",
                         "echo '" + content + "' >\"$STATE/day.conf\" && echo '" + line + "' >>" + file + RELOAD)
-                .revertedBy("sed -i '/^include_if_exists = day.conf$/d' " + file + "; rm -f \"$STATE/day.conf\"" + RELOAD);
+                .revertedBy(
+                        "sed -i '/^include_if_exists = day.conf$/d' " + file + "; rm -f \"$STATE/day.conf\"" + RELOAD);
     }
 
     private static String name(String file) {

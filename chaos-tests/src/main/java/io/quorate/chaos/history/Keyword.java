@@ -8,7 +8,8 @@ record Keyword(String name) {
 
     Keyword {
         if (!FORM.matcher(name).matches()) {
-            throw new IllegalArgumentException("invalid keyword '" + name + "': expected a name such as keeps-majority or final?");
+            throw new IllegalArgumentException(
+                    "invalid keyword '" + name + "': expected a name such as keeps-majority or final?");
         }
     }
 }

@@ -69,7 +69,8 @@ public final class Recorder implements AutoCloseable {
 
     /** Records that the operation certainly did not take effect. */
     public synchronized Event fail(ProcessId process, String error) {
-        return record(EventType.FAIL, process, completePending(process).operation(), Optional.empty(), Optional.of(error));
+        return record(
+                EventType.FAIL, process, completePending(process).operation(), Optional.empty(), Optional.of(error));
     }
 
     /**

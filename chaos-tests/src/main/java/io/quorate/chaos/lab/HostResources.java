@@ -58,7 +58,11 @@ public final class HostResources {
     public Duration timeToWrite(int megabytes) {
         String file = Host.DATA_DISK + "/bandwidth";
         long begin = System.nanoTime();
-        container.exec("sh", "-c", "dd if=/dev/zero of=" + file + " bs=1M count=" + megabytes + " conv=fsync && rm " + file)
+        container
+                .exec(
+                        "sh",
+                        "-c",
+                        "dd if=/dev/zero of=" + file + " bs=1M count=" + megabytes + " conv=fsync && rm " + file)
                 .text();
         return Duration.ofNanos(System.nanoTime() - begin);
     }
@@ -74,7 +78,8 @@ public final class HostResources {
         memoryConsumer.ifPresent(group -> container.exec("bash", "-c", "kill -KILL -- -" + group));
         memoryConsumer = Optional.empty();
         if (isBandwidthLimited) {
-            ControlGroup.of(container.pid()).unlimitBandwidth(dataDisk.orElseThrow().device());
+            ControlGroup.of(container.pid())
+                    .unlimitBandwidth(dataDisk.orElseThrow().device());
             isBandwidthLimited = false;
         }
     }

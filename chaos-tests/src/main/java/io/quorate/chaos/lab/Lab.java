@@ -95,7 +95,8 @@ public final class Lab implements AutoCloseable {
         try {
             return DockerClientFactory.instance().client();
         } catch (IllegalStateException e) {
-            throw new InfrastructureException("could not reach a container engine: run deploy/local/verify to install one", e);
+            throw new InfrastructureException(
+                    "could not reach a container engine: run deploy/local/verify to install one", e);
         }
     }
 
@@ -153,7 +154,8 @@ public final class Lab implements AutoCloseable {
     private ClientMachine makeClient(String name, String address) {
         List<String> dataHosts =
                 shape.hostNames().stream().filter(shape::hasData).toList();
-        LabContainer box = new LabContainer(name, address, network, share, label, image, ClientMachine.command(dataHosts));
+        LabContainer box =
+                new LabContainer(name, address, network, share, label, image, ClientMachine.command(dataHosts));
         add(box);
         return new ClientMachine(box, dataHosts);
     }
@@ -202,7 +204,8 @@ public final class Lab implements AutoCloseable {
         return hosts.stream()
                 .filter(host -> host.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("unknown host " + name + ": expected one of " + shape.hostNames()));
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "unknown host " + name + ": expected one of " + shape.hostNames()));
     }
 
     public List<ClientMachine> clients() {
@@ -253,8 +256,8 @@ public final class Lab implements AutoCloseable {
 
     private Access access() {
         try {
-            return Access.read(
-                    clientCertificateFile().orElseThrow(() -> new InfrastructureException("no agent has run in this lab yet")));
+            return Access.read(clientCertificateFile()
+                    .orElseThrow(() -> new InfrastructureException("no agent has run in this lab yet")));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -46,7 +46,9 @@ final class Leftovers {
                 .withLabelFilter(List.of(Label.OWNER))
                 .exec()) {
             if (isOrphan(container.getLabels())) {
-                LOG.atInfo().addKeyValue("container", container.getId()).log("removing a container that a dead run left behind");
+                LOG.atInfo()
+                        .addKeyValue("container", container.getId())
+                        .log("removing a container that a dead run left behind");
                 remove(container.getId());
             }
         }

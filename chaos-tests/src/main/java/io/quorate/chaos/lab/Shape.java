@@ -52,7 +52,9 @@ public record Shape(
 
     public Shape {
         if (dataNodes < 1 || clients < 1 || (dataNodes + (hasWitness ? 1 : 0)) % 2 == 0) {
-            throw new IllegalArgumentException("invalid lab with " + dataNodes + " data nodes, " + (hasWitness ? "a witness" : "no witness") + " and " + clients + " clients: expected an odd number of hosts and at least 1 client");
+            throw new IllegalArgumentException(
+                    "invalid lab with " + dataNodes + " data nodes, " + (hasWitness ? "a witness" : "no witness")
+                            + " and " + clients + " clients: expected an odd number of hosts and at least 1 client");
         }
         settings = Map.copyOf(settings);
         parameters = Map.copyOf(parameters);

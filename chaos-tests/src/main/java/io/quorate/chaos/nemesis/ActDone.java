@@ -54,8 +54,11 @@ record ActDone(Act act) implements Nemesis {
                 objections.add("'" + act + "' failed on " + host.name() + ": " + text(answer));
             }
         }
-        if (objections.isEmpty() && !act.expectedProblems().isEmpty() && !await(REPORT_TIMEOUT, () -> isReported(lab))) {
-            objections.add("while '" + act + "' was in effect, the status did not report " + act.expectedProblems() + " within " + REPORT_TIMEOUT + "; it reported " + problems(lab));
+        if (objections.isEmpty()
+                && !act.expectedProblems().isEmpty()
+                && !await(REPORT_TIMEOUT, () -> isReported(lab))) {
+            objections.add("while '" + act + "' was in effect, the status did not report " + act.expectedProblems()
+                    + " within " + REPORT_TIMEOUT + "; it reported " + problems(lab));
         }
         return new Injection(
                 names,
@@ -91,7 +94,8 @@ record ActDone(Act act) implements Nemesis {
             return left.isEmpty();
         });
         return Evidence.when(
-                !isReverted, "could not revert '" + act + "' within " + REVERT_TIMEOUT + ": " + String.join("; ", last));
+                !isReverted,
+                "could not revert '" + act + "' within " + REVERT_TIMEOUT + ": " + String.join("; ", last));
     }
 
     private static Optional<Host> primary(Lab lab) {

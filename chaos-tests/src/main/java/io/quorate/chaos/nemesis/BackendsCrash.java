@@ -63,8 +63,7 @@ record BackendsCrash() implements Nemesis {
 
         private void repeat() {
             try {
-                while (!end.await(
-                        random.nextLong(MIN_PAUSE.toMillis(), MAX_PAUSE.toMillis()), TimeUnit.MILLISECONDS)) {
+                while (!end.await(random.nextLong(MIN_PAUSE.toMillis(), MAX_PAUSE.toMillis()), TimeUnit.MILLISECONDS)) {
                     lab.status()
                             .map(ClusterStatus::getPrimary)
                             .filter(name -> !name.isEmpty())

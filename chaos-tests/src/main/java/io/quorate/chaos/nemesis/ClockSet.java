@@ -52,7 +52,8 @@ record ClockSet(Skew skew) implements Nemesis {
                 () -> {
                     Duration ahead = clock.error();
                     return Evidence.when(
-                            ahead.abs().compareTo(MIN_EVIDENT_SKEW) > 0, "PostgreSQL was " + ahead.toSeconds() + " s ahead");
+                            ahead.abs().compareTo(MIN_EVIDENT_SKEW) > 0,
+                            "PostgreSQL was " + ahead.toSeconds() + " s ahead");
                 },
                 clock::reset);
     }

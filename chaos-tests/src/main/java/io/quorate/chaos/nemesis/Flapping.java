@@ -35,7 +35,9 @@ record Flapping() implements Nemesis {
                 List.of(host.name()),
                 () -> {
                     long packets = flaps.packets.get();
-                    return Evidence.when(packets > 0, packets + " packets were dropped in " + flaps.partitions.get() + " partitions");
+                    return Evidence.when(
+                            packets > 0,
+                            packets + " packets were dropped in " + flaps.partitions.get() + " partitions");
                 },
                 flaps::end);
     }

@@ -34,7 +34,8 @@ record NamesFail() implements Nemesis {
         // Verify that names resolve first, because otherwise a failed lookup would prove nothing.
         for (Host host : hosts) {
             if (!scene.others(host.name()).stream().allMatch(other -> resolves(host, other))) {
-                throw new InfrastructureException(host.name() + " cannot resolve host names although its name server is reachable");
+                throw new InfrastructureException(
+                        host.name() + " cannot resolve host names although its name server is reachable");
             }
         }
         for (Host host : hosts) {

@@ -27,10 +27,20 @@ public final class Nemeses {
         }
         all.add(new AllHostsKilled(false));
         all.add(new AllHostsKilled(true));
-        for (ProcessGroup part : List.of(ProcessGroup.AGENT, ProcessGroup.GUARDS, ProcessGroup.FIRST_PROCESS, ProcessGroup.POSTGRESQL, ProcessGroup.BACKEND)) {
+        for (ProcessGroup part : List.of(
+                ProcessGroup.AGENT,
+                ProcessGroup.GUARDS,
+                ProcessGroup.FIRST_PROCESS,
+                ProcessGroup.POSTGRESQL,
+                ProcessGroup.BACKEND)) {
             all.add(new PartKilled(Target.PRIMARY, part));
         }
-        for (ProcessGroup part : List.of(ProcessGroup.AGENT, ProcessGroup.GUARDS, ProcessGroup.FENCES, ProcessGroup.FIRST_PROCESS, ProcessGroup.POSTGRESQL)) {
+        for (ProcessGroup part : List.of(
+                ProcessGroup.AGENT,
+                ProcessGroup.GUARDS,
+                ProcessGroup.FENCES,
+                ProcessGroup.FIRST_PROCESS,
+                ProcessGroup.POSTGRESQL)) {
             all.add(new PartStopped(Target.PRIMARY, part));
         }
         addNetworks(all);
@@ -87,8 +97,12 @@ public final class Nemeses {
     private static void addPairs(List<Nemesis> all) {
         Nemesis primaryIsGone = new HostKilled(Target.PRIMARY, false);
         all.add(new Together(primaryIsGone, new HostKilled(Target.STANDBY, true), false));
-        all.add(new Together(new NetworkPartition(NetworkPartition.Kind.PRIMARY_WITH_CLIENT), new PartKilled(Target.STANDBY, ProcessGroup.AGENT), false));
-        all.add(new Together(new PartStopped(Target.PRIMARY, ProcessGroup.AGENT), new HostFrozen(Target.STANDBY), false));
+        all.add(new Together(
+                new NetworkPartition(NetworkPartition.Kind.PRIMARY_WITH_CLIENT),
+                new PartKilled(Target.STANDBY, ProcessGroup.AGENT),
+                false));
+        all.add(new Together(
+                new PartStopped(Target.PRIMARY, ProcessGroup.AGENT), new HostFrozen(Target.STANDBY), false));
         all.add(new Together(new NamesFail(), primaryIsGone, false));
         all.add(new Together(new SettingsChanged(), primaryIsGone, false));
         all.add(new Together(new StandbyReplaced(), new PartKilled(Target.PRIMARY, ProcessGroup.AGENT), false));
@@ -113,6 +127,7 @@ public final class Nemeses {
         return all().stream()
                 .filter(nemesis -> nemesis.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("unknown fault '" + name + "': expected one of " + all().stream().map(Nemesis::name).toList()));
+                .orElseThrow(() -> new IllegalArgumentException("unknown fault '" + name + "': expected one of "
+                        + all().stream().map(Nemesis::name).toList()));
     }
 }

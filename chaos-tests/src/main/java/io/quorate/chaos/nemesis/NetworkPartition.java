@@ -59,7 +59,8 @@ record NetworkPartition(Kind kind) implements Nemesis {
         Lab lab = scene.lab();
         Set<Direction> both = EnumSet.allOf(Direction.class);
         Host primary = scene.primaryHost();
-        List<String> clients = lab.clients().stream().map(ClientMachine::address).toList();
+        List<String> clients =
+                lab.clients().stream().map(ClientMachine::address).toList();
         return switch (kind) {
             case PRIMARY_ALONE -> isolate(List.of(primary), both, scene, clients);
             case PRIMARY_WITH_CLIENT -> isolate(List.of(primary), both, scene, clients.subList(1, clients.size()));
@@ -113,7 +114,9 @@ record NetworkPartition(Kind kind) implements Nemesis {
         return new Injection(
                 hosts.stream().map(Host::name).toList(),
                 () -> {
-                    long dropped = hosts.stream().mapToLong(PacketFilter::matchedPackets).sum();
+                    long dropped = hosts.stream()
+                            .mapToLong(PacketFilter::matchedPackets)
+                            .sum();
                     return Evidence.when(dropped > 0, dropped + " packets were dropped");
                 },
                 () -> hosts.forEach(PacketFilter::clear));

@@ -42,7 +42,8 @@ record OldCopyRestored() implements Nemesis {
         host.start();
         return new Injection(
                 List.of(host.name()),
-                () -> Evidence.when(replaced > 0, replaced + " files of " + host.name() + " were replaced with older versions"),
+                () -> Evidence.when(
+                        replaced > 0, replaced + " files of " + host.name() + " were replaced with older versions"),
                 () -> {});
     }
 }

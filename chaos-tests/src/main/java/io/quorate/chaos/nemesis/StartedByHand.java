@@ -40,8 +40,8 @@ record StartedByHand(boolean isAgentDown) implements Nemesis {
         }
         ExecResult started = host.execAsAccount("sh", "-c", PG_CTL + "-l /tmp/by-hand.log start");
         ExecResult promoted = host.execAsAccount("sh", "-c", PG_CTL + "promote");
-        String evidence =
-                "on " + host.name() + " pg_ctl start exited with code " + started.exitCode() + ", and pg_ctl promote with code " + promoted.exitCode();
+        String evidence = "on " + host.name() + " pg_ctl start exited with code " + started.exitCode()
+                + ", and pg_ctl promote with code " + promoted.exitCode();
         return new Injection(List.of(host.name()), () -> Optional.of(evidence), host::releaseAgent);
     }
 

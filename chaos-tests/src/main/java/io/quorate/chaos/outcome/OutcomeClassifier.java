@@ -24,7 +24,8 @@ public final class OutcomeClassifier {
             "40P01", // deadlock_detected
             "0A000", // feature_not_supported: a standby's response to SERIALIZABLE
             "25006", // read_only_sql_transaction
-            "25P02"); // in_failed_sql_transaction: pgjdbc also uses this for a COMMIT that the server answered with ROLLBACK
+            "25P02"); // in_failed_sql_transaction: pgjdbc also uses this for a COMMIT that the server answered with
+    // ROLLBACK
 
     /** The SQLSTATEs that mean that the server rejected the connection. */
     private static final Set<String> CONNECTION_REJECTED = Set.of(

@@ -62,7 +62,10 @@ final class HtmlPage {
                         + count(Outcome.INFO) + " of unknown outcome.");
         int stride = OperationDots.stride(run);
         if (stride > 1) {
-            markup.element("p", "The picture shows one in " + stride + " operations, and all operations that are part of a violation.");
+            markup.element(
+                    "p",
+                    "The picture shows one in " + stride
+                            + " operations, and all operations that are part of a violation.");
         }
         markup.close().newLine();
     }

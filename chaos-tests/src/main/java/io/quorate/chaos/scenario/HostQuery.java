@@ -30,7 +30,8 @@ final class HostQuery {
         if (!host.hasData()) {
             return new NodeReport(host.name(), Role.WITNESS, 0, Optional.empty(), Optional.empty());
         }
-        List<String> answers = query(host, ROLE_QUERY, Schema.DIGEST).stdout().lines().toList();
+        List<String> answers =
+                query(host, ROLE_QUERY, Schema.DIGEST).stdout().lines().toList();
         String[] fields = answers.isEmpty() ? new String[0] : answers.get(0).split("\\|", -1);
         if (fields.length != 3) {
             return NodeReport.silent(host.name());

@@ -22,7 +22,12 @@ import java.util.stream.Stream;
  * @param hasSustainedWrites true if bulk writes run before and during all faults, and no node may be cloned
  */
 public record Plan(
-        String name, Shape shape, long seed, List<PlannedFault> strikes, Duration longestOutage, boolean hasSustainedWrites) {
+        String name,
+        Shape shape,
+        long seed,
+        List<PlannedFault> strikes,
+        Duration longestOutage,
+        boolean hasSustainedWrites) {
     /** The outage limit, which allows for busy machines. The measured values are exported, not asserted. */
     private static final Duration RECOVERY = Duration.ofSeconds(90);
 
@@ -76,13 +81,13 @@ public record Plan(
      * @param wanted selects actions by name; an action whose name contains no match is left out
      */
     public static List<Plan> days(long seed, int count, boolean losesHost, Pattern wanted) {
-        List<PlannedFault> strikes =
-                Day.of(seed, count, act -> wanted.matcher(act.name()).find() && (act.allowsFailover() || !losesHost))
-                        .stream()
-                        .map(entry -> losesHost
-                                ? new PlannedFault(Nemeses.withLostHost(entry.act()), LOSS)
-                                : new PlannedFault(Nemeses.of(entry.act()), entry.lasts()))
-                        .toList();
+        List<PlannedFault> strikes = Day.of(
+                        seed, count, act -> wanted.matcher(act.name()).find() && (act.allowsFailover() || !losesHost))
+                .stream()
+                .map(entry -> losesHost
+                        ? new PlannedFault(Nemeses.withLostHost(entry.act()), LOSS)
+                        : new PlannedFault(Nemeses.of(entry.act()), entry.lasts()))
+                .toList();
         List<Plan> days = new ArrayList<>();
         for (int from = 0; from < strikes.size(); from += ACTS) {
             String name = "the DBA's day " + (days.size() + 1) + (losesHost ? " with lost hosts" : "");

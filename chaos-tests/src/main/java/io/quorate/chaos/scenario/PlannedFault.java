@@ -11,7 +11,8 @@ import java.time.Duration;
 public record PlannedFault(Nemesis nemesis, Duration hold) {
     public PlannedFault {
         if (hold.isNegative() || hold.isZero()) {
-            throw new IllegalArgumentException("the duration of " + nemesis.name() + " must be positive, but is " + hold);
+            throw new IllegalArgumentException(
+                    "the duration of " + nemesis.name() + " must be positive, but is " + hold);
         }
     }
 

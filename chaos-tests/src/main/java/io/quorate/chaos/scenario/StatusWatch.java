@@ -53,7 +53,7 @@ final class StatusWatch {
      */
     ClusterStatus require(String what, Duration limit, Predicate<ClusterStatus> condition) {
         return await(limit, condition)
-                .orElseThrow(() -> new InfrastructureException(
-                        "timed out waiting for " + what + " after " + limit.toSeconds() + " s; the cluster status is " + lab.status()));
+                .orElseThrow(() -> new InfrastructureException("timed out waiting for " + what + " after "
+                        + limit.toSeconds() + " s; the cluster status is " + lab.status()));
     }
 }

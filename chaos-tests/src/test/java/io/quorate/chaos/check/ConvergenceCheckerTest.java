@@ -14,7 +14,8 @@ class ConvergenceCheckerTest {
     private static final NodeReport WITNESS = new NodeReport("n3", Role.WITNESS, 0, Optional.empty(), Optional.empty());
 
     private static CheckResultAssert check(NodeReport... reports) {
-        return CheckResultAssert.by(new ConvergenceChecker(Set.of("n1", "n2", "n3"), List.of(reports)), new HistoryBuilder());
+        return CheckResultAssert.by(
+                new ConvergenceChecker(Set.of("n1", "n2", "n3"), List.of(reports)), new HistoryBuilder());
     }
 
     @Test

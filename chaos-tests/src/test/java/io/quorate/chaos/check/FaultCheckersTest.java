@@ -101,7 +101,8 @@ class FaultCheckersTest {
         scenario.at(399).nemesis(CUT.healed());
         acknowledged(900);
 
-        assertThat(TimeInterval.faultFree(scenario.history(), Duration.ZERO)).containsExactly(interval(0, 100), interval(400, 900));
+        assertThat(TimeInterval.faultFree(scenario.history(), Duration.ZERO))
+                .containsExactly(interval(0, 100), interval(400, 900));
     }
 
     @Test

@@ -118,7 +118,9 @@ class FencingCheckerTest {
     void a_local_commit_is_not_an_acknowledgement_for_the_other_checkers() {
         scenario.ok(new SetAdd(1), primary("n2", 2)).ok(ON_OLD, primary("n1", 1));
 
-        assertThat(CheckResultAssert.by(new EpochOrderChecker(), scenario).isValid().figures())
+        assertThat(CheckResultAssert.by(new EpochOrderChecker(), scenario)
+                        .isValid()
+                        .figures())
                 .containsEntry("acknowledged", 1L);
     }
 

@@ -55,7 +55,9 @@ class SetCheckersTest {
 
     @Test
     void an_element_read_before_its_write_began_is_detected() {
-        scenario.ok(read(1L), primary("n1", 1)).ok(new SetAdd(1), primary("n1", 1)).ok(last(1L), primary("n1", 1));
+        scenario.ok(read(1L), primary("n1", 1))
+                .ok(new SetAdd(1), primary("n1", 1))
+                .ok(last(1L), primary("n1", 1));
 
         full().isInvalid("read 1, which nobody had written", 1L);
     }
@@ -119,7 +121,9 @@ class SetCheckersTest {
 
     @Test
     void a_primary_that_does_not_yet_show_what_was_acknowledged_before_gives_a_stale_read() {
-        scenario.ok(new SetAdd(1), primary("n1", 1)).ok(read(), primary("n1", 1)).ok(last(1L), primary("n1", 1));
+        scenario.ok(new SetAdd(1), primary("n1", 1))
+                .ok(read(), primary("n1", 1))
+                .ok(last(1L), primary("n1", 1));
 
         full().isInvalid("1, acknowledged, is missing in a stale read", 1L, 3L);
         set().isValid();
@@ -127,7 +131,9 @@ class SetCheckersTest {
 
     @Test
     void an_element_that_comes_and_goes_is_missing_in_the_end() {
-        scenario.ok(new SetAdd(1), primary("n1", 1)).ok(read(), primary("n1", 1)).ok(read(1L), primary("n1", 1));
+        scenario.ok(new SetAdd(1), primary("n1", 1))
+                .ok(read(), primary("n1", 1))
+                .ok(read(1L), primary("n1", 1));
         scenario.ok(last(), primary("n1", 1));
 
         full().isInvalid("1, acknowledged, is missing later", 1L, 3L);
@@ -147,7 +153,9 @@ class SetCheckersTest {
     @Test
     void a_standby_and_a_primary_that_is_superseded_may_lag() {
         scenario.ok(new SetAdd(1), primary("n1", 1)).ok(read(), standby("n2", 1));
-        scenario.ok(new SetAdd(2), primary("n2", 2)).ok(read(1L), primary("n1", 1)).ok(last(1L, 2L), primary("n2", 2));
+        scenario.ok(new SetAdd(2), primary("n2", 2))
+                .ok(read(1L), primary("n1", 1))
+                .ok(last(1L, 2L), primary("n2", 2));
 
         assertThat(full().isValid().figures()).containsEntry("reads-of-superseded-primaries", 1L);
     }

@@ -31,6 +31,7 @@ class NemesesTest {
         assertThat(Nemeses.applicableTo(Shape.WITH_WITNESS)).contains(Nemeses.named("the witness is cut off"));
         assertThat(Nemeses.applicableTo(Shape.FIVE)).contains(Nemeses.named("everybody hears the two neighbours only"));
         assertThat(Nemeses.applicableTo(Shape.WITH_NAMES)).contains(Nemeses.named("no host can resolve names"));
-        assertThat(Nemeses.applicableTo(Shape.WITH_FAKE_CLOCKS)).contains(Nemeses.named("the primary's clock jumps back"));
+        assertThat(Nemeses.applicableTo(Shape.WITH_FAKE_CLOCKS))
+                .contains(Nemeses.named("the primary's clock jumps back"));
     }
 }

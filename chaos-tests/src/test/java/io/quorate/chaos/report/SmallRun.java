@@ -13,8 +13,8 @@ import io.quorate.chaos.check.SetFullChecker;
 import io.quorate.chaos.check.TimeInterval;
 import io.quorate.chaos.history.Event;
 import io.quorate.chaos.history.Fault;
-import io.quorate.chaos.history.HistoryBuilder;
 import io.quorate.chaos.history.History;
+import io.quorate.chaos.history.HistoryBuilder;
 import io.quorate.chaos.history.Operation.SetAdd;
 import io.quorate.chaos.history.Operation.SetRead;
 import io.quorate.chaos.report.HostLane.Fence;
@@ -29,7 +29,8 @@ import java.util.stream.Stream;
 
 /** A sample run in which the primary is partitioned. In the invalid variant, one of its acknowledged writes is lost. */
 final class SmallRun {
-    private static final Fault PARTITION = new Fault(1, "cut", Fault.Stage.INJECT, true, List.of("n1"), Optional.empty());
+    private static final Fault PARTITION =
+            new Fault(1, "cut", Fault.Stage.INJECT, true, List.of("n1"), Optional.empty());
 
     private SmallRun() {}
 

@@ -19,6 +19,7 @@ class FinalReportsTest {
     }
 
     private static boolean hasSettled(Optional<String> upstream, String digest) {
-        return FinalReports.haveSettled(List.of(PRIMARY, new NodeReport("n2", Role.STANDBY, 8, upstream, Optional.of(digest))));
+        return FinalReports.haveSettled(
+                List.of(PRIMARY, new NodeReport("n2", Role.STANDBY, 8, upstream, Optional.of(digest))));
     }
 }

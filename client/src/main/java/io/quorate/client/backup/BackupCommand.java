@@ -38,6 +38,7 @@ public final class BackupCommand implements Callable<Integer> {
     public Integer call() {
         throw new ParameterException(
                 spec.commandLine(),
-                "command is missing: expected one of " + String.join(", ", spec.subcommands().keySet()));
+                "command is missing: expected one of "
+                        + String.join(", ", spec.subcommands().keySet()));
     }
 }

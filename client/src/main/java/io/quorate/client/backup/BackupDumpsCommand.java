@@ -31,10 +31,14 @@ public final class BackupDumpsCommand implements Callable<Integer> {
     @Option(
             names = "--directory",
             paramLabel = "DIRECTORY",
-            description = "Directory for the dumps. It must be shared by all nodes and writable by the PostgreSQL user.")
+            description =
+                    "Directory for the dumps. It must be shared by all nodes and writable by the PostgreSQL user.")
     private @Nullable String directory;
 
-    @Option(names = "--times", paramLabel = "CRONTAB", description = "Schedule for the dumps. Default: '0 2 * * *' (daily at 02:00).")
+    @Option(
+            names = "--times",
+            paramLabel = "CRONTAB",
+            description = "Schedule for the dumps. Default: '0 2 * * *' (daily at 02:00).")
     private @Nullable String times;
 
     @Option(names = "--days", paramLabel = "N", description = "Number of daily dumps to keep. Default: 7.")

@@ -42,15 +42,16 @@ final class BackupListCommand implements Callable<Integer> {
 
     /** Shows the primary's view, because a standby may see another repository. Each node knows only its own verifications. */
     private ExitCode list(ClusterClient client, ClusterStatus status) {
-        SortedMap<String, Outcome<GetBackupsReply>> answers =
-                client.backups().list(status, new TreeSet<>(DataNodes.names(status)), invocation.atLeast(QUERY_TIMEOUT));
+        SortedMap<String, Outcome<GetBackupsReply>> answers = client.backups()
+                .list(status, new TreeSet<>(DataNodes.names(status)), invocation.atLeast(QUERY_TIMEOUT));
         List<GetBackupsReply> known = answers.values().stream()
                 .filter(Outcome.Done.class::isInstance)
                 .map(done -> ((Outcome.Done<GetBackupsReply>) done).value())
                 .toList();
         if (known.isEmpty()) {
-            Outcome<GetBackupsReply> failure =
-                    answers.values().stream().findFirst().orElse(new Outcome.Unreached<>("no node has a PostgreSQL server"));
+            Outcome<GetBackupsReply> failure = answers.values().stream()
+                    .findFirst()
+                    .orElse(new Outcome.Unreached<>("no node has a PostgreSQL server"));
             return invocation.report(failure, unused -> ExitCode.OK);
         }
         answers.forEach((node, answer) -> answer.obstacle()

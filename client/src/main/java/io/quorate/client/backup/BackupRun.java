@@ -48,7 +48,8 @@ final class BackupRun {
     private Outcome<UpgradeProgress> run(
             ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
         ProgressWait wait = invocation.progressWait(TIMEOUT);
-        return wait.call(timeout -> client.backups().run(status, node, request, wait.counting(this::printProgress), timeout));
+        return wait.call(
+                timeout -> client.backups().run(status, node, request, wait.counting(this::printProgress), timeout));
     }
 
     private void printProgress(UpgradeProgress progress) {

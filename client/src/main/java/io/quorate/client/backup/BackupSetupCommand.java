@@ -202,7 +202,10 @@ public final class BackupSetupCommand implements Callable<Integer> {
         putIfGiven(changes, BackupSettings.FROM_STANDBY, fromStandby);
         putIfGiven(changes, BackupSettings.FULL, full);
         putIfGiven(changes, BackupSettings.INCREMENTAL, incremental);
-        putIfGiven(changes, BackupSettings.VERIFICATION, verificationSchedule != null ? verificationSchedule : formerVerifyOption);
+        putIfGiven(
+                changes,
+                BackupSettings.VERIFICATION,
+                verificationSchedule != null ? verificationSchedule : formerVerifyOption);
         putIfGiven(changes, BackupSettings.KEEP, keep);
         return new SettingsChange(invocation, spec.commandLine(), options).run(client, kept -> {
             BackupSettings settings = BackupSettings.of(kept.last());

@@ -1,9 +1,9 @@
 package io.quorate.client.backup;
 
+import io.quorate.client.output.DisplayNames;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.output.TextTable;
 import io.quorate.client.output.TextTable.Cell;
-import io.quorate.client.output.DisplayNames;
 import io.quorate.common.ByteText;
 import io.quorate.proto.v1.Backup;
 import io.quorate.proto.v1.GetBackupsReply;

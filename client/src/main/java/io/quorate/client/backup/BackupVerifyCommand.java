@@ -47,8 +47,8 @@ final class BackupVerifyCommand implements Callable<Integer> {
                     .setOnlyIfDue(true)
                     .setRequestedBy(Requester.name())
                     .build();
-            ExitCode made =
-                    new BackupRun(invocation, "backup verify").runPreliminary(client, status, status.getPrimary(), first);
+            ExitCode made = new BackupRun(invocation, "backup verify")
+                    .runPreliminary(client, status, status.getPrimary(), first);
             if (made != ExitCode.OK) {
                 return made;
             }

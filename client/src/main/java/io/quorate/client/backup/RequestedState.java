@@ -89,7 +89,8 @@ record RequestedState(Kind kind, String text, Optional<Instant> time) {
         if (!parts.matches()) {
             throw invalid(
                     text,
-                    "expected latest, a time such as '2026-12-23 07:33:11' or '2026-12-23 07:33:11+01'," + " a label from 'clusterctl backup list', lsn:LSN, xid:ID or name:NAME");
+                    "expected latest, a time such as '2026-12-23 07:33:11' or '2026-12-23 07:33:11+01',"
+                            + " a label from 'clusterctl backup list', lsn:LSN, xid:ID or name:NAME");
         }
         String offset = parts.group(3);
         try {
@@ -99,7 +100,8 @@ record RequestedState(Kind kind, String text, Optional<Instant> time) {
                     : local.atOffset(offset.equals("UTC") ? ZoneOffset.UTC : ZoneOffset.of(offset));
         } catch (DateTimeException e) {
             throw new IllegalArgumentException(
-                    "'" + text + "': no such date or time: expected a valid date, a time from 00:00:00 to 23:59:59" + " and a UTC offset of at most 18 hours",
+                    "'" + text + "': no such date or time: expected a valid date, a time from 00:00:00 to 23:59:59"
+                            + " and a UTC offset of at most 18 hours",
                     e);
         }
     }

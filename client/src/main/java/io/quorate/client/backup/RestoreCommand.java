@@ -3,9 +3,9 @@ package io.quorate.client.backup;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
-import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.output.ProgressLine;
 import io.quorate.common.status.WritablePrimary;
@@ -169,11 +169,16 @@ public final class RestoreCommand implements Callable<Integer> {
                         client,
                         done.value().getPrimary(),
                         timeout -> client.upgrade(
-                                done.value(), wanted.request(true), progress -> printProgress(progress, since), timeout));
+                                done.value(),
+                                wanted.request(true),
+                                progress -> printProgress(progress, since),
+                                timeout));
         if (check instanceof Outcome.Invalid<UpgradeProgress> invalid && wanted.needsCurrentAgent()) {
             return new DryRun(
                     status,
-                    new Outcome.Refused<>("the agent of " + done.value().getPrimary() + " does not support this target or its options (it responded: " + invalid.reason() + "). Install the current version of Quorate on that node"));
+                    new Outcome.Refused<>("the agent of " + done.value().getPrimary()
+                            + " does not support this target or its options (it responded: " + invalid.reason()
+                            + "). Install the current version of Quorate on that node"));
         }
         return new DryRun(status, check);
     }
@@ -202,7 +207,8 @@ public final class RestoreCommand implements Callable<Integer> {
             if (mustAsk
                     && !Confirmation.isGiven(
                             invocation,
-                            "Restore cluster " + status.getCluster() + " to " + wanted.describe() + "? Everything written after that point is lost, including what clients write from now on.")) {
+                            "Restore cluster " + status.getCluster() + " to " + wanted.describe()
+                                    + "? Everything written after that point is lost, including what clients write from now on.")) {
                 return ExitCode.REFUSED;
             }
             return restore(client, status, wanted.from(possible.getRestore().getBackup()), plan.warnings());
@@ -218,7 +224,10 @@ public final class RestoreCommand implements Callable<Integer> {
                                 client,
                                 status.getPrimary(),
                                 timeout -> client.upgrade(
-                                        status, wanted.request(false), progress -> printProgress(progress, since), timeout)),
+                                        status,
+                                        wanted.request(false),
+                                        progress -> printProgress(progress, since),
+                                        timeout)),
                 last -> {
                     long elapsed = since.elapsed().toMillis();
                     RestoreText text = new RestoreText(

@@ -1,7 +1,7 @@
 package io.quorate.client.backup;
 
-import io.quorate.client.output.JsonText;
 import io.quorate.client.output.DisplayNames;
+import io.quorate.client.output.JsonText;
 import io.quorate.common.Durations;
 import io.quorate.proto.v1.RestoreReport;
 import java.io.IOException;
@@ -45,7 +45,8 @@ public record RestoreText(RestoreReport report, List<String> warnings, LongFunct
         String count = loss.hasTransactions()
                 ? ", " + loss.getTransactions() + (loss.getTransactions() == 1 ? " transaction" : " transactions")
                 : "";
-        return "The commits from " + time(loss.getSinceUs()) + " to " + time(loss.getUntilUs()) + " are lost (" + span + count + ").\n";
+        return "The commits from " + time(loss.getSinceUs()) + " to " + time(loss.getUntilUs()) + " are lost (" + span
+                + count + ").\n";
     }
 
     public String warningLines() {

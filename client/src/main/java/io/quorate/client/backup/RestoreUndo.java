@@ -3,10 +3,10 @@ package io.quorate.client.backup;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.TimeOfDay;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.output.ProgressLine;
@@ -70,7 +70,8 @@ final class RestoreUndo {
         if (answer instanceof Outcome.Invalid<UpgradeProgress> invalid) {
             // An older agent ignores the undo field, and then rejects the request as empty.
             return new Outcome.Refused<>(
-                    "the agent of " + status.getPrimary() + " does not support --undo (it responded: " + invalid.reason() + "). Install the current version of Quorate on that node");
+                    "the agent of " + status.getPrimary() + " does not support --undo (it responded: "
+                            + invalid.reason() + "). Install the current version of Quorate on that node");
         }
         return answer.then(last -> last.hasReturnsTo()
                 ? new Outcome.Done<>(last)

@@ -1,7 +1,7 @@
 package io.quorate.client.check;
 
-import io.quorate.client.check.Finding.Measurement;
 import io.quorate.client.check.Finding.Judgement;
+import io.quorate.client.check.Finding.Measurement;
 import io.quorate.common.LegacyText;
 import io.quorate.common.status.BackupState;
 import io.quorate.proto.v1.ArchiverFigures;
@@ -74,7 +74,8 @@ final class AgentChecks {
         long furthest =
                 all.stream().mapToLong(RaftFigures::getAppliedIndex).max().orElse(raft.getAppliedIndex());
         long behind = furthest - raft.getAppliedIndex();
-        String raftRole = raft.getLeader().equals(reply.getNode()) ? "Raft leader" : "Raft follower of " + raft.getLeader();
+        String raftRole =
+                raft.getLeader().equals(reply.getNode()) ? "Raft leader" : "Raft follower of " + raft.getLeader();
         String text = raftRole + " in term " + raft.getTerm();
         String entries = behind == 1 ? " entry" : " entries";
         return Judgement.fromThresholds(
@@ -98,7 +99,10 @@ final class AgentChecks {
             Judgement judgement = Judgement.fromThresholds(thresholds, maxRetained, retention + suffix);
             return lost.isEmpty()
                     ? judgement
-                    : new Judgement(Verdict.CRITICAL, "required WAL has been removed for these slots: " + lost, judgement.measurements());
+                    : new Judgement(
+                            Verdict.CRITICAL,
+                            "required WAL has been removed for these slots: " + lost,
+                            judgement.measurements());
         });
     }
 
@@ -125,7 +129,11 @@ final class AgentChecks {
                         ? Judgement.warning("archive_mode is off, although backups are configured")
                         : Judgement.ok("WAL archiving is not enabled");
             }
-            String waiting = BackupState.archiveLag(status).filter(bytes -> isPrimary).map(bytes -> "the archive is " + Unit.BYTES.text(bytes) + " behind; ").orElse("") + archiver.getReady() + " WAL segments are waiting for the archiver";
+            String waiting = BackupState.archiveLag(status)
+                            .filter(bytes -> isPrimary)
+                            .map(bytes -> "the archive is " + Unit.BYTES.text(bytes) + " behind; ")
+                            .orElse("")
+                    + archiver.getReady() + " WAL segments are waiting for the archiver";
             if (!archiver.getFailing() && alarms.contains("archive_stuck")) {
                 return Judgement.fromThresholds(thresholds, archiver.getReady(), waiting + ", which is stuck")
                         .atLeast(Verdict.WARNING);

@@ -94,6 +94,7 @@ public enum Check {
         return Arrays.stream(values())
                 .filter(check -> check.word().equals(word))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("invalid value \"" + word + "\": expected one of " + Arrays.stream(values()).map(Check::word).collect(Collectors.joining(", "))));
+                .orElseThrow(() -> new IllegalArgumentException("invalid value \"" + word + "\": expected one of "
+                        + Arrays.stream(values()).map(Check::word).collect(Collectors.joining(", "))));
     }
 }

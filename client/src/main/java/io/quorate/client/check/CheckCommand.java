@@ -50,7 +50,8 @@ public final class CheckCommand implements Callable<Integer> {
             arity = "0..*",
             completionCandidates = Names.class,
             description =
-                    "Checks to run. Default: all. For the cluster: quorum, primary, sync, pause, backup. For each node: role, lag, guard, raft," + " slots, archive, disk, clock, load.")
+                    "Checks to run. Default: all. For the cluster: quorum, primary, sync, pause, backup. For each node: role, lag, guard, raft,"
+                            + " slots, archive, disk, clock, load.")
     private List<String> names = new ArrayList<>();
 
     @Option(
@@ -62,14 +63,17 @@ public final class CheckCommand implements Callable<Integer> {
 
     @Option(
             names = FOR_PLUGIN,
-            description = "Print one line with performance data, and use the exit codes of monitoring plugins: 0 OK, 1 WARNING," + " 2 CRITICAL, 3 UNKNOWN.")
+            description =
+                    "Print one line with performance data, and use the exit codes of monitoring plugins: 0 OK, 1 WARNING,"
+                            + " 2 CRITICAL, 3 UNKNOWN.")
     private boolean isForPlugin;
 
     @Option(
             names = "--warning",
             paramLabel = "CHECK=AMOUNT",
             converter = LimitConverter.class,
-            description = "Set a WARNING threshold, such as lag=64MB, slots=5GB, archive=32, raft=20, clock=500ms or disk=25%%.")
+            description =
+                    "Set a WARNING threshold, such as lag=64MB, slots=5GB, archive=32, raft=20, clock=500ms or disk=25%%.")
     private List<Limit> warnings = new ArrayList<>();
 
     @Option(
@@ -130,7 +134,8 @@ public final class CheckCommand implements Callable<Integer> {
         if (node != null && !members.contains(node)) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "invalid value \"" + node + "\" for --node: expected a node of cluster " + status.getCluster() + " (" + String.join(", ", members) + ")");
+                    "invalid value \"" + node + "\" for --node: expected a node of cluster " + status.getCluster()
+                            + " (" + String.join(", ", members) + ")");
         }
     }
 

@@ -35,7 +35,8 @@ final class ClockCheck {
         long distance = distances.get((distances.size() - 1) / 2);
         String text = distance == 0
                 ? "the clock agrees with those of the other nodes"
-                : "the clock differs by at least " + Unit.MILLISECONDS.text(distance) + " from those of the other nodes";
+                : "the clock differs by at least " + Unit.MILLISECONDS.text(distance)
+                        + " from those of the other nodes";
         return Judgement.fromThresholds(thresholds, distance, text);
     }
 

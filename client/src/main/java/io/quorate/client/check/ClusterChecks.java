@@ -33,7 +33,8 @@ final class ClusterChecks {
 
     static Judgement quorum(ClusterStatus status) {
         return isConfirmed(status)
-                ? Judgement.ok("a majority of the voters is responding, and " + status.getCoordinator() + " is the coordinator")
+                ? Judgement.ok("a majority of the voters is responding, and " + status.getCoordinator()
+                        + " is the coordinator")
                 : Judgement.critical("no majority of the voters is responding");
     }
 
@@ -68,10 +69,14 @@ final class ClusterChecks {
             String holder = status.getSync().getHolder();
             return standbys == 0
                     ? Judgement.ok(holder + " is the only node with data")
-                    : Judgement.warning(holder + " has no synchronous standby: newly acknowledged writes are not on any standby");
+                    : Judgement.warning(
+                            holder + " has no synchronous standby: newly acknowledged writes are not on any standby");
         }
-        String text = "each commit is confirmed by " + actual + " of " + status.getSync().getMembersCount() + " standbys";
-        return actual >= wanted ? Judgement.ok(text) : Judgement.warning(text + ", but " + wanted + " confirmations are configured");
+        String text = "each commit is confirmed by " + actual + " of "
+                + status.getSync().getMembersCount() + " standbys";
+        return actual >= wanted
+                ? Judgement.ok(text)
+                : Judgement.warning(text + ", but " + wanted + " confirmations are configured");
     }
 
     static Judgement pause(ClusterStatus status) {
@@ -84,7 +89,8 @@ final class ClusterChecks {
             case KIND_PAUSED ->
                 Judgement.warning("paused" + (by.isEmpty() ? "" : " by " + by) + ": no automatic failover");
             case KIND_RESUMING -> Judgement.warning("resuming: no automatic failover yet");
-            case KIND_UNSPECIFIED, UNRECOGNIZED -> Judgement.unknown("could not determine whether the cluster is paused");
+            case KIND_UNSPECIFIED, UNRECOGNIZED ->
+                Judgement.unknown("could not determine whether the cluster is paused");
         };
     }
 

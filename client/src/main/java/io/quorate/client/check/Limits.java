@@ -42,10 +42,12 @@ public final class Limits {
         public static Limit parse(String text) {
             String[] parts = text.split("=", 2);
             Check check = Arrays.stream(Check.values())
-                    .filter(each -> each.defaultThresholds().isPresent() && each.word().equals(parts[0]))
+                    .filter(each ->
+                            each.defaultThresholds().isPresent() && each.word().equals(parts[0]))
                     .findFirst()
                     .orElseThrow(() -> new IllegalArgumentException("'" + text + "', expected " + withThresholds()));
-            return new Limit(check, check.defaultThresholds().orElseThrow().unit().parse(parts.length == 1 ? "" : parts[1]));
+            return new Limit(
+                    check, check.defaultThresholds().orElseThrow().unit().parse(parts.length == 1 ? "" : parts[1]));
         }
 
         private static String withThresholds() {

@@ -22,7 +22,8 @@ final class StateChecks {
             case RUNNING -> running(status, view);
             case STREAMING -> streaming(view, MemberHealth.of(member));
             case CATCHING_UP, CLONING, REWINDING, STARTING ->
-                Judgement.warning("the node is " + state.word() + view.operation().map(text -> " (" + text + ")").orElse(""));
+                Judgement.warning("the node is " + state.word()
+                        + view.operation().map(text -> " (" + text + ")").orElse(""));
             case STOPPED -> Judgement.critical("PostgreSQL is stopped");
             case FENCED -> Judgement.critical("the node is fenced: it accepts no writes and does not stream WAL");
             case UNREACHABLE -> Judgement.critical("the agent is not reporting its status");
@@ -30,7 +31,8 @@ final class StateChecks {
     }
 
     private static Judgement streaming(MemberView view, MemberHealth health) {
-        String text = "standby, streaming" + view.upstream().map(from -> " from " + from).orElse("");
+        String text = "standby, streaming"
+                + view.upstream().map(from -> " from " + from).orElse("");
         return health.replayStop()
                 .or(health::refusal)
                 .map(why -> Judgement.warning(text + ", but " + why))

@@ -2,9 +2,9 @@ package io.quorate.client.cli;
 
 import io.quorate.client.invocation.AccessFileLocator;
 import io.quorate.client.invocation.ExitCode;
-import io.quorate.client.invocation.UsageException;
 import io.quorate.client.invocation.Shell;
 import io.quorate.client.invocation.Terminal;
+import io.quorate.client.invocation.UsageException;
 import io.quorate.client.startup.HeadStart;
 import java.io.BufferedReader;
 import java.io.PrintWriter;

@@ -115,7 +115,9 @@ final class CommandSet {
             case "follow" -> new FollowCommand(invocation);
             case "completion" -> new CompletionCommand(invocation);
             case "version" -> new VersionCommand(invocation);
-            default -> throw new IllegalArgumentException("invalid value \"" + name + "\" for the command: expected one of " + NAMES);
+            default ->
+                throw new IllegalArgumentException(
+                        "invalid value \"" + name + "\" for the command: expected one of " + NAMES);
         };
     }
 }

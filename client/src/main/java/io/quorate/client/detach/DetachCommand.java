@@ -3,11 +3,11 @@ package io.quorate.client.detach;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.ClusterRelease;
@@ -44,7 +44,10 @@ public final class DetachCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--cancel", description = "Cancel the detach and keep the cluster running. This is possible until the primary has stopped.")
+    @Option(
+            names = "--cancel",
+            description =
+                    "Cancel the detach and keep the cluster running. This is possible until the primary has stopped.")
     private boolean isCancelled;
 
     @Mixin
@@ -89,7 +92,8 @@ public final class DetachCommand implements Callable<Integer> {
         if (steps.isDryRun()) {
             invocation.result(
                     () -> DetachText.json(planned, directory, true, 0),
-                    () -> DetachText.plan(status, planned, directory) + "The cluster can be detached (dry run, nothing was changed).\n");
+                    () -> DetachText.plan(status, planned, directory)
+                            + "The cluster can be detached (dry run, nothing was changed).\n");
             return ExitCode.OK;
         }
         invocation.progress(DetachText.plan(status, planned, directory).stripTrailing());
@@ -108,7 +112,8 @@ public final class DetachCommand implements Callable<Integer> {
 
     /** Returns the path of the node's data directory, or empty if its agent does not report it. */
     private Optional<String> directory(ClusterClient client, ClusterStatus status, String node) {
-        return client.check(status, node, invocation.atLeast(QUERY_TIMEOUT)) instanceof Outcome.Done<CheckNodeReply> done
+        return client.check(status, node, invocation.atLeast(QUERY_TIMEOUT))
+                        instanceof Outcome.Done<CheckNodeReply> done
                 ? done.value().getDisksList().stream()
                         .filter(disk -> disk.getUse().equals("data"))
                         .map(DiskFigures::getPath)
@@ -130,7 +135,8 @@ public final class DetachCommand implements Callable<Integer> {
             isKnown = now.filter(status -> status.getSource() == StatusSource.STATUS_SOURCE_QUORUM)
                     .isPresent();
             if (isKnown && !now.orElseThrow().hasRelease()) {
-                invocation.progress("clusterctl: the detach was cancelled by another request; the cluster keeps running");
+                invocation.progress(
+                        "clusterctl: the detach was cancelled by another request; the cluster keeps running");
                 return ExitCode.REFUSED;
             }
             seen = now.filter(ClusterStatus::hasRelease)

@@ -24,7 +24,17 @@ public final class DetachText {
                 .map(member -> member.getMember().getName())
                 .filter(name -> !name.equals(holder))
                 .collect(Collectors.joining(", "));
-        return "This detaches cluster " + status.getCluster() + " from Quorate. Clients cannot write from then on.\n" + "1. PostgreSQL on " + holder + " is stopped. Until then, you can cancel with 'clusterctl detach --cancel'.\n" + "2. Its data" + in(directory) + " becomes an ordinary PostgreSQL data directory. Run 'quorate-agent stop' there to wait for that. Then start the server" + " as you would without Quorate; it is writable.\n" + (others.isEmpty() ? "" : "3. PostgreSQL on " + others + " is stopped too, and that data stays read-only. Remove it when you no longer need it.\n") + "The only way back is to create a new cluster from the detached data.\n";
+        return "This detaches cluster " + status.getCluster() + " from Quorate. Clients cannot write from then on.\n"
+                + "1. PostgreSQL on " + holder
+                + " is stopped. Until then, you can cancel with 'clusterctl detach --cancel'.\n" + "2. Its data"
+                + in(directory)
+                + " becomes an ordinary PostgreSQL data directory. Run 'quorate-agent stop' there to wait for that. Then start the server"
+                + " as you would without Quorate; it is writable.\n"
+                + (others.isEmpty()
+                        ? ""
+                        : "3. PostgreSQL on " + others
+                                + " is stopped too, and that data stays read-only. Remove it when you no longer need it.\n")
+                + "The only way back is to create a new cluster from the detached data.\n";
     }
 
     private static String in(Optional<String> directory) {
@@ -35,8 +45,11 @@ public final class DetachText {
     public static String result(ClusterRelease release, Optional<String> directory, long elapsedMs) {
         String after = " after " + Durations.formatSeconds(elapsedMs);
         return release.getIsFinished()
-                ? "detached" + after + ": on " + release.getHolder() + ", run 'quorate-agent stop', which waits until the data" + in(directory) + " is ready. Then start PostgreSQL there as you would without Quorate; the agent log ends with a command for that\n"
-                : "not detached yet" + after + ": PostgreSQL on " + release.getHolder() + " has not stopped; run 'clusterctl status' for details, or 'clusterctl detach --cancel' to keep the cluster running\n";
+                ? "detached" + after + ": on " + release.getHolder()
+                        + ", run 'quorate-agent stop', which waits until the data" + in(directory)
+                        + " is ready. Then start PostgreSQL there as you would without Quorate; the agent log ends with a command for that\n"
+                : "not detached yet" + after + ": PostgreSQL on " + release.getHolder()
+                        + " has not stopped; run 'clusterctl status' for details, or 'clusterctl detach --cancel' to keep the cluster running\n";
     }
 
     /** Returns the message for an unknown outcome as one line that ends with a line feed. */

@@ -39,7 +39,9 @@ public final class AccessFileLocator {
         } catch (NoSuchFileException e) {
             throw new UsageException(origin(option, environment) + "file " + e.getMessage() + " does not exist");
         } catch (AccessDeniedException e) {
-            throw new UsageException(origin(option, environment) + "could not read file " + e.getMessage() + ": permission denied. Run this command as the owner of the file, or create your own file" + " by running 'quorate-agent access NAME' on a node");
+            throw new UsageException(origin(option, environment) + "could not read file " + e.getMessage()
+                    + ": permission denied. Run this command as the owner of the file, or create your own file"
+                    + " by running 'quorate-agent access NAME' on a node");
         } catch (IOException e) {
             throw new UsageException(origin(option, environment) + e.getMessage());
         }
@@ -73,8 +75,8 @@ public final class AccessFileLocator {
             return Optional.of(own);
         }
         // Skip the certificate file of the local agent if the current user may not read it.
-        Path agentFile =
-                AgentConfigFile.stateDirectory(CONFIG_DIRECTORY.resolve("quorate-agent.yaml")).resolve(AGENT_CERTIFICATE_FILE);
+        Path agentFile = AgentConfigFile.stateDirectory(CONFIG_DIRECTORY.resolve("quorate-agent.yaml"))
+                .resolve(AGENT_CERTIFICATE_FILE);
         return Files.isReadable(agentFile) ? Optional.of(agentFile) : Optional.empty();
     }
 
@@ -84,7 +86,8 @@ public final class AccessFileLocator {
      */
     static String adviceOnNode(Path directory) {
         return Files.isDirectory(directory)
-                ? ". On a node, the agent provides the endpoints to root and the agent's user once the cluster has been created;" + " run 'systemctl status quorate-agent' to see what it is waiting for. With 'transport: plaintext', you must always specify them"
+                ? ". On a node, the agent provides the endpoints to root and the agent's user once the cluster has been created;"
+                        + " run 'systemctl status quorate-agent' to see what it is waiting for. With 'transport: plaintext', you must always specify them"
                 : "";
     }
 

@@ -24,7 +24,9 @@ public final class GlobalOptions {
             names = "--endpoints",
             paramLabel = "HOST:PORT,...",
             scope = ScopeType.INHERIT,
-            description = "Agents to contact, preferably those of all nodes. Put IPv6 addresses in brackets. " + "Default: the environment variable " + ENDPOINTS_VARIABLE + ", or else the endpoints in the --access file.")
+            description = "Agents to contact, preferably those of all nodes. Put IPv6 addresses in brackets. "
+                    + "Default: the environment variable " + ENDPOINTS_VARIABLE
+                    + ", or else the endpoints in the --access file.")
     @Nullable
     String endpoints;
 
@@ -32,8 +34,9 @@ public final class GlobalOptions {
             names = "--access",
             paramLabel = "FILE",
             scope = ScopeType.INHERIT,
-            description =
-                    "Client certificate file created by 'quorate-agent access NAME', or none for " + "plaintext. Default: the environment variable " + ACCESS_VARIABLE + ", ~/.config/quorate/access.pem, " + "or on a node the file that its agent provides.")
+            description = "Client certificate file created by 'quorate-agent access NAME', or none for "
+                    + "plaintext. Default: the environment variable " + ACCESS_VARIABLE
+                    + ", ~/.config/quorate/access.pem, " + "or on a node the file that its agent provides.")
     @Nullable
     String access;
 
@@ -43,7 +46,10 @@ public final class GlobalOptions {
             scope = ScopeType.INHERIT,
             converter = DurationConverter.class,
             description =
-                    "Give up after this time, including the time to find the agents. Specify seconds, or a unit as in 500ms or 2m. " + "Default: 3s for queries, 10s for pause and resume, 20s for reload, " + "120s without progress for switchover, failover and each node of a restart, one day for reinit, " + "60s for wait and for the primary after recover-quorum.")
+                    "Give up after this time, including the time to find the agents. Specify seconds, or a unit as in 500ms or 2m. "
+                            + "Default: 3s for queries, 10s for pause and resume, 20s for reload, "
+                            + "120s without progress for switchover, failover and each node of a restart, one day for reinit, "
+                            + "60s for wait and for the primary after recover-quorum.")
     @Nullable
     Duration timeout;
 

@@ -66,8 +66,9 @@ public final class Invocation {
 
     private List<Endpoint> requiredEndpoints() {
         return endpoints()
-                .orElseThrow(
-                        () -> new UsageException("no endpoints specified: use --endpoints or set " + GlobalOptions.ENDPOINTS_VARIABLE + " to a comma-separated list of " + Endpoint.ALLOWED + AccessFileLocator.adviceOnNode(AccessFileLocator.CONFIG_DIRECTORY)));
+                .orElseThrow(() -> new UsageException("no endpoints specified: use --endpoints or set "
+                        + GlobalOptions.ENDPOINTS_VARIABLE + " to a comma-separated list of " + Endpoint.ALLOWED
+                        + AccessFileLocator.adviceOnNode(AccessFileLocator.CONFIG_DIRECTORY)));
     }
 
     /** Returns the client credentials. They are read only once, because a command may connect several times. */
@@ -239,7 +240,8 @@ public final class Invocation {
             @Override
             public ExitCode unknown(String reason) {
                 return failed(
-                        "the outcome is unknown: " + reason + "; the request may have taken effect or may still do so: check 'clusterctl status' and 'clusterctl history'",
+                        "the outcome is unknown: " + reason
+                                + "; the request may have taken effect or may still do so: check 'clusterctl status' and 'clusterctl history'",
                         ExitCode.OUTCOME_UNKNOWN);
             }
         });

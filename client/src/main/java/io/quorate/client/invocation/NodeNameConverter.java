@@ -11,7 +11,9 @@ public final class NodeNameConverter implements ITypeConverter<String> {
     @Override
     public String convert(String text) {
         if (!NAME.matcher(text).matches()) {
-            throw new TypeConversionException("'" + text + "', expected a node name: a lower-case letter followed by up to 29 lower-case letters, digits or hyphens");
+            throw new TypeConversionException(
+                    "'" + text
+                            + "', expected a node name: a lower-case letter followed by up to 29 lower-case letters, digits or hyphens");
         }
         return text;
     }

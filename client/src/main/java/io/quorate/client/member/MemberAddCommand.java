@@ -59,7 +59,8 @@ final class MemberAddCommand implements Callable<Integer> {
     @Option(
             names = "--priority",
             paramLabel = "0-100",
-            description = "Failover priority. Among standbys with the same WAL, the highest is promoted; 0 means never. Default: 50.")
+            description =
+                    "Failover priority. Among standbys with the same WAL, the highest is promoted; 0 means never. Default: 50.")
     private int priority = 50;
 
     @Option(
@@ -74,7 +75,10 @@ final class MemberAddCommand implements Callable<Integer> {
 
     /** The options that select a data node or a witness. */
     static final class Kind {
-        @Option(names = "--postgres", paramLabel = "HOST:PORT", description = "Address of the node's PostgreSQL server.")
+        @Option(
+                names = "--postgres",
+                paramLabel = "HOST:PORT",
+                description = "Address of the node's PostgreSQL server.")
         private String postgres = "";
 
         @Option(names = "--witness", description = "Add a witness, which only votes and has no PostgreSQL server.")
@@ -146,7 +150,8 @@ final class MemberAddCommand implements Callable<Integer> {
             // print nothing in place of the join command.
             invocation.result(() -> MemberText.json(member, false), () -> "");
             invocation.progress(
-                    node + " was added, but its join command could not be created: run 'clusterctl member invite " + node + "' to print it");
+                    node + " was added, but its join command could not be created: run 'clusterctl member invite "
+                            + node + "' to print it");
         }
         return ExitCode.OK;
     }

@@ -54,8 +54,9 @@ final class MemberInviteCommand implements Callable<Integer> {
         return invocation.report(client.inviteMember(request, invocation.timeout(TIMEOUT)), reply -> {
             String line = "quorate-agent join " + reply.getEndpoint() + " " + reply.getInvitation();
             invocation.result(() -> json.apply(line), () -> line + "\n");
-            invocation.progress(
-                    "Run this command on the machine of " + node + ", then start its agent. Until the node has joined, treat the command" + " like a password: it gives access to the cluster's secrets");
+            invocation.progress("Run this command on the machine of " + node
+                    + ", then start its agent. Until the node has joined, treat the command"
+                    + " like a password: it gives access to the cluster's secrets");
             return ExitCode.OK;
         });
     }

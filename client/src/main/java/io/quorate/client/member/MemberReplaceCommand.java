@@ -64,7 +64,12 @@ final class MemberReplaceCommand implements Callable<Integer> {
         if (lost.isEmpty()) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "invalid value \"" + node + "\" for NODE: expected one of the members " + String.join(", ", status.getMembersList().stream().map(member -> member.getMember().getName()).toList()));
+                    "invalid value \"" + node + "\" for NODE: expected one of the members "
+                            + String.join(
+                                    ", ",
+                                    status.getMembersList().stream()
+                                            .map(member -> member.getMember().getName())
+                                            .toList()));
         }
         AddMemberRequest request = AddMemberRequest.newBuilder()
                 .setMember(lost.get())

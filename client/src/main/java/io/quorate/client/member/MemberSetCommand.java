@@ -79,10 +79,13 @@ final class MemberSetCommand implements Callable<Integer> {
         @Option(
                 names = "--priority",
                 paramLabel = "0-100",
-                description = "Failover priority. Among standbys with the same WAL, the highest is promoted; 0 means never.")
+                description =
+                        "Failover priority. Among standbys with the same WAL, the highest is promoted; 0 means never.")
         private @Nullable Integer priority;
 
-        @Option(names = "--no-failover", description = "Never promote the node automatically. Equivalent to --priority 0.")
+        @Option(
+                names = "--no-failover",
+                description = "Never promote the node automatically. Equivalent to --priority 0.")
         private boolean isNever;
     }
 
@@ -130,7 +133,8 @@ final class MemberSetCommand implements Callable<Integer> {
         if (!request.hasPriority() && !request.hasMayAcknowledge() && !request.hasMaintenance()) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "no change specified for '" + node + "': expected --priority, --no-failover, --sync, --no-sync or --maintenance");
+                    "no change specified for '" + node
+                            + "': expected --priority, --no-failover, --sync, --no-sync or --maintenance");
         }
         Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
         try (ClusterClient client = invocation.connect()) {

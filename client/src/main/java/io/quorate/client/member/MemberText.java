@@ -23,7 +23,10 @@ public final class MemberText {
         if (isDryRun) {
             return member.getName() + " can be added; nothing was changed\n";
         }
-        return member.getName() + " can now join\n" + "On its machine, run 'quorate-agent join --endpoints HOST:PORT' with the address of a member's agent, then start the agent.\n" + "If that machine has no configuration or secrets yet, run the command that 'clusterctl member invite " + member.getName() + "' prints instead.\n";
+        return member.getName() + " can now join\n"
+                + "On its machine, run 'quorate-agent join --endpoints HOST:PORT' with the address of a member's agent, then start the agent.\n"
+                + "If that machine has no configuration or secrets yet, run the command that 'clusterctl member invite "
+                + member.getName() + "' prints instead.\n";
     }
 
     public static String removed(String node, boolean isDryRun) {
@@ -44,13 +47,19 @@ public final class MemberText {
                 .append(" priority ")
                 .append(member.getPriority())
                 .append(member.getPriority() == 0 ? " (never promoted automatically)" : "")
-                .append(member.getNeverAcknowledges() ? "; it is never a synchronous standby\n" : "; it can be a synchronous standby\n");
+                .append(
+                        member.getNeverAcknowledges()
+                                ? "; it is never a synchronous standby\n"
+                                : "; it can be a synchronous standby\n");
         if (member.getMaintenanceAsked()) {
-            lines.append(missing.map(what -> "not in maintenance yet: " + what + "; do not touch its PostgreSQL server until 'clusterctl member list' shows that maintenance is on\n")
+            lines.append(missing.map(
+                            what -> "not in maintenance yet: " + what
+                                    + "; do not touch its PostgreSQL server until 'clusterctl member list' shows that maintenance is on\n")
                     .orElse(
                             isDryRun
                                     ? "the node would enter maintenance\n"
-                                    : "the node is in maintenance: you manage its PostgreSQL server until you run 'clusterctl member set " + name + " --maintenance off'\n"));
+                                    : "the node is in maintenance: you manage its PostgreSQL server until you run 'clusterctl member set "
+                                            + name + " --maintenance off'\n"));
         }
         return lines.append(isDryRun ? "nothing was changed\n" : "").toString();
     }

@@ -78,6 +78,7 @@ public record AwaitedState(String text, Kind kind, Optional<String> subject) {
                 .toList();
         return nodes.contains(subject.get())
                 ? Optional.empty()
-                : Optional.of("'" + text + "' does not name a data node of cluster " + status.getCluster() + ": expected one of " + String.join(", ", nodes));
+                : Optional.of("'" + text + "' does not name a data node of cluster " + status.getCluster()
+                        + ": expected one of " + String.join(", ", nodes));
     }
 }

@@ -22,6 +22,9 @@ public final class RetainedText {
 
     /** Returns two lines: what the cluster returns to, and what is lost. */
     public String consequences() {
-        return "The cluster returns to its state at " + stoppedAt + " (PostgreSQL " + data.getVersion() + "), which is retained in " + data.getPath() + " on " + node + ".\n" + "Clients lose every change that was committed since then. The current data is retained on " + node + ", and the standbys are cloned again.\n";
+        return "The cluster returns to its state at " + stoppedAt + " (PostgreSQL " + data.getVersion()
+                + "), which is retained in " + data.getPath() + " on " + node + ".\n"
+                + "Clients lose every change that was committed since then. The current data is retained on " + node
+                + ", and the standbys are cloned again.\n";
     }
 }

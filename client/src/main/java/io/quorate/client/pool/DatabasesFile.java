@@ -32,7 +32,8 @@ public final class DatabasesFile {
     public void check() throws IOException {
         Path directory = directoryOf(target());
         if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
-            throw new IOException(path + " cannot be replaced: expected a file in a directory that user " + System.getProperty("user.name") + " can write to");
+            throw new IOException(path + " cannot be replaced: expected a file in a directory that user "
+                    + System.getProperty("user.name") + " can write to");
         }
         try {
             String unused = DatabasesText.pointedAt(read(), new Endpoint("any", 1));

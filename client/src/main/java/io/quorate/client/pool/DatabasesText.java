@@ -46,7 +46,10 @@ final class DatabasesText {
             String content = line.strip();
             Matcher section = SECTION.matcher(content);
             if (content.contains("\r") || content.contains("\0")) {
-                throw syntaxError(lines.size(), "contains a carriage return or a NUL character", "ASCII or UTF-8 text with line feeds");
+                throw syntaxError(
+                        lines.size(),
+                        "contains a carriage return or a NUL character",
+                        "ASCII or UTF-8 text with line feeds");
             } else if (section.matches()) {
                 isInDatabases = section.group(1).equals("databases");
                 lines.add(line);
@@ -58,7 +61,8 @@ final class DatabasesText {
             }
         }
         if (!hasDatabase) {
-            throw new IOException("the file defines no database: expected lines such as 'app = pool_size=20' below" + " [databases], or an empty file for all databases");
+            throw new IOException("the file defines no database: expected lines such as 'app = pool_size=20' below"
+                    + " [databases], or an empty file for all databases");
         }
         return String.join("\n", lines);
     }
@@ -66,7 +70,10 @@ final class DatabasesText {
     private static String database(String content, Endpoint primary, int index) throws IOException {
         Matcher database = DATABASE.matcher(content);
         if (!database.matches()) {
-            throw syntaxError(index, "does not define a database", "NAME = KEY=VALUE ..., a [section], or a comment that starts with ;");
+            throw syntaxError(
+                    index,
+                    "does not define a database",
+                    "NAME = KEY=VALUE ..., a [section], or a comment that starts with ;");
         }
         StringBuilder line =
                 new StringBuilder(database.group(1) + " = host=" + primary.host() + " port=" + primary.port());
@@ -85,7 +92,8 @@ final class DatabasesText {
         if (end < database.group(2).length()) {
             throw syntaxError(
                     index,
-                    "(database " + database.group(1) + ") has a syntax error at character " + (database.start(2) + end + 1),
+                    "(database " + database.group(1) + ") has a syntax error at character "
+                            + (database.start(2) + end + 1),
                     "KEY=VALUE or KEY='VALUE' pairs separated by spaces, without a trailing comment");
         }
         return line.toString();

@@ -41,13 +41,17 @@ public final class FollowCommand implements Callable<Integer> {
     private CommandSpec spec = CommandSpec.create();
 
     @Option(names = "--pgbouncer", required = true, description = "Control a PgBouncer pool.")
-    @SuppressWarnings("UnusedVariable") // PgBouncer is the only supported pool, so the value is not read; picocli enforces the option.
+    @SuppressWarnings(
+            "UnusedVariable") // PgBouncer is the only supported pool, so the value is not read; picocli enforces the
+    // option.
     private boolean isPgBouncer;
 
     @Option(
             names = "--file",
             paramLabel = "FILE",
-            description = "File with the databases that follow the primary. pgbouncer.ini must include it. It is created if it is missing." + " Default: /var/lib/quorate-pgbouncer/databases.ini.")
+            description =
+                    "File with the databases that follow the primary. pgbouncer.ini must include it. It is created if it is missing."
+                            + " Default: /var/lib/quorate-pgbouncer/databases.ini.")
     private Path file = Path.of("/var/lib/quorate-pgbouncer/databases.ini");
 
     @Option(
@@ -60,7 +64,8 @@ public final class FollowCommand implements Callable<Integer> {
             names = "--drain",
             paramLabel = "TIME",
             converter = DurationConverter.class,
-            description = "How long a switchover waits for the pool's transactions to finish, at most 10s. Default: 5s.")
+            description =
+                    "How long a switchover waits for the pool's transactions to finish, at most 10s. Default: 5s.")
     private Duration drain = Duration.ofSeconds(5);
 
     @Option(
@@ -76,8 +81,8 @@ public final class FollowCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        PoolFollower follower =
-                new PoolFollower(Requester.name(), checkedSocket(), checkedFile(), checkedLimits(), invocation::progress);
+        PoolFollower follower = new PoolFollower(
+                Requester.name(), checkedSocket(), checkedFile(), checkedLimits(), invocation::progress);
         try (PrimaryWatch agents = invocation.watchPrimary()) {
             Optional<String> refusal = runUntilSignal(follower, agents);
             refusal.ifPresent(why -> invocation.progress("clusterctl: refused: " + why));
@@ -92,7 +97,8 @@ public final class FollowCommand implements Callable<Integer> {
      * Runs the pool controller until the process receives a signal. The shutdown hook delays the exit until the pool
      * has been resumed.
      */
-    private static Optional<String> runUntilSignal(PoolFollower follower, PrimaryWatch agents) throws InterruptedException {
+    private static Optional<String> runUntilSignal(PoolFollower follower, PrimaryWatch agents)
+            throws InterruptedException {
         AtomicBoolean isStopping = new AtomicBoolean();
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         Runnable awaitEnd = () -> {
@@ -110,10 +116,12 @@ public final class FollowCommand implements Callable<Integer> {
 
     private PoolFollower.Limits checkedLimits() {
         if (drain.compareTo(MAX_DRAIN) > 0) {
-            throw usageError("invalid value \"" + drain.toMillis() + "ms\" for --drain: expected at most " + MAX_DRAIN.toSeconds() + "s");
+            throw usageError("invalid value \"" + drain.toMillis() + "ms\" for --drain: expected at most "
+                    + MAX_DRAIN.toSeconds() + "s");
         }
         if (maxPause.compareTo(drain) <= 0) {
-            throw usageError("invalid value \"" + maxPause.toMillis() + "ms\" for --max-pause: expected more than --drain, which is " + drain.toMillis() + "ms");
+            throw usageError("invalid value \"" + maxPause.toMillis()
+                    + "ms\" for --max-pause: expected more than --drain, which is " + drain.toMillis() + "ms");
         }
         return new PoolFollower.Limits(drain, maxPause);
     }
@@ -121,8 +129,8 @@ public final class FollowCommand implements Callable<Integer> {
     /** Validates the socket path. A missing socket is accepted, because PgBouncer may start later. */
     private Path checkedSocket() {
         if (Files.isDirectory(socket) || Files.isRegularFile(socket)) {
-            throw usageError(
-                    "invalid value \"" + socket + "\" for --socket: expected the socket .s.PGSQL.PORT in PgBouncer's unix_socket_dir");
+            throw usageError("invalid value \"" + socket
+                    + "\" for --socket: expected the socket .s.PGSQL.PORT in PgBouncer's unix_socket_dir");
         }
         return socket;
     }

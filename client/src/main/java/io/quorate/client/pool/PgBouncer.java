@@ -63,7 +63,8 @@ final class PgBouncer implements Pool {
                     .filter(row -> "server_login_retry".equals(row.get("key")))
                     .map(row -> row.getOrDefault("value", ""))
                     .filter(seconds -> !seconds.matches("0(\\..*)?|1(\\.0*)?"))
-                    .forEach(seconds -> log.accept("PgBouncer's server_login_retry is " + seconds + ": it rejects clients for that many seconds after a failover; 0.2 is recommended"));
+                    .forEach(seconds -> log.accept("PgBouncer's server_login_retry is " + seconds
+                            + ": it rejects clients for that many seconds after a failover; 0.2 is recommended"));
         }
     }
 
@@ -89,7 +90,9 @@ final class PgBouncer implements Pool {
             String error = failedReload.get().message();
             if (databases.stream().noneMatch(database -> pointsTo(database, primary))) {
                 throw new IOException(
-                        "PgBouncer could not reload its configuration, and no database points to the primary at " + primary.host() + ":" + primary.port() + " (" + error + "). Correct the error shown in PgBouncer's log; the reload will be retried");
+                        "PgBouncer could not reload its configuration, and no database points to the primary at "
+                                + primary.host() + ":" + primary.port() + " (" + error
+                                + "). Correct the error shown in PgBouncer's log; the reload will be retried");
             }
             log.accept("PgBouncer points to the primary, but reported an error while reloading: " + error);
         }
@@ -124,7 +127,9 @@ final class PgBouncer implements Pool {
             if (pointsTo(database, primary)) {
                 warnedDatabases.remove(name);
             } else if (!name.equals("pgbouncer") && warnedDatabases.add(name)) {
-                log.accept("PgBouncer database " + name + " points to " + database.get("host") + ":" + database.get("port") + " and does not follow the primary: define it only in " + file.path() + ", and %include that file in pgbouncer.ini");
+                log.accept("PgBouncer database " + name + " points to " + database.get("host") + ":"
+                        + database.get("port") + " and does not follow the primary: define it only in " + file.path()
+                        + ", and %include that file in pgbouncer.ini");
             }
         }
     }
@@ -178,7 +183,8 @@ final class PgBouncer implements Pool {
             throw e;
         }
         killGuard.dismiss();
-        log.accept("killed all connections of database " + database + " because some were stuck on the previous primary");
+        log.accept(
+                "killed all connections of database " + database + " because some were stuck on the previous primary");
     }
 
     @Override

@@ -47,13 +47,16 @@ final class PgBouncerConsole implements AutoCloseable {
      * @throws ConsoleRefusal if PgBouncer rejects the current user
      */
     static PgBouncerConsole open(Path socket) throws IOException {
-        PgBouncerConsole console = new PgBouncerConsole(SocketChannel.open(StandardProtocolFamily.UNIX), Selector.open());
+        PgBouncerConsole console =
+                new PgBouncerConsole(SocketChannel.open(StandardProtocolFamily.UNIX), Selector.open());
         try {
             console.logIn(socket);
             return console;
         } catch (ConsoleRefusal e) {
             console.close();
-            throw new ConsoleRefusal("PgBouncer at " + socket + " rejected the login of user " + System.getProperty("user.name") + " (" + e.getMessage() + "): run this command as the user that PgBouncer runs as");
+            throw new ConsoleRefusal(
+                    "PgBouncer at " + socket + " rejected the login of user " + System.getProperty("user.name") + " ("
+                            + e.getMessage() + "): run this command as the user that PgBouncer runs as");
         } catch (IOException e) {
             console.close();
             throw new IOException("could not connect to PgBouncer at " + socket + ": " + e.getMessage(), e);

@@ -56,7 +56,8 @@ final class PoolController {
      * @throws ConsoleRefusal if the pool refuses this process and has never accepted it
      */
     void step(Optional<WritableNode> primary) throws ConsoleRefusal, InterruptedException {
-        long requestedSwitchover = primary.map(WritableNode::getPauseForSwitchover).orElse(0L);
+        long requestedSwitchover =
+                primary.map(WritableNode::getPauseForSwitchover).orElse(0L);
         try {
             endLongPause();
             if (!isTakenOver) {
@@ -102,7 +103,8 @@ final class PoolController {
     }
 
     private void reconcile(WritableNode primary, long requestedSwitchover) throws IOException, InterruptedException {
-        boolean isPauseOver = pause.filter(held -> held.switchover() != requestedSwitchover).isPresent();
+        boolean isPauseOver =
+                pause.filter(held -> held.switchover() != requestedSwitchover).isPresent();
         // If the pool already points to the primary, resume first, so that an error in the file does not keep clients
         // waiting.
         if (isPauseOver && address.equals(primary.getPostgresAddress())) {
@@ -132,7 +134,8 @@ final class PoolController {
             // Ignore the address from before this follower started, because it may be another name of the same server.
             mayHaveFormerConnections |= !address.isEmpty() && !address.equals(primary.getPostgresAddress());
             address = primary.getPostgresAddress();
-            log.accept("PgBouncer now points to " + primary.getNode() + " at " + primary.getPostgresAddress() + ", epoch " + primary.getEpoch());
+            log.accept("PgBouncer now points to " + primary.getNode() + " at " + primary.getPostgresAddress()
+                    + ", epoch " + primary.getEpoch());
         }
     }
 
@@ -153,13 +156,15 @@ final class PoolController {
             String why = "the pause timed out after " + maxPause.toMillis() + " ms";
             report = failureReport(abandonedSwitchover, why);
             resume();
-            log.accept("switchover " + abandonedSwitchover + " did not produce a primary in time: the pool is no longer paused");
+            log.accept("switchover " + abandonedSwitchover
+                    + " did not produce a primary in time: the pool is no longer paused");
         }
     }
 
     private void resume() throws IOException {
         pool.resume();
-        pause.ifPresent(held -> log.accept("resumed PgBouncer after " + lasted(held).toMillis() + " ms"));
+        pause.ifPresent(
+                held -> log.accept("resumed PgBouncer after " + lasted(held).toMillis() + " ms"));
         pause = Optional.empty();
     }
 

@@ -46,9 +46,11 @@ final class ResumeGuard {
     static ResumeGuard start(Path socket, String command, Duration deadline) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "clusterctl-resume-guard"));
         arguments.add(String.valueOf(deadline.toSeconds()));
-        arguments.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
+        arguments.add(
+                Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
         arguments.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xmx32m"));
-        arguments.addAll(List.of("-cp", classPath(System.getProperty("java.class.path", "")), ResumeMain.class.getName()));
+        arguments.addAll(
+                List.of("-cp", classPath(System.getProperty("java.class.path", "")), ResumeMain.class.getName()));
         arguments.addAll(List.of(socket.toString(), command));
         Process shell = new ProcessBuilder(arguments)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)

@@ -20,7 +20,8 @@ public final class ResumeMain {
                 err.println("clusterctl follow has exited or is hung: its guard resumed PgBouncer");
             }
         } catch (IOException e) {
-            err.println("clusterctl follow has exited or is hung, and its guard could not resume PgBouncer: " + e.getMessage());
+            err.println("clusterctl follow has exited or is hung, and its guard could not resume PgBouncer: "
+                    + e.getMessage());
             System.exit(1);
         }
     }

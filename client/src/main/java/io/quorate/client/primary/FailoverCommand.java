@@ -1,10 +1,10 @@
 package io.quorate.client.primary;
 
 import io.quorate.client.ClusterClient;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.proto.v1.FailoverRequest;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -54,7 +54,8 @@ public final class FailoverCommand implements Callable<Integer> {
             if (!steps.isDryRun()) {
                 invocation.progress("Writes that " + target + " has not received may be lost.");
             }
-            PrimaryChangeRunner run = new PrimaryChangeRunner(invocation, client, new SwitchoverText("failover", steps.isDryRun()));
+            PrimaryChangeRunner run =
+                    new PrimaryChangeRunner(invocation, client, new SwitchoverText("failover", steps.isDryRun()));
             return run.confirmed(spec.commandLine(), steps, this::question)
                     .orElseGet(() -> run.follow((phases, timeout) -> client.failover(request, phases, timeout)))
                     .number();

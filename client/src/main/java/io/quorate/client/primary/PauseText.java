@@ -1,7 +1,7 @@
 package io.quorate.client.primary;
 
-import io.quorate.client.output.JsonText;
 import io.quorate.client.output.DisplayNames;
+import io.quorate.client.output.JsonText;
 import io.quorate.proto.v1.PauseState;
 
 /** Formats the results of {@code clusterctl pause} and {@code resume}. */

@@ -3,10 +3,10 @@ package io.quorate.client.primary;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.ProgressWait;
-import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.SwitchoverProgress;
 import java.time.Duration;
@@ -61,7 +61,8 @@ final class PrimaryChangeRunner {
 
     ExitCode follow(Command command) {
         ProgressWait wait = invocation.progressWait(TIMEOUT);
-        Outcome<SwitchoverProgress> outcome = wait.call(timeout -> command.run(wait.counting(this::printProgress), timeout));
+        Outcome<SwitchoverProgress> outcome =
+                wait.call(timeout -> command.run(wait.counting(this::printProgress), timeout));
         return invocation.report(outcome, last -> {
             invocation.result(() -> text.json(last), () -> text.result(last));
             if (!last.getSucceeded()) {

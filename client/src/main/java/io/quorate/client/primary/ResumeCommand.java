@@ -39,7 +39,9 @@ public final class ResumeCommand implements Callable<Integer> {
         Timeouts waiting = Timeouts.of(timeout);
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.resume(Requester.name(), timeout), pause -> printResult(settled(client, pause, waiting)))
+                    .report(
+                            client.resume(Requester.name(), timeout),
+                            pause -> printResult(settled(client, pause, waiting)))
                     .number();
         }
     }

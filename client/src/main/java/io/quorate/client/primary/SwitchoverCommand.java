@@ -1,10 +1,10 @@
 package io.quorate.client.primary;
 
 import io.quorate.client.ClusterClient;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.proto.v1.SwitchoverRequest;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -50,7 +50,8 @@ public final class SwitchoverCommand implements Callable<Integer> {
                 .setRequestedBy(Requester.name())
                 .build();
         try (ClusterClient client = invocation.connect()) {
-            PrimaryChangeRunner run = new PrimaryChangeRunner(invocation, client, new SwitchoverText("switchover", steps.isDryRun()));
+            PrimaryChangeRunner run =
+                    new PrimaryChangeRunner(invocation, client, new SwitchoverText("switchover", steps.isDryRun()));
             return run.confirmed(spec.commandLine(), steps, this::question)
                     .orElseGet(() -> run.follow((phases, timeout) -> client.switchover(request, phases, timeout)))
                     .number();

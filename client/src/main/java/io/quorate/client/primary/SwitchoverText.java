@@ -1,8 +1,8 @@
 package io.quorate.client.primary;
 
+import io.quorate.client.output.DisplayNames;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.output.ProgressLine;
-import io.quorate.client.output.DisplayNames;
 import io.quorate.common.Durations;
 import io.quorate.common.LegacyText;
 import io.quorate.proto.v1.SwitchoverProgress;

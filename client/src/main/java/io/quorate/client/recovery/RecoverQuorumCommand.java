@@ -78,7 +78,8 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
         if (confirmed != null && !confirmed.equals(status.getCluster())) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "invalid value \"" + confirmed + "\" for --confirm: expected the name of the cluster, '" + status.getCluster() + "'");
+                    "invalid value \"" + confirmed + "\" for --confirm: expected the name of the cluster, '"
+                            + status.getCluster() + "'");
         }
         Outcome<RecoveryPlan> planned =
                 client.planRecovery(status, lost, Requester.name(), invocation.timeout(ORDER_TIMEOUT));
@@ -93,12 +94,14 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
 
     private ExitCode carryOut(ClusterClient client, RecoveryPlan plan) {
         plan.best().getPlanList().forEach(invocation::progress);
-        RecoveryOrderResults results =
-                new RecoveryOrderResults(client.takeRecoveryOrder(plan, Requester.name(), invocation.atLeast(ORDER_TIMEOUT)));
+        RecoveryOrderResults results = new RecoveryOrderResults(
+                client.takeRecoveryOrder(plan, Requester.name(), invocation.atLeast(ORDER_TIMEOUT)));
         results.messages().forEach(invocation::progress);
         if (!results.isComplete()) {
             if (!results.accepted().isEmpty()) {
-                new RecoveryText(plan).incompleteInstructions(results.accepted(), results.others()).forEach(invocation::progress);
+                new RecoveryText(plan)
+                        .incompleteInstructions(results.accepted(), results.others())
+                        .forEach(invocation::progress);
             }
             return results.exitCode();
         }
@@ -122,7 +125,8 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
         if (recovered.isPresent()) {
             return ExitCode.OK;
         }
-        invocation.progress("clusterctl: a primary can be elected only when every survivor with data is running: check 'clusterctl status'");
+        invocation.progress(
+                "clusterctl: a primary can be elected only when every survivor with data is running: check 'clusterctl status'");
         return ExitCode.OUTCOME_UNKNOWN;
     }
 

@@ -76,12 +76,16 @@ public final class RecoveryOrderResults {
 
         @Override
         public Boolean unreached(String reason) {
-            return recordFailure(name + " could not be reached and did not receive the recovery order: " + reason, ExitCode.NO_QUORUM);
+            return recordFailure(
+                    name + " could not be reached and did not receive the recovery order: " + reason,
+                    ExitCode.NO_QUORUM);
         }
 
         @Override
         public Boolean unknown(String reason) {
-            return recordFailure("could not determine whether " + name + " accepted the recovery order: " + reason, ExitCode.OUTCOME_UNKNOWN);
+            return recordFailure(
+                    "could not determine whether " + name + " accepted the recovery order: " + reason,
+                    ExitCode.OUTCOME_UNKNOWN);
         }
 
         /**

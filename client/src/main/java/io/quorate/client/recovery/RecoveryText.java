@@ -17,7 +17,8 @@ public final class RecoveryText {
 
     /** Returns the plan and the instructions for confirming it. Each line ends with a line feed. */
     public String proposal() {
-        return String.join("\n", plan.best().getPlanList()) + "\nNothing was changed. To proceed, repeat the command with --confirm " + plan.cluster() + "\n";
+        return String.join("\n", plan.best().getPlanList())
+                + "\nNothing was changed. To proceed, repeat the command with --confirm " + plan.cluster() + "\n";
     }
 
     /**
@@ -27,10 +28,12 @@ public final class RecoveryText {
     public List<String> incompleteInstructions(List<String> accepted, List<String> others) {
         String missing = String.join(", ", others);
         return List.of(
-                "All survivors need the same recovery order, and " + String.join(", ", accepted) + " will have left the old Raft group. For " + missing + ":",
+                "All survivors need the same recovery order, and " + String.join(", ", accepted)
+                        + " will have left the old Raft group. For " + missing + ":",
                 "  - if its agent is running, run this command again;",
                 "  - if its agent has exited with code 5, it was left behind: copy the file recovery-order from the state",
-                "    directory of " + accepted.get(0) + " to its host, run quorate-agent recover-quorum --order FILE" + " --confirm " + plan.cluster() + " there,",
+                "    directory of " + accepted.get(0) + " to its host, run quorate-agent recover-quorum --order FILE"
+                        + " --confirm " + plan.cluster() + " there,",
                 "    and start the agent.");
     }
 

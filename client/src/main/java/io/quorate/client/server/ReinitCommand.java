@@ -3,11 +3,11 @@ package io.quorate.client.server;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.model.DataNodes;
 import io.quorate.client.output.ProgressLine;
@@ -52,7 +52,9 @@ public final class ReinitCommand implements Callable<Integer> {
     @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Standby to rebuild.")
     private String node = "";
 
-    @Option(names = "--last-copy", description = "Proceed even if the primary holds the only copy until the clone finishes.")
+    @Option(
+            names = "--last-copy",
+            description = "Proceed even if the primary holds the only copy until the clone finishes.")
     private boolean mayBeLastCopy;
 
     @Mixin
@@ -78,25 +80,28 @@ public final class ReinitCommand implements Callable<Integer> {
         List<String> all = DataNodes.names(status);
         return all.contains(node)
                 ? new Outcome.Done<>(status)
-                : new Outcome.Invalid<>(
-                        "invalid value \"" + node + "\" for NODE: expected one of the data nodes " + String.join(", ", all));
+                : new Outcome.Invalid<>("invalid value \"" + node + "\" for NODE: expected one of the data nodes "
+                        + String.join(", ", all));
     }
 
     private ExitCode reinit(ClusterClient client, ClusterStatus status, boolean mustAsk) {
-        return invocation.report(client.reinit(status, node, request(true), invocation.atLeast(QUERY_TIMEOUT)), possible -> {
-            if (steps.isDryRun()) {
-                invocation.result(
-                        () -> ReinitText.json(node, true, Optional.empty(), 0), () -> ReinitText.possible(node));
-                return ExitCode.OK;
-            }
-            String question = ReinitText.question(status.getCluster(), node, status.getPrimary());
-            if (mustAsk && !Confirmation.isGiven(invocation, question)) {
-                return ExitCode.REFUSED;
-            }
-            Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
-            Outcome<ReinitServerReply> begun = client.reinit(status, node, request(false), invocation.atLeast(COMMAND_TIMEOUT));
-            return invocation.report(begun, reply -> await(client, reply.getIncarnation(), waiting));
-        });
+        return invocation.report(
+                client.reinit(status, node, request(true), invocation.atLeast(QUERY_TIMEOUT)), possible -> {
+                    if (steps.isDryRun()) {
+                        invocation.result(
+                                () -> ReinitText.json(node, true, Optional.empty(), 0),
+                                () -> ReinitText.possible(node));
+                        return ExitCode.OK;
+                    }
+                    String question = ReinitText.question(status.getCluster(), node, status.getPrimary());
+                    if (mustAsk && !Confirmation.isGiven(invocation, question)) {
+                        return ExitCode.REFUSED;
+                    }
+                    Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
+                    Outcome<ReinitServerReply> begun =
+                            client.reinit(status, node, request(false), invocation.atLeast(COMMAND_TIMEOUT));
+                    return invocation.report(begun, reply -> await(client, reply.getIncarnation(), waiting));
+                });
     }
 
     private ReinitServerRequest request(boolean isDryRun) {
@@ -121,7 +126,9 @@ public final class ReinitCommand implements Callable<Integer> {
                     client.status(waiting.requestTimeout(QUERY_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> done
                             ? Optional.of(done.value())
                             : Optional.empty();
-            missing = now.isPresent() ? ReinitProgress.missing(now.get(), node, oldIncarnation) : Optional.of("no agent is responding");
+            missing = now.isPresent()
+                    ? ReinitProgress.missing(now.get(), node, oldIncarnation)
+                    : Optional.of("no agent is responding");
             if (now.filter(status -> ReinitProgress.isAbandoned(status, node, oldIncarnation))
                     .isEmpty()) {
                 cloning = waiting.elapsed();

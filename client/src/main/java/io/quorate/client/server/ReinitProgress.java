@@ -58,8 +58,8 @@ public final class ReinitProgress {
      */
     public static boolean isAbandoned(ClusterStatus status, String node, String oldIncarnation) {
         return member(status, node)
-                .filter(member ->
-                        !oldIncarnation.isEmpty() && member.getStatus().getIncarnation().equals(oldIncarnation))
+                .filter(member -> !oldIncarnation.isEmpty()
+                        && member.getStatus().getIncarnation().equals(oldIncarnation))
                 .map(MemberView::of)
                 .filter(view -> !view.isIn(MemberState.CLONING) && !view.isIn(MemberState.UNREACHABLE))
                 .isPresent();

@@ -24,7 +24,8 @@ public final class ReinitText {
      */
     public static String result(String node, Optional<String> missing, long elapsedMs) {
         String after = " after " + Durations.formatSeconds(elapsedMs);
-        return missing.map(state -> "reinit of " + node + " has not finished" + after + ": " + state + "; it continues in the background")
+        return missing.map(state -> "reinit of " + node + " has not finished" + after + ": " + state
+                                + "; it continues in the background")
                         .orElse("reinit of " + node + " done" + after + ": the node is streaming")
                 + "\n";
     }

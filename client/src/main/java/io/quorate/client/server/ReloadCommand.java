@@ -68,8 +68,8 @@ public final class ReloadCommand implements Callable<Integer> {
         }
         return all.contains(node)
                 ? new Outcome.Done<>(new Selection(status, List.of(node)))
-                : new Outcome.Invalid<>(
-                        "invalid value \"" + node + "\" for NODE: expected one of the data nodes " + String.join(", ", all));
+                : new Outcome.Invalid<>("invalid value \"" + node + "\" for NODE: expected one of the data nodes "
+                        + String.join(", ", all));
     }
 
     private ExitCode reload(ClusterClient client, Selection chosen) {

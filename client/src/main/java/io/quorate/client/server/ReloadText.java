@@ -1,8 +1,8 @@
 package io.quorate.client.server;
 
+import io.quorate.client.output.DisplayNames;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.output.TextTable;
-import io.quorate.client.output.DisplayNames;
 import io.quorate.client.settings.PendingText;
 import io.quorate.proto.v1.PendingRestart;
 import java.util.List;

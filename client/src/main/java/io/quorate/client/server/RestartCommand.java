@@ -4,10 +4,10 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Candidates;
 import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
-import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.model.DataNodes;
 import io.quorate.proto.v1.ClusterStatus;
 import java.time.Duration;
@@ -59,7 +59,9 @@ public final class RestartCommand implements Callable<Integer> {
     @Option(names = "--pending", description = "Restart only the nodes that have parameters pending a restart.")
     private boolean isPending;
 
-    @Option(names = "--in-place", description = "Restart the primary without a switchover. Writes wait until it is running again.")
+    @Option(
+            names = "--in-place",
+            description = "Restart the primary without a switchover. Writes wait until it is running again.")
     private boolean isInPlace;
 
     @Option(
@@ -80,11 +82,13 @@ public final class RestartCommand implements Callable<Integer> {
                         .filter(given -> given)
                         .count()
                 > 1) {
-            throw new ParameterException(spec.commandLine(), "NODE, --role and --pending are mutually exclusive: specify only one");
+            throw new ParameterException(
+                    spec.commandLine(), "NODE, --role and --pending are mutually exclusive: specify only one");
         }
         if (!role.isEmpty() && !Roles.ALL.contains(role)) {
             throw new ParameterException(
-                    spec.commandLine(), "invalid value \"" + role + "\" for --role: expected one of " + String.join(", ", Roles.ALL));
+                    spec.commandLine(),
+                    "invalid value \"" + role + "\" for --role: expected one of " + String.join(", ", Roles.ALL));
         }
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
@@ -129,26 +133,28 @@ public final class RestartCommand implements Callable<Integer> {
             return withPendingRestart(RollingRestartPlan.managedNodes(status), status.getPrimary(), pending);
         }
         if (!node.isEmpty() && !all.contains(node)) {
-            return new Outcome.Invalid<>(
-                    "invalid value \"" + node + "\" for NODE: expected one of the data nodes " + String.join(", ", all));
+            return new Outcome.Invalid<>("invalid value \"" + node + "\" for NODE: expected one of the data nodes "
+                    + String.join(", ", all));
         }
         if (!node.isEmpty()) {
             return new Outcome.Done<>(node::equals);
         }
         List<String> managed = RollingRestartPlan.managedNodes(status);
         boolean wantsPrimary = role.equals(Roles.PRIMARY);
-        return new Outcome.Done<>(name ->
-                managed.contains(name) && (role.isEmpty() || wantsPrimary == name.equals(status.getPrimary())));
+        return new Outcome.Done<>(
+                name -> managed.contains(name) && (role.isEmpty() || wantsPrimary == name.equals(status.getPrimary())));
     }
 
     /**
      * Selects the nodes with a pending restart. Fails if a node cannot be queried, because it might need a restart too.
      */
-    private static Outcome<Predicate<String>> withPendingRestart(List<String> all, String primary, PendingSettings pending) {
+    private static Outcome<Predicate<String>> withPendingRestart(
+            List<String> all, String primary, PendingSettings pending) {
         return all.stream()
                 .filter(name -> !pending.byNode().containsKey(name))
                 .findFirst()
-                .<Outcome<Predicate<String>>>map(name -> new Outcome.Unreached<>("could not determine whether " + name + " has a pending restart: its agent or its PostgreSQL server does not respond"))
+                .<Outcome<Predicate<String>>>map(name -> new Outcome.Unreached<>("could not determine whether " + name
+                        + " has a pending restart: its agent or its PostgreSQL server does not respond"))
                 .orElseGet(() -> new Outcome.Done<>(name -> all.contains(name) && pending.needsRestart(name, primary)));
     }
 

@@ -49,7 +49,9 @@ public final class RestartText {
         if (restarted == nodes.size()) {
             return "restart done" + after + ": " + String.join(", ", nodes) + "\n";
         }
-        return "restart stopped at " + nodes.get(restarted) + after + "; restarted: " + names(nodes.subList(0, restarted)) + "; not restarted: " + names(nodes.subList(restarted + 1, nodes.size())) + "\n";
+        return "restart stopped at " + nodes.get(restarted) + after + "; restarted: "
+                + names(nodes.subList(0, restarted)) + "; not restarted: "
+                + names(nodes.subList(restarted + 1, nodes.size())) + "\n";
     }
 
     private static String names(List<String> nodes) {

@@ -47,7 +47,11 @@ final class RollingRestart {
      * @param mayWritesWait true to restart a standby even if commits must wait for it
      */
     RollingRestart(
-            Invocation invocation, ClusterClient client, ClusterStatus status, RollingRestartPlan plan, boolean mayWritesWait) {
+            Invocation invocation,
+            ClusterClient client,
+            ClusterStatus status,
+            RollingRestartPlan plan,
+            boolean mayWritesWait) {
         this.invocation = invocation;
         this.client = client;
         this.status = status;
@@ -123,11 +127,15 @@ final class RollingRestart {
         do {
             now = pending(client, status);
             if (now.isLoweredWith(primary, plan.lowered())) {
-                return new Outcome.Refused<>(primary + " was restarted, but PostgreSQL did not start with the lower values of " + String.join(", ", new TreeSet<>(plan.lowered())) + ": see its server log for the reason");
+                return new Outcome.Refused<>(primary
+                        + " was restarted, but PostgreSQL did not start with the lower values of "
+                        + String.join(", ", new TreeSet<>(plan.lowered())) + ": see its server log for the reason");
             }
-        } while ((now.isLoweredWith(node, plan.lowered()) || !now.byNode().containsKey(node)) && waiting.pauseBeforeRetry());
+        } while ((now.isLoweredWith(node, plan.lowered()) || !now.byNode().containsKey(node))
+                && waiting.pauseBeforeRetry());
         return now.isLoweredWith(node, plan.lowered())
-                ? new Outcome.Refused<>(node + " has not yet replayed the lower parameter values with which " + primary + " was started")
+                ? new Outcome.Refused<>(node + " has not yet replayed the lower parameter values with which " + primary
+                        + " was started")
                 : new Outcome.Done<>(DONE);
     }
 
@@ -145,7 +153,8 @@ final class RollingRestart {
 
     private Outcome<String> possible(String node) {
         return isSwitchedOver(node)
-                ? client.switchover(switchover(true), phase -> {}, queryTimeout()).map(last -> DONE)
+                ? client.switchover(switchover(true), phase -> {}, queryTimeout())
+                        .map(last -> DONE)
                 : client.restart(status, node, request(true), queryTimeout()).map(reply -> DONE);
     }
 
@@ -170,7 +179,10 @@ final class RollingRestart {
                 .map(reply -> {
                     printProgress(
                             "restarted",
-                            node + (plan.primary().equals(Optional.of(node)) ? " accepts writes again" : " is streaming again"));
+                            node
+                                    + (plan.primary().equals(Optional.of(node))
+                                            ? " accepts writes again"
+                                            : " is streaming again"));
                     return DONE;
                 });
     }
@@ -206,12 +218,14 @@ final class RollingRestart {
             result = serverStatistics(node, waiting.left());
         } while (result.obstacle().isPresent() && waiting.pauseBeforeRetry());
         if (!(result instanceof Outcome.Done<ServerFigures> done)) {
-            return new Outcome.Unknown<>(node + " was restarted, but did not report which settings it uses: " + result.obstacle().orElse(""));
+            return new Outcome.Unknown<>(node + " was restarted, but did not report which settings it uses: "
+                    + result.obstacle().orElse(""));
         }
         String refusal = done.value().getSettingsRefusal();
         return refusal.isEmpty()
                 ? new Outcome.Done<>(DONE)
-                : new Outcome.Refused<>(node + " was restarted with the earlier settings version " + done.value().getSettingsVersion() + ": " + refusal);
+                : new Outcome.Refused<>(node + " was restarted with the earlier settings version "
+                        + done.value().getSettingsVersion() + ": " + refusal);
     }
 
     private Outcome<ServerFigures> serverStatistics(String node, Duration limit) {

@@ -43,7 +43,8 @@ public record RollingRestartPlan(
         if (lowered.isEmpty()) {
             return new RollingRestartPlan(standbys, primary, wantsInPlace || all.size() == 1, List.of(), lowered);
         }
-        List<String> before = standbys.stream().filter(pending::hasIndependentChanges).toList();
+        List<String> before =
+                standbys.stream().filter(pending::hasIndependentChanges).toList();
         List<String> after = standbys.stream()
                 .filter(node -> !before.contains(node) || pending.isLoweredWith(node, lowered))
                 .toList();

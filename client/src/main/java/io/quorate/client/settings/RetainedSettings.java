@@ -31,6 +31,10 @@ public record RetainedSettings(List<SettingsVersion> versions) {
                 .findFirst()
                 .orElseThrow(() -> new ParameterException(
                         command,
-                        "invalid value \"" + number + "\" for the settings version: expected one of the retained versions " + versions.stream().map(SettingsVersion::getNumber).toList()));
+                        "invalid value \"" + number
+                                + "\" for the settings version: expected one of the retained versions "
+                                + versions.stream()
+                                        .map(SettingsVersion::getNumber)
+                                        .toList()));
     }
 }

@@ -71,10 +71,12 @@ public final class SettingsChange {
         return invocation.report(known, history -> change(client, RetainedSettings.of(history), edit));
     }
 
-    private ExitCode change(ClusterClient client, RetainedSettings kept, Function<RetainedSettings, SettingsDraft> edit) {
+    private ExitCode change(
+            ClusterClient client, RetainedSettings kept, Function<RetainedSettings, SettingsDraft> edit) {
         SettingsVersion last = kept.last();
         if (options.version != null && options.version != last.getNumber()) {
-            invocation.progress("clusterctl: refused: the current settings version is " + last.getNumber() + ", not " + options.version);
+            invocation.progress("clusterctl: refused: the current settings version is " + last.getNumber() + ", not "
+                    + options.version);
             return ExitCode.REFUSED;
         }
         SettingsDraft draft = edited(kept, edit);
@@ -108,7 +110,9 @@ public final class SettingsChange {
                 .ifPresent(line -> {
                     throw new ParameterException(
                             command,
-                            "\"" + line + "\" contains a character that is not valid UTF-8: save the file as UTF-8, or use a" + " UTF-8 locale (LC_ALL=C.UTF-8) for command-line arguments");
+                            "\"" + line
+                                    + "\" contains a character that is not valid UTF-8: save the file as UTF-8, or use a"
+                                    + " UTF-8 locale (LC_ALL=C.UTF-8) for command-line arguments");
                 });
     }
 
@@ -123,7 +127,8 @@ public final class SettingsChange {
     private ExitCode done(ClusterClient client, ChangeSettingsReply reply, SettingsDifference difference) {
         reply.getNotesList().forEach(note -> invocation.progress("clusterctl: " + note));
         SettingsVersion version = reply.getVersion();
-        printResult(version, difference, options.isDryRun ? new TreeMap<>() : awaitApplied(client, version.getNumber()));
+        printResult(
+                version, difference, options.isDryRun ? new TreeMap<>() : awaitApplied(client, version.getNumber()));
         return ExitCode.OK;
     }
 
@@ -148,12 +153,14 @@ public final class SettingsChange {
             }
         } while (!behind.isEmpty() && waiting.pauseBeforeRetry());
         if (!behind.isEmpty()) {
-            invocation.progress("clusterctl: the settings have not been applied yet by " + String.join(", ", behind) + ": run 'clusterctl status' for the reason");
+            invocation.progress("clusterctl: the settings have not been applied yet by " + String.join(", ", behind)
+                    + ": run 'clusterctl status' for the reason");
         }
         return nodes;
     }
 
-    private void printResult(SettingsVersion version, SettingsDifference difference, SortedMap<String, NodeAnswer> nodes) {
+    private void printResult(
+            SettingsVersion version, SettingsDifference difference, SortedMap<String, NodeAnswer> nodes) {
         SettingsText text = new SettingsText(invocation.style(), TimeOfDay.clock(invocation.isMachineReadable()));
         invocation.result(
                 () -> SettingsText.changedJson(version, options.isDryRun, difference, nodes),

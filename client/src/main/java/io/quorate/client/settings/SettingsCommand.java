@@ -35,6 +35,7 @@ public final class SettingsCommand implements Callable<Integer> {
     public Integer call() {
         throw new ParameterException(
                 spec.commandLine(),
-                "command is missing: expected one of " + String.join(", ", spec.subcommands().keySet()));
+                "command is missing: expected one of "
+                        + String.join(", ", spec.subcommands().keySet()));
     }
 }

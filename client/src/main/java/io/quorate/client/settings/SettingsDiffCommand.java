@@ -28,11 +28,19 @@ final class SettingsDiffCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "FROM", description = "Version to compare from. Default: the previous version.")
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "FROM",
+            description = "Version to compare from. Default: the previous version.")
     @Nullable
     private Long from;
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "TO", description = "Version to compare to. Default: the current version.")
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "TO",
+            description = "Version to compare to. Default: the current version.")
     @Nullable
     private Long to;
 

@@ -85,8 +85,8 @@ public record SettingsDraft(
     public SettingsDraft without(String name) {
         SortedMap<String, String> changed = new TreeMap<>(parameters);
         if (changed.remove(name.toLowerCase(Locale.ROOT)) == null) {
-            throw new IllegalArgumentException(
-                    "'" + name + "' is not a cluster-wide parameter; the cluster-wide parameters are " + parameters.keySet());
+            throw new IllegalArgumentException("'" + name
+                    + "' is not a cluster-wide parameter; the cluster-wide parameters are " + parameters.keySet());
         }
         return new SettingsDraft(changed, hbaLines, identLines, slots);
     }
@@ -98,9 +98,7 @@ public record SettingsDraft(
     public SettingsDraft withHba(String line) {
         int end = hbaLines.size();
         boolean isLast = REJECT_ALL.matcher(line.strip()).matches();
-        while (!isLast
-                && end > 0
-                && REJECT_ALL.matcher(hbaLines.get(end - 1)).matches()) {
+        while (!isLast && end > 0 && REJECT_ALL.matcher(hbaLines.get(end - 1)).matches()) {
             end--;
         }
         List<String> changed = new ArrayList<>(hbaLines);
@@ -150,7 +148,8 @@ public record SettingsDraft(
     public SettingsDraft withoutSlot(String name) {
         SortedMap<String, String> changed = new TreeMap<>(slots);
         if (changed.remove(name) == null) {
-            throw new IllegalArgumentException("slot '" + name + "' is not in the settings; the configured slots are " + slots.keySet());
+            throw new IllegalArgumentException(
+                    "slot '" + name + "' is not in the settings; the configured slots are " + slots.keySet());
         }
         return new SettingsDraft(parameters, hbaLines, identLines, changed);
     }
@@ -158,8 +157,8 @@ public record SettingsDraft(
     private static void put(SortedMap<String, String> slots, String slot) {
         Matcher matcher = SLOT_FORM.matcher(slot);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException(
-                    "invalid value \"" + slot + "\" for a slot: expected NAME, or NAME:DATABASE:PLUGIN for a logical slot");
+            throw new IllegalArgumentException("invalid value \"" + slot
+                    + "\" for a slot: expected NAME, or NAME:DATABASE:PLUGIN for a logical slot");
         }
         if (slots.put(matcher.group(1), matcher.group(2) == null ? "" : matcher.group(2)) != null) {
             throw new IllegalArgumentException("slot '" + matcher.group(1) + "' already exists");
@@ -175,7 +174,8 @@ public record SettingsDraft(
     private static List<String> without(List<String> lines, String line) {
         List<String> changed = new ArrayList<>(lines);
         if (!changed.remove(line.strip())) {
-            throw new IllegalArgumentException("line '" + line + "' is not in the settings; the configured lines are " + lines);
+            throw new IllegalArgumentException(
+                    "line '" + line + "' is not in the settings; the configured lines are " + lines);
         }
         return changed;
     }
@@ -242,7 +242,8 @@ public record SettingsDraft(
                 }
             } else if (!line.isEmpty() && !line.startsWith("#")) {
                 throw new IllegalArgumentException(
-                        "invalid line \"" + line + "\": expected NAME = VALUE, a pg_hba.conf rule, 'ident' followed by a pg_ident.conf line, or 'slot' followed by a slot name");
+                        "invalid line \"" + line
+                                + "\": expected NAME = VALUE, a pg_hba.conf rule, 'ident' followed by a pg_ident.conf line, or 'slot' followed by a slot name");
             }
         }
         return new SettingsDraft(parameters, hbaLines, identLines, slots);

@@ -35,7 +35,10 @@ final class SettingsEditCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--file", paramLabel = "FILE", description = "Read the settings from this file instead of opening an editor; - means stdin.")
+    @Option(
+            names = "--file",
+            paramLabel = "FILE",
+            description = "Read the settings from this file instead of opening an editor; - means stdin.")
     @Nullable
     private String file;
 
@@ -70,8 +73,8 @@ final class SettingsEditCommand implements Callable<Integer> {
         if (editedFile.isPresent() && isRecorded) {
             delete(editedFile.get());
         } else {
-            editedFile.ifPresent(draft -> invocation.progress(
-                    "clusterctl: your edits are saved in " + draft + "; to apply them, run 'clusterctl settings edit --file " + draft + "'"));
+            editedFile.ifPresent(draft -> invocation.progress("clusterctl: your edits are saved in " + draft
+                    + "; to apply them, run 'clusterctl settings edit --file " + draft + "'"));
         }
     }
 

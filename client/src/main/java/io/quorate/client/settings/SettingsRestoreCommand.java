@@ -13,7 +13,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "restore",
         sortOptions = false,
-        description = "Restore an earlier settings version as a new version. Version 0 removes all cluster-wide settings.",
+        description =
+                "Restore an earlier settings version as a new version. Version 0 removes all cluster-wide settings.",
         footer = "  clusterctl settings restore 3")
 final class SettingsRestoreCommand implements Callable<Integer> {
     private final Invocation invocation;

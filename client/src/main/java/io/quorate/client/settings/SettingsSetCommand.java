@@ -36,7 +36,10 @@ final class SettingsSetCommand implements Callable<Integer> {
     @Parameters(paramLabel = "NAME=VALUE", arity = "0..*", description = "Parameters to set, such as work_mem=64MB.")
     private List<String> assignments = new ArrayList<>();
 
-    @Option(names = "--reset", paramLabel = "NAME", description = "Remove a parameter, so that each node's own configuration applies again.")
+    @Option(
+            names = "--reset",
+            paramLabel = "NAME",
+            description = "Remove a parameter, so that each node's own configuration applies again.")
     private List<String> resets = new ArrayList<>();
 
     @Option(
@@ -45,7 +48,10 @@ final class SettingsSetCommand implements Callable<Integer> {
             description = "Add a pg_hba.conf rule, such as 'host all report 10.0.0.0/8 scram-sha-256'.")
     private List<String> newLines = new ArrayList<>();
 
-    @Option(names = "--remove-hba", paramLabel = "LINE", description = "Remove a pg_hba.conf rule, written as in 'settings show'.")
+    @Option(
+            names = "--remove-hba",
+            paramLabel = "LINE",
+            description = "Remove a pg_hba.conf rule, written as in 'settings show'.")
     private List<String> oldLines = new ArrayList<>();
 
     @Option(
@@ -55,7 +61,10 @@ final class SettingsSetCommand implements Callable<Integer> {
                     "Add a pg_ident.conf line: MAP SYSTEM-USER DATABASE-USER. A pg_hba.conf rule refers to it with map=MAP.")
     private List<String> newIdentLines = new ArrayList<>();
 
-    @Option(names = "--remove-ident", paramLabel = "LINE", description = "Remove a pg_ident.conf line, written without the word ident.")
+    @Option(
+            names = "--remove-ident",
+            paramLabel = "LINE",
+            description = "Remove a pg_ident.conf line, written without the word ident.")
     private List<String> oldIdentLines = new ArrayList<>();
 
     @Option(
@@ -67,7 +76,10 @@ final class SettingsSetCommand implements Callable<Integer> {
             })
     private List<String> newSlots = new ArrayList<>();
 
-    @Option(names = "--remove-slot", paramLabel = "NAME", description = "Remove a replication slot from the settings and drop it.")
+    @Option(
+            names = "--remove-slot",
+            paramLabel = "NAME",
+            description = "Remove a replication slot from the settings and drop it.")
     private List<String> oldSlots = new ArrayList<>();
 
     @Mixin

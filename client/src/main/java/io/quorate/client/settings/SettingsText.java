@@ -2,10 +2,10 @@ package io.quorate.client.settings;
 
 import io.quorate.client.NodeAnswer;
 import io.quorate.client.Outcome;
+import io.quorate.client.output.DisplayNames;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.output.Style;
 import io.quorate.client.output.TextTable;
-import io.quorate.client.output.DisplayNames;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.PendingRestart;
 import io.quorate.proto.v1.SettingsVersion;
@@ -23,7 +23,8 @@ import java.util.function.LongFunction;
  * @param clock formats a time given in milliseconds since the Unix epoch
  */
 public record SettingsText(Style style, LongFunction<String> clock) {
-    private static final String NOTHING = "there are no cluster-wide settings: each node uses its own configuration files\n";
+    private static final String NOTHING =
+            "there are no cluster-wide settings: each node uses its own configuration files\n";
 
     /**
      * Returns the settings of a version, followed by their state on each node.

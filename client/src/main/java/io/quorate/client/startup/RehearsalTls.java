@@ -74,7 +74,8 @@ public final class RehearsalTls implements AutoCloseable {
                 .start();
         try {
             if (!keytool.waitFor(KEYTOOL_TIMEOUT_SECONDS, TimeUnit.SECONDS) || keytool.exitValue() != 0) {
-                throw new IOException("keytool could not generate a key: " + Files.readString(directory.resolve("keytool.log")));
+                throw new IOException(
+                        "keytool could not generate a key: " + Files.readString(directory.resolve("keytool.log")));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -1,10 +1,10 @@
 package io.quorate.client.status;
 
+import io.quorate.client.output.DisplayNames;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.output.Style;
 import io.quorate.client.output.TextTable;
 import io.quorate.client.output.TextTable.Cell;
-import io.quorate.client.output.DisplayNames;
 import io.quorate.common.EventCode;
 import io.quorate.proto.v1.LoggedDecision;
 import io.quorate.proto.v1.NumberedDecision;

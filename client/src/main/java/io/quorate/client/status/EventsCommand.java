@@ -49,7 +49,8 @@ public final class EventsCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (last < 0) {
-            throw new ParameterException(spec.commandLine(), "invalid value \"" + last + "\" for --last: expected 0 or more");
+            throw new ParameterException(
+                    spec.commandLine(), "invalid value \"" + last + "\" for --last: expected 0 or more");
         }
         try (ClusterClient client = invocation.connect()) {
             Outcome<DecisionLog> first = client.decisions(0, invocation.timeout(TIMEOUT));

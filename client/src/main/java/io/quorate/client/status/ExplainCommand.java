@@ -87,7 +87,8 @@ public final class ExplainCommand implements Callable<Integer> {
     private static String describeRetained(List<NumberedDecision> all) {
         return all.isEmpty()
                 ? ": no events have been recorded yet"
-                : ": the retained events are " + all.get(0).getNumber() + " to " + all.get(all.size() - 1).getNumber();
+                : ": the retained events are " + all.get(0).getNumber() + " to "
+                        + all.get(all.size() - 1).getNumber();
     }
 
     private long number(String text) {

@@ -1,10 +1,10 @@
 package io.quorate.client.status;
 
+import io.quorate.client.output.DisplayNames;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.output.Style;
 import io.quorate.client.output.TextTable;
 import io.quorate.client.output.TextTable.Cell;
-import io.quorate.client.output.DisplayNames;
 import io.quorate.common.ByteText;
 import io.quorate.common.LsnText;
 import io.quorate.common.PromotionCause;
@@ -68,7 +68,8 @@ public final class HistoryText {
         return switch (epoch.loss()) {
             case FIRST -> "";
             case NOTHING -> "; no acknowledged write was lost";
-            case UNACKNOWLEDGED -> "; no acknowledged write was lost (" + bytes + " of unacknowledged WAL was discarded)";
+            case UNACKNOWLEDGED ->
+                "; no acknowledged write was lost (" + bytes + " of unacknowledged WAL was discarded)";
             case NOT_KNOWN -> "; " + style.yellow("it is unknown whether writes were lost");
             case WRITES -> "; " + style.red("at least " + bytes + " of WAL were lost");
         };

@@ -36,7 +36,8 @@ public final class LeaseCommand implements Callable<Integer> {
     private ExitCode printResult(ClusterStatus status) {
         invocation.result(() -> LeaseText.json(status), () -> LeaseText.table(status, invocation.style()));
         if (status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
-            invocation.progress("clusterctl: this result was not confirmed by a majority: another node may hold the lease by now");
+            invocation.progress(
+                    "clusterctl: this result was not confirmed by a majority: another node may hold the lease by now");
             return ExitCode.NO_QUORUM;
         }
         boolean isSafe = status.getMembersList().stream()

@@ -1,7 +1,7 @@
 package io.quorate.client.status;
 
-import io.quorate.client.output.Style;
 import io.quorate.client.output.DisplayNames;
+import io.quorate.client.output.Style;
 import io.quorate.common.Durations;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.DurabilitySummary;
@@ -32,7 +32,10 @@ final class StatusHeader {
         lines.append(durability(DurabilitySummary.of(status))).append('\n');
         if (status.getSettings().getEagerFailover()) {
             lines.append("eager failover: on");
-            lines.append(status.getLease().getIsDoubted() ? style.yellow(", and the lease holder is suspected to have failed") : "");
+            lines.append(
+                    status.getLease().getIsDoubted()
+                            ? style.yellow(", and the lease holder is suspected to have failed")
+                            : "");
             lines.append('\n');
         }
         lines.append(lease(status)).append('\n');
@@ -104,7 +107,8 @@ final class StatusHeader {
     }
 
     private String backups(BackupState state) {
-        StringBuilder lines = new StringBuilder(state.alarms().isEmpty() ? state.summary() : style.yellow(state.summary()));
+        StringBuilder lines =
+                new StringBuilder(state.alarms().isEmpty() ? state.summary() : style.yellow(state.summary()));
         state.work().forEach(work -> lines.append('\n').append(work));
         return lines.append('\n').toString();
     }
@@ -120,11 +124,13 @@ final class StatusHeader {
     private static String switchover(Switchover switchover) {
         String kind = switchover.getKind() == SwitchoverKind.SWITCHOVER_KIND_FAILOVER ? "failover" : "switchover";
         String by = switchover.getRequestedBy().isEmpty() ? "" : ", requested by " + switchover.getRequestedBy();
-        return kind + " " + switchover.getId() + " in progress: " + orNone(switchover.getFrom()) + " -> " + orNone(switchover.getTo()) + by;
+        return kind + " " + switchover.getId() + " in progress: " + orNone(switchover.getFrom()) + " -> "
+                + orNone(switchover.getTo()) + by;
     }
 
     private static String release(ClusterRelease release) {
-        return (release.getIsFinished() ? "detached by " : "being detached by ") + release.getRequestedBy() + ", with the data of " + release.getHolder();
+        return (release.getIsFinished() ? "detached by " : "being detached by ") + release.getRequestedBy()
+                + ", with the data of " + release.getHolder();
     }
 
     private static String orNone(String name) {

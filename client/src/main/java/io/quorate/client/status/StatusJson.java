@@ -1,7 +1,7 @@
 package io.quorate.client.status;
 
-import io.quorate.client.output.JsonText;
 import io.quorate.client.output.DisplayNames;
+import io.quorate.client.output.JsonText;
 import io.quorate.common.Operation;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.MemberState;
@@ -156,7 +156,8 @@ public final class StatusJson {
         }
         json.object("release", release -> {
             release.field("node", DisplayNames.orNull(status.getRelease().getHolder()));
-            release.field("requested_by", DisplayNames.orNull(status.getRelease().getRequestedBy()));
+            release.field(
+                    "requested_by", DisplayNames.orNull(status.getRelease().getRequestedBy()));
             release.field("finished", status.getRelease().getIsFinished());
         });
     }

@@ -65,8 +65,7 @@ public final class StatusTable {
         boolean isWritable = status.getSource() == StatusSource.STATUS_SOURCE_QUORUM
                 && WritablePrimary.obstacle(status).isEmpty();
         String change = isWritable
-                ? epochs.map(known -> HistoryText.lastChange(known, style))
-                        .orElse("last change of primary: unknown\n")
+                ? epochs.map(known -> HistoryText.lastChange(known, style)).orElse("last change of primary: unknown\n")
                 : "";
         return width.fit(header.summaryLine(status) + "\n" + header.writableLine(status) + "\n" + change
                         + new ProblemText(style).render(status))

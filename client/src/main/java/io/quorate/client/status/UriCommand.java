@@ -17,7 +17,8 @@ import picocli.CommandLine.Option;
         sortOptions = false,
         description = {
             "Print a connection string that lists all data nodes, so that a client can find the primary.",
-            "The string stays valid when the primary changes. It contains no password: use PGPASSWORD, a password" + " file, or the driver's password property."
+            "The string stays valid when the primary changes. It contains no password: use PGPASSWORD, a password"
+                    + " file, or the driver's password property."
         },
         footer = {"  clusterctl uri --database shop --user app", "  clusterctl uri --jdbc --read-only"})
 public final class UriCommand implements Callable<Integer> {
@@ -25,10 +26,15 @@ public final class UriCommand implements Callable<Integer> {
 
     private final Invocation invocation;
 
-    @Option(names = "--jdbc", description = "Print a URL for the PostgreSQL JDBC driver. Default: a URI for psql and libpq.")
+    @Option(
+            names = "--jdbc",
+            description = "Print a URL for the PostgreSQL JDBC driver. Default: a URI for psql and libpq.")
     private boolean isJdbc;
 
-    @Option(names = "--database", paramLabel = "NAME", description = "Database name. Default: the same as the role name.")
+    @Option(
+            names = "--database",
+            paramLabel = "NAME",
+            description = "Database name. Default: the same as the role name.")
     private @Nullable String database;
 
     @Option(names = "--user", paramLabel = "NAME", description = "Role name. Default: chosen by the client.")

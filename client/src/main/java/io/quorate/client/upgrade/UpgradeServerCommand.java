@@ -3,10 +3,10 @@ package io.quorate.client.upgrade;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.TimeOfDay;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.model.DataNodes;
@@ -50,12 +50,15 @@ public final class UpgradeServerCommand implements Callable<Integer> {
     @Option(names = "--to", paramLabel = "RELEASE", description = "Major version to upgrade to, such as 18.")
     private int majorVersion;
 
-    @Option(names = "--check", description = "Only report what prevents the upgrade on each node. Equivalent to --dry-run.")
+    @Option(
+            names = "--check",
+            description = "Only report what prevents the upgrade on each node. Equivalent to --dry-run.")
     private boolean isCheck;
 
     @Option(
             names = "--link",
-            description = "Use hard links instead of copying files. This is fast and needs no extra disk space, but cannot be undone.")
+            description =
+                    "Use hard links instead of copying files. This is fast and needs no extra disk space, but cannot be undone.")
     private boolean isLinked;
 
     @Option(
@@ -81,7 +84,9 @@ public final class UpgradeServerCommand implements Callable<Integer> {
         boolean mustAsk = !isCheck && Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.status(invocation.atLeast(QUERY_TIMEOUT)), status -> upgrade(client, status, mustAsk))
+                    .report(
+                            client.status(invocation.atLeast(QUERY_TIMEOUT)),
+                            status -> upgrade(client, status, mustAsk))
                     .number();
         }
     }
@@ -112,7 +117,8 @@ public final class UpgradeServerCommand implements Callable<Integer> {
                 .call(
                         client,
                         status.getPrimary(),
-                        timeout -> client.upgrade(status, request, progress -> printProgress(progress, waiting), timeout));
+                        timeout ->
+                                client.upgrade(status, request, progress -> printProgress(progress, waiting), timeout));
         return invocation.report(outcome, last -> {
             // The primary has checked again just before it stopped, so its latest warnings are the ones that apply.
             SortedMap<String, Outcome<UpgradeProgress>> latest = new TreeMap<>(answers.value());

@@ -17,7 +17,9 @@ public final class UpgradeText {
     private static final String STATISTICS =
             "- Rebuild the planner statistics: vacuumdb --all --analyze-in-stages --missing-stats-only (omit the last option before version 18).\n";
 
-    private static final String AFTERWARDS = "To return to the old data and lose everything written from now on, run: clusterctl upgrade-server --back\n" + "The old data is retained next to the new data on each node until you remove it.\n";
+    private static final String AFTERWARDS =
+            "To return to the old data and lose everything written from now on, run: clusterctl upgrade-server --back\n"
+                    + "The old data is retained next to the new data on each node until you remove it.\n";
 
     private final String operation;
     private final boolean isBack;
@@ -30,7 +32,8 @@ public final class UpgradeText {
      *
      * @param majorVersion the target major version; ignored for {@code --back}
      */
-    public UpgradeText(int majorVersion, boolean isBack, String primary, UpgradeReport report, LongFunction<String> time) {
+    public UpgradeText(
+            int majorVersion, boolean isBack, String primary, UpgradeReport report, LongFunction<String> time) {
         this.time = time;
         this.operation = isBack ? describeReturn(report) : "the upgrade to PostgreSQL " + majorVersion;
         this.isBack = isBack;
@@ -52,7 +55,8 @@ public final class UpgradeText {
     public String question(String cluster, boolean isLinked) {
         String consequence = isBack
                 ? "Everything written since that data was retained is lost."
-                : "Clients cannot write until it has finished." + (isLinked ? " With --link, it cannot be undone once the new server has started." : "");
+                : "Clients cannot write until it has finished."
+                        + (isLinked ? " With --link, it cannot be undone once the new server has started." : "");
         return "Start " + operation + " for cluster " + cluster + " on " + primary + "? " + consequence;
     }
 

@@ -126,7 +126,8 @@ class CheckCommandTest {
 
     @Test
     void nagios_mode_reports_unknown_for_invalid_arguments() {
-        for (String invalidOptions : new String[] {"--nagios --node n9", "--nagios speed", "--nagios --warning disk=x"}) {
+        for (String invalidOptions :
+                new String[] {"--nagios --node n9", "--nagios speed", "--nagios --warning disk=x"}) {
             ClusterctlRunner.Result result = check(invalidOptions);
 
             assertThat(result.out()).startsWith("QUORATE UNKNOWN: ").contains(", expected ");

@@ -79,7 +79,8 @@ class CheckRunnerTest {
         SortedMap<String, NodeAnswer> silent = NodeAnswers.healthy();
         silent.put("n9", NodeAnswers.answered(CheckNodeReply.newBuilder()));
 
-        List<Finding> findings = new CheckRunner(nothing, silent, DEFAULT_LIMITS).run(List.of(check), Optional.of("n9"));
+        List<Finding> findings =
+                new CheckRunner(nothing, silent, DEFAULT_LIMITS).run(List.of(check), Optional.of("n9"));
 
         assertThat(findings)
                 .singleElement()
@@ -223,7 +224,11 @@ class CheckRunnerTest {
                         CRITICAL,
                         "raft: 60 % free, 60 GB (/var/lib/quorate/raft); raft.min_free_space is 40 GB",
                         reply -> reply.setDisks(3, disk("raft", 60).setLeastBytes(40L << 30))),
-                hostCase("disk", UNKNOWN, "/data hangs", reply -> reply.clearDisks().addUnknown("disks: /data hangs")));
+                hostCase(
+                        "disk",
+                        UNKNOWN,
+                        "/data hangs",
+                        reply -> reply.clearDisks().addUnknown("disks: /data hangs")));
     }
 
     static Stream<Arguments> servers() {
@@ -312,7 +317,8 @@ class CheckRunnerTest {
         assertThat(checkup.run(List.of(Check.GUARD, Check.LOAD), Optional.of("n3")))
                 .extracting(Finding::check)
                 .containsExactly(Check.GUARD);
-        assertThat(judge("load", Statuses.healthy().build(), answers, DEFAULT_LIMITS).verdict())
+        assertThat(judge("load", Statuses.healthy().build(), answers, DEFAULT_LIMITS)
+                        .verdict())
                 .isEqualTo(UNKNOWN);
     }
 
@@ -323,7 +329,8 @@ class CheckRunnerTest {
         SortedMap<String, NodeAnswer> answers = NodeAnswers.healthy();
         answers.put("n3", NodeAnswers.answered(reply("n3").setGuards(0)));
 
-        assertThat(judge("guard", heldByThird, answers, DEFAULT_LIMITS).verdict()).isEqualTo(CRITICAL);
+        assertThat(judge("guard", heldByThird, answers, DEFAULT_LIMITS).verdict())
+                .isEqualTo(CRITICAL);
     }
 
     @Test
@@ -347,7 +354,8 @@ class CheckRunnerTest {
         answers.put("n3", new NodeAnswer(new Outcome.Done<>(reply("n3").build()), -5_000, 250));
         ClusterStatus status = Statuses.healthy().build();
 
-        List<Finding> findings = new CheckRunner(status, answers, DEFAULT_LIMITS).run(List.of(Check.CLOCK), Optional.empty());
+        List<Finding> findings =
+                new CheckRunner(status, answers, DEFAULT_LIMITS).run(List.of(Check.CLOCK), Optional.empty());
 
         assertThat(findings)
                 .extracting(finding -> finding.judgement().verdict())
@@ -360,7 +368,8 @@ class CheckRunnerTest {
         SortedMap<String, NodeAnswer> answers = NodeAnswers.healthy();
         answers.keySet().retainAll(List.of("n3"));
 
-        assertThat(judge("clock", Statuses.healthy().build(), answers, DEFAULT_LIMITS).verdict())
+        assertThat(judge("clock", Statuses.healthy().build(), answers, DEFAULT_LIMITS)
+                        .verdict())
                 .isEqualTo(UNKNOWN);
     }
 

@@ -65,8 +65,9 @@ class UsageTest {
 
     @Test
     void a_bad_variable_is_named() {
-        ClusterctlRunner.Result result =
-                new ClusterctlRunner().variable("CLUSTERCTL_ENDPOINTS", "n1:7001,n2").run("status");
+        ClusterctlRunner.Result result = new ClusterctlRunner()
+                .variable("CLUSTERCTL_ENDPOINTS", "n1:7001,n2")
+                .run("status");
 
         assertThat(result.err()).contains("CLUSTERCTL_ENDPOINTS: endpoint 'n2': expected host:port");
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());

@@ -32,12 +32,14 @@ class AccessFileLocatorTest {
 
         assertThatThrownBy(() -> AccessFileLocator.read(null, Map.of("HOME", home.toString())))
                 .hasMessageStartingWith(usual + " names no cluster");
-        assertThat(AccessFileLocator.read("none", Map.of("HOME", home.toString()))).isEmpty();
+        assertThat(AccessFileLocator.read("none", Map.of("HOME", home.toString())))
+                .isEmpty();
     }
 
     @Test
     void gives_a_hint_on_a_node_whose_cluster_is_not_created_yet() {
-        assertThat(AccessFileLocator.adviceOnNode(home)).contains("from the founding", "systemctl status quorate-agent");
+        assertThat(AccessFileLocator.adviceOnNode(home))
+                .contains("from the founding", "systemctl status quorate-agent");
         assertThat(AccessFileLocator.adviceOnNode(home.resolve("missing"))).isEmpty();
     }
 }

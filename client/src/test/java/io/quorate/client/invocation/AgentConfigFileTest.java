@@ -28,7 +28,8 @@ class AgentConfigFileTest {
             })
     void parses_state_directory_with_quotes_and_comments(String line) throws IOException {
         assertThat(AgentConfigFile.stateDirectory(written(line))).isEqualTo(Path.of("/srv/state"));
-        assertThat(AgentConfigFile.stateDirectory(written("cluster: demo\r\n" + line + "\r\nraft_directory: /srv/raft\n")))
+        assertThat(AgentConfigFile.stateDirectory(
+                        written("cluster: demo\r\n" + line + "\r\nraft_directory: /srv/raft\n")))
                 .isEqualTo(Path.of("/srv/state"));
     }
 

@@ -180,7 +180,8 @@ class UnmetConditionsTest {
                     .hasValueSatisfying(text -> assertThat(text)
                             .contains("'" + invalid + "' names no node with a PostgreSQL of cluster demo")
                             .endsWith("expected one of n1, n2"));
-            assertThat(AwaitedState.parse(invalid).validationError(Statuses.partial().build()))
+            assertThat(AwaitedState.parse(invalid)
+                            .validationError(Statuses.partial().build()))
                     .isEmpty();
         }
     }

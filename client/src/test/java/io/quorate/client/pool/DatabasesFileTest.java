@@ -66,7 +66,8 @@ class DatabasesFileTest {
             app = port=1\u00a0password=secret | line 2 of database app is not understood from character 6 on
             ; app = password=secret        | names no database: allowed are lines such as
             """)
-    void an_invalid_line_is_reported_without_its_values_and_left_unchanged(String line, String message) throws IOException {
+    void an_invalid_line_is_reported_without_its_values_and_left_unchanged(String line, String message)
+            throws IOException {
         Path path = Files.writeString(directory.resolve("databases.ini"), "[databases]\n" + line + "\n");
 
         assertThatThrownBy(() -> new DatabasesFile(path).pointAt(DB2))

@@ -49,8 +49,7 @@ class PoolControllerTest {
     }
 
     @Test
-    void second_hand_outdated_and_earlier_epoch_reports_do_not_end_a_pause()
-            throws IOException, InterruptedException {
+    void second_hand_outdated_and_earlier_epoch_reports_do_not_end_a_pause() throws IOException, InterruptedException {
         PrimaryNews outdated = news(primary("n1", 1));
         receive(primary("n1", 1).setPauseForSwitchover(4));
 
@@ -84,7 +83,8 @@ class PoolControllerTest {
     }
 
     @Test
-    void a_cancelled_switchover_resumes_the_pool_without_closing_connections() throws IOException, InterruptedException {
+    void a_cancelled_switchover_resumes_the_pool_without_closing_connections()
+            throws IOException, InterruptedException {
         receive(primary("n1", 1).setPauseForSwitchover(4));
         receive(primary("n1", 1));
 

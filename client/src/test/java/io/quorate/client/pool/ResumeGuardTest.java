@@ -19,7 +19,8 @@ class ResumeGuardTest {
         try {
             String status = Files.readString(Path.of("/proc/" + guard.pid() + "/status"));
             String ignored = status.replaceFirst("(?s).*\nSigIgn:\\s*(\\p{XDigit}+)\n.*", "$1");
-            assertThat(Long.parseUnsignedLong(ignored, 16) & TERMINATION_SIGNALS).isEqualTo(TERMINATION_SIGNALS);
+            assertThat(Long.parseUnsignedLong(ignored, 16) & TERMINATION_SIGNALS)
+                    .isEqualTo(TERMINATION_SIGNALS);
         } finally {
             guard.dismiss();
         }

@@ -23,9 +23,9 @@ import io.quorate.client.primary.PauseText;
 import io.quorate.client.primary.SwitchoverText;
 import io.quorate.client.recovery.RecoveryText;
 import io.quorate.client.server.PendingSettings;
+import io.quorate.client.server.ReinitProgress;
 import io.quorate.client.server.ReinitText;
 import io.quorate.client.server.ReloadText;
-import io.quorate.client.server.ReinitProgress;
 import io.quorate.client.server.RestartText;
 import io.quorate.client.server.RollingRestartPlan;
 import io.quorate.client.settings.SettingsDifference;
@@ -186,7 +186,8 @@ class GoldenTextTest {
                 + ProgressLine.of(1_230, "restarted", "n2 streams again") + "\n"
                 + all.result(3, 4_210) + all.result(1, 12_100)
                 + primary.result(0, 900)
-                + new RestartText(RollingRestartPlan.of(status, node -> false, false, PendingSettings.NONE)).result(0, 0);
+                + new RestartText(RollingRestartPlan.of(status, node -> false, false, PendingSettings.NONE))
+                        .result(0, 0);
 
         Golden.check("restart.txt", text);
         Golden.check(
@@ -281,7 +282,8 @@ class GoldenTextTest {
         SortedMap<String, NodeAnswer> answers = NodeAnswers.healthy();
         answers.put("n3", new NodeAnswer(new Outcome.Unreached<>("Connection refused"), 0, 0));
         Limits limits = new Limits(List.of(Limits.Limit.parse("disk=50%")), List.of());
-        List<Finding> findings = new CheckRunner(status, answers, limits).run(List.of(Check.values()), Optional.empty());
+        List<Finding> findings =
+                new CheckRunner(status, answers, limits).run(List.of(Check.values()), Optional.empty());
 
         Golden.check("check.txt", FindingText.table(findings, Style.PLAIN));
         Golden.check("check.json", FindingText.json(findings));

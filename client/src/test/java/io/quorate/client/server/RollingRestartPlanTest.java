@@ -50,6 +50,7 @@ class RollingRestartPlanTest {
         PendingSettings pending = new PendingSettings(Map.of("n1", List.of(), "n2", List.of(LOWERED)));
 
         assertThat(pending.needsRestart("n2", "n1")).isFalse();
-        assertThat(RollingRestartPlan.of(status, node -> true, false, pending).nodes()).containsExactly("n2", "n3", "n1");
+        assertThat(RollingRestartPlan.of(status, node -> true, false, pending).nodes())
+                .containsExactly("n2", "n3", "n1");
     }
 }

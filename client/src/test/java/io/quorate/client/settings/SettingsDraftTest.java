@@ -56,7 +56,10 @@ class SettingsDraftTest {
         assertThat(draft.hbaLines()).containsExactly("host a", "host b", all, replication);
         String rejectIpv4 = "host all all 0.0.0.0/0 reject";
         String rejectIpv6 = "host all all ::/0 reject";
-        assertThat(NONE.withHba(rejectIpv4).withHba(rejectIpv6).withHba("host b").hbaLines())
+        assertThat(NONE.withHba(rejectIpv4)
+                        .withHba(rejectIpv6)
+                        .withHba("host b")
+                        .hbaLines())
                 .containsExactly("host b", rejectIpv4, rejectIpv6);
         assertThat(NONE.withHba("host all guest all reject").withHba("host b").hbaLines())
                 .containsExactly("host all guest all reject", "host b");

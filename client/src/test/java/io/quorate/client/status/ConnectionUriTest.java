@@ -49,7 +49,8 @@ class ConnectionUriTest {
 
     @Test
     void the_jdbc_driver_parses_the_intended_values() {
-        Properties read = Driver.parseURL(uri(SPECIAL_CHARACTERS, SPECIAL_CHARACTERS, false).jdbc(MIXED), null);
+        Properties read = Driver.parseURL(
+                uri(SPECIAL_CHARACTERS, SPECIAL_CHARACTERS, false).jdbc(MIXED), null);
 
         assertThat(read).isNotNull();
         assertThat(read.getProperty("PGHOST")).isEqualTo("10.0.0.1,[fd00::2]");

@@ -85,7 +85,8 @@ class StatusCommandTest {
 
     @Test
     void a_status_without_quorum_is_shown_with_exit_code_3() {
-        ClusterctlRunner.Result result = withStatus(Statuses.partial().clearMembers()).run("status");
+        ClusterctlRunner.Result result =
+                withStatus(Statuses.partial().clearMembers()).run("status");
 
         assertThat(result.out()).contains("source partial");
         assertThat(result.status()).isEqualTo(ExitCode.NO_QUORUM.number());
@@ -94,7 +95,8 @@ class StatusCommandTest {
     @Test
     void with_every_agent_down_stdout_stays_empty_and_the_exit_code_is_3() {
         try (DeadAgent dead = new DeadAgent()) {
-            ClusterctlRunner.Result result = new ClusterctlRunner().endpoints(dead.endpoint()).run("status", "-o", "json");
+            ClusterctlRunner.Result result =
+                    new ClusterctlRunner().endpoints(dead.endpoint()).run("status", "-o", "json");
 
             assertThat(result.out()).isEmpty();
             assertThat(result.err()).startsWith("clusterctl: no agent answered: " + dead.endpoint());

@@ -41,7 +41,8 @@ class WaitCommandTest {
 
     @Test
     void prints_an_unmet_condition_only_when_it_changes() {
-        ClusterctlRunner.Result result = withStatuses(Statuses.partial(), Statuses.degraded(), Statuses.degraded(), Statuses.healthy())
+        ClusterctlRunner.Result result = withStatuses(
+                        Statuses.partial(), Statuses.degraded(), Statuses.degraded(), Statuses.healthy())
                 .run("wait", "--for=healthy");
 
         assertThat(result.err().lines())
@@ -67,8 +68,9 @@ class WaitCommandTest {
     @Test
     void a_cluster_that_is_down_is_waited_for() {
         try (DeadAgent dead = new DeadAgent()) {
-            ClusterctlRunner.Result result =
-                    new ClusterctlRunner().endpoints(dead.endpoint()).run("wait", "--for", "quorum", "--timeout", "300ms");
+            ClusterctlRunner.Result result = new ClusterctlRunner()
+                    .endpoints(dead.endpoint())
+                    .run("wait", "--for", "quorum", "--timeout", "300ms");
 
             assertThat(result.out()).matches("not quorum after 0\\.[0-9] s: no agent answers\n");
             assertThat(result.err()).endsWith(" s  no agent answers\n");

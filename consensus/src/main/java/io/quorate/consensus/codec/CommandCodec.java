@@ -74,7 +74,8 @@ public final class CommandCodec {
             case CANCEL_CLUSTER_RELEASE -> ReleaseCodec.fromProto(message.getCancelClusterRelease());
             case FINISH_CLUSTER_RELEASE -> ReleaseCodec.fromProto(message.getFinishClusterRelease());
             case REPLACE_DATABASE -> ReplacementCodec.fromProto(message.getReplaceDatabase());
-            case COMMAND_NOT_SET -> throw new CodecException("command type is missing or not supported by this version");
+            case COMMAND_NOT_SET ->
+                throw new CodecException("command type is missing or not supported by this version");
         };
     }
 

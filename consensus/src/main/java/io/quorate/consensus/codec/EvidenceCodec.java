@@ -26,7 +26,9 @@ public final class EvidenceCodec {
                                 "switchover ID of the manual failover",
                                 message.getOperatorChoice().getSwitchoverId()),
                         Fields.list(message.getOperatorChoice().getPromisesList(), EvidenceCodec::fromProto));
-            case KIND_NOT_SET -> throw new CodecException("evidence type of the lease grant is missing or not supported by this version");
+            case KIND_NOT_SET ->
+                throw new CodecException(
+                        "evidence type of the lease grant is missing or not supported by this version");
         };
     }
 
@@ -34,7 +36,10 @@ public final class EvidenceCodec {
         return new Promise(
                 Fields.node("node of the election promise", message.getNode()),
                 Fields.required(
-                        "WAL position of the election promise", message.hasPosition(), message.getPosition(), ModelCodec::fromProto),
+                        "WAL position of the election promise",
+                        message.hasPosition(),
+                        message.getPosition(),
+                        ModelCodec::fromProto),
                 Fields.incarnation("incarnation of the election promise", message.getIncarnation()),
                 Fields.epoch("epoch of the election promise", message.getEpoch()),
                 message.hasRenewals()

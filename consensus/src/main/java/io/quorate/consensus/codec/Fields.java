@@ -53,7 +53,8 @@ final class Fields {
 
     static Duration duration(String field, long milliseconds) throws CodecException {
         if (milliseconds <= 0) {
-            throw new CodecException("invalid value \"" + milliseconds + " ms\" for " + field + ": expected at least 1 ms");
+            throw new CodecException(
+                    "invalid value \"" + milliseconds + " ms\" for " + field + ": expected at least 1 ms");
         }
         return Duration.ofMillis(milliseconds);
     }
@@ -97,7 +98,8 @@ final class Fields {
     }
 
     static CodecException unknownValue(String field, Object value) {
-        return new CodecException("invalid value \"" + value + "\" for " + field + ": expected a value that this version supports");
+        return new CodecException(
+                "invalid value \"" + value + "\" for " + field + ": expected a value that this version supports");
     }
 
     static <R> R checked(String field, Supplier<R> construction) throws CodecException {
@@ -112,7 +114,8 @@ final class Fields {
         try {
             return parser.parseFrom(bytes);
         } catch (InvalidProtocolBufferException e) {
-            throw new CodecException("could not decode " + what + " of " + bytes.length + " bytes: " + e.getMessage(), e);
+            throw new CodecException(
+                    "could not decode " + what + " of " + bytes.length + " bytes: " + e.getMessage(), e);
         }
     }
 }

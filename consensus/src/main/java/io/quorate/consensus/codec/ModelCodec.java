@@ -79,7 +79,10 @@ public final class ModelCodec {
         return new Completeness(
                 Fields.incarnation("incarnation of the lease holder at its election", message.getIncarnation()),
                 Fields.required(
-                        "WAL position of the lease holder at its election", message.hasPosition(), message.getPosition(), ModelCodec::fromProto));
+                        "WAL position of the lease holder at its election",
+                        message.hasPosition(),
+                        message.getPosition(),
+                        ModelCodec::fromProto));
     }
 
     public static io.quorate.proto.v1.Promotion toProto(Promotion promotion) {
@@ -254,7 +257,8 @@ public final class ModelCodec {
 
     public static Vacancy fromProto(io.quorate.proto.v1.Vacancy message) throws CodecException {
         if (message.getPositionIsFinal() && !message.hasPosition()) {
-            throw new CodecException("the final WAL position of the previous lease is missing, although the position is marked as final");
+            throw new CodecException(
+                    "the final WAL position of the previous lease is missing, although the position is marked as final");
         }
         return new Vacancy(
                 Fields.epoch("epoch of the previous lease", message.getEpoch()),

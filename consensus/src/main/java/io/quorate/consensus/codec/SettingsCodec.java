@@ -61,7 +61,8 @@ public final class SettingsCodec {
         Map<String, String> byName = new TreeMap<>();
         for (Parameter parameter : parameters) {
             if (byName.put(parameter.getName(), parameter.getValue()) != null) {
-                throw new CodecException("parameter " + parameter.getName() + " appears more than once in the settings");
+                throw new CodecException(
+                        "parameter " + parameter.getName() + " appears more than once in the settings");
             }
         }
         return Fields.checked(

@@ -62,19 +62,20 @@ public final class StateCodec {
     private static void requireKnownFormat(int version) throws CodecException {
         if (version > ClusterState.FORMAT_VERSION) {
             throw new CodecException(
-                    "cluster state has format version " + version + ", but this agent supports only 1 to " + ClusterState.FORMAT_VERSION + ": it was written by a newer agent");
+                    "cluster state has format version " + version + ", but this agent supports only 1 to "
+                            + ClusterState.FORMAT_VERSION + ": it was written by a newer agent");
         }
         if (version < 1) {
-            throw new CodecException(
-                    "invalid value \"" + version + "\" for the format version of the cluster state: expected 1 to " + ClusterState.FORMAT_VERSION);
+            throw new CodecException("invalid value \"" + version
+                    + "\" for the format version of the cluster state: expected 1 to " + ClusterState.FORMAT_VERSION);
         }
     }
 
     private static int usedFormat(io.quorate.proto.v1.ClusterState message) throws CodecException {
         int used = message.getUsedFormatVersion();
         if (used < 0 || used > message.getFormatVersion()) {
-            throw new CodecException(
-                    "invalid value \"" + used + "\" for the format version that the cluster uses: expected 1 to " + message.getFormatVersion());
+            throw new CodecException("invalid value \"" + used
+                    + "\" for the format version that the cluster uses: expected 1 to " + message.getFormatVersion());
         }
         return used == 0 ? message.getFormatVersion() : used;
     }

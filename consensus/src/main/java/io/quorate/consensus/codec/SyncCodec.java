@@ -40,10 +40,13 @@ public final class SyncCodec {
     public static SyncReplication fromProto(io.quorate.proto.v1.SyncReplication message) throws CodecException {
         var epoch = Fields.epoch("established epoch", message.getEpoch());
         var holder = Fields.node("lease holder of the established epoch", message.getHolder());
-        var incarnation = Fields.incarnation("incarnation of the lease holder of the established epoch", message.getIncarnation());
+        var incarnation = Fields.incarnation(
+                "incarnation of the lease holder of the established epoch", message.getIncarnation());
         var members = members("synchronous standby of the established epoch", message.getMembersList());
-        long revision =
-                Fields.atLeast(SyncReplication.FIRST_REVISION, "revision of the synchronous replication record", message.getRevision());
+        long revision = Fields.atLeast(
+                SyncReplication.FIRST_REVISION,
+                "revision of the synchronous replication record",
+                message.getRevision());
         return Fields.checked(
                 "synchronous replication record",
                 () -> new SyncReplication(epoch, holder, incarnation, members, message.getPromises(), revision));
@@ -63,7 +66,8 @@ public final class SyncCodec {
         return new ClusterCommand.EstablishEpoch(
                 Fields.node("lease holder of the epoch to establish", message.getHolder()),
                 Fields.epoch("epoch to establish", message.getEpoch()),
-                Fields.incarnation("incarnation of the lease holder of the epoch to establish", message.getIncarnation()),
+                Fields.incarnation(
+                        "incarnation of the lease holder of the epoch to establish", message.getIncarnation()),
                 members("standby", message.getStandbysList()),
                 count("acknowledgements", message.getAcknowledgements()));
     }
@@ -87,14 +91,18 @@ public final class SyncCodec {
             standbys.add(Fields.node("synchronous standby in effect", name));
         }
         int acknowledgements = count("number of acknowledgements in effect", message.getAcknowledgementsInForce());
-        SyncSet inEffect = Fields.checked("synchronous standbys in effect", () -> new SyncSet(standbys, acknowledgements));
+        SyncSet inEffect =
+                Fields.checked("synchronous standbys in effect", () -> new SyncSet(standbys, acknowledgements));
         return new ClusterCommand.RecordSync(
                 Fields.node("lease holder of the synchronous replication record", message.getHolder()),
                 Fields.epoch("epoch of the synchronous replication record", message.getEpoch()),
                 members("member", message.getMembersList()),
                 count("promises", message.getPromises()),
                 inEffect,
-                Fields.atLeast(SyncReplication.FIRST_REVISION, "revision of the synchronous replication record", message.getRevision()));
+                Fields.atLeast(
+                        SyncReplication.FIRST_REVISION,
+                        "revision of the synchronous replication record",
+                        message.getRevision()));
     }
 
     private static int count(String field, int value) throws CodecException {

@@ -13,7 +13,8 @@ final class UnknownContent {
 
     static void reject(Message message) throws CodecException {
         if (!message.getUnknownFields().asMap().isEmpty()) {
-            throw new CodecException(message.getDescriptorForType().getName() + " has unknown fields " + message.getUnknownFields().asMap().keySet() + ": it was written by a newer version");
+            throw new CodecException(message.getDescriptorForType().getName() + " has unknown fields "
+                    + message.getUnknownFields().asMap().keySet() + ": it was written by a newer version");
         }
         for (Object value : message.getAllFields().values()) {
             rejectNested(value);

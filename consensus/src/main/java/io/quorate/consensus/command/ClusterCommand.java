@@ -184,7 +184,8 @@ public sealed interface ClusterCommand {
     record RecordSystemIdentifier(NodeId holder, Epoch epoch, long systemIdentifier) implements ClusterCommand {
         public RecordSystemIdentifier {
             if (systemIdentifier == 0) {
-                throw new IllegalArgumentException("invalid value \"0\" for system identifier: expected a nonzero number");
+                throw new IllegalArgumentException(
+                        "invalid value \"0\" for system identifier: expected a nonzero number");
             }
         }
 

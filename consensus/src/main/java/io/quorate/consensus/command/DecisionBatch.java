@@ -35,7 +35,8 @@ public final class DecisionBatch {
      */
     static void require(List<LoggedDecision> decisions) {
         if (decisions.isEmpty() || fitting(decisions).size() < decisions.size()) {
-            throw new IllegalArgumentException("invalid batch of " + decisions.size() + " events: expected 1 to " + MAX_DECISIONS + " events with at most " + MAX_CHARACTERS + " characters in total");
+            throw new IllegalArgumentException("invalid batch of " + decisions.size() + " events: expected 1 to "
+                    + MAX_DECISIONS + " events with at most " + MAX_CHARACTERS + " characters in total");
         }
     }
 }

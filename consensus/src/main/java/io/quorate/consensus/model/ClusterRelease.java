@@ -14,7 +14,8 @@ public record ClusterRelease(NodeId holder, Epoch epoch, String requestedBy, boo
     public String describe() {
         return isFinished
                 ? requestedBy + " has detached the cluster from Quorate: the current data is on " + holder
-                : requestedBy + " is detaching the cluster from Quorate: the data on " + holder + " will no longer be managed";
+                : requestedBy + " is detaching the cluster from Quorate: the data on " + holder
+                        + " will no longer be managed";
     }
 
     public ClusterRelease finished() {

@@ -32,12 +32,12 @@ public record ClusterSettings(
     public ClusterSettings {
         LeaseArithmetic.check(leaseDuration, leaseMargin, renewalInterval);
         if (acknowledgements < 1 || acknowledgements > MAX_ACKNOWLEDGEMENTS) {
-            throw new IllegalArgumentException(
-                    "invalid value \"" + acknowledgements + "\" for acknowledgements: expected an integer from 1 to " + MAX_ACKNOWLEDGEMENTS);
+            throw new IllegalArgumentException("invalid value \"" + acknowledgements
+                    + "\" for acknowledgements: expected an integer from 1 to " + MAX_ACKNOWLEDGEMENTS);
         }
         if (maxLagOnFailoverBytes < 0) {
-            throw new IllegalArgumentException(
-                    "invalid value \"" + maxLagOnFailoverBytes + "\" for max_lag_on_failover: expected 0 or more bytes");
+            throw new IllegalArgumentException("invalid value \"" + maxLagOnFailoverBytes
+                    + "\" for max_lag_on_failover: expected 0 or more bytes");
         }
     }
 

@@ -13,10 +13,12 @@ public record DatabaseReplacement(
         NodeId holder, Epoch epoch, long before, long after, int majorVersion, String requestedBy) {
     public DatabaseReplacement {
         if (before == 0 || after == 0 || before == after) {
-            throw new IllegalArgumentException("cannot replace system identifier " + Long.toUnsignedString(before) + " with " + Long.toUnsignedString(after));
+            throw new IllegalArgumentException("cannot replace system identifier " + Long.toUnsignedString(before)
+                    + " with " + Long.toUnsignedString(after));
         }
         if (majorVersion < 1) {
-            throw new IllegalArgumentException("invalid value \"" + majorVersion + "\" for the PostgreSQL major version: expected a positive integer");
+            throw new IllegalArgumentException("invalid value \"" + majorVersion
+                    + "\" for the PostgreSQL major version: expected a positive integer");
         }
     }
 }

@@ -27,8 +27,8 @@ public record DecisionLog(long count, List<LoggedDecision> latest) {
     public DecisionLog {
         latest = List.copyOf(latest);
         if (latest.size() > count || latest.size() > CAPACITY) {
-            throw new IllegalArgumentException(
-                    "invalid event log with " + latest.size() + " retained events out of " + count + ": expected no more than the total, and at most " + CAPACITY);
+            throw new IllegalArgumentException("invalid event log with " + latest.size() + " retained events out of "
+                    + count + ": expected no more than the total, and at most " + CAPACITY);
         }
     }
 

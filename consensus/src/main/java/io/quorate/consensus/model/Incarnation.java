@@ -12,7 +12,8 @@ public record Incarnation(String id) implements Comparable<Incarnation> {
 
     public Incarnation {
         if (!isValid(id)) {
-            throw new IllegalArgumentException("invalid value \"" + id + "\" for incarnation: expected 16 hexadecimal digits");
+            throw new IllegalArgumentException(
+                    "invalid value \"" + id + "\" for incarnation: expected 16 hexadecimal digits");
         }
     }
 

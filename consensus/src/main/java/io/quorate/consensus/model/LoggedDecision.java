@@ -31,7 +31,8 @@ public record LoggedDecision(
             throw new IllegalArgumentException("the event description is missing");
         }
         if (facts.size() > MAX_FACTS) {
-            throw new IllegalArgumentException("the event has " + facts.size() + " facts: expected at most " + MAX_FACTS);
+            throw new IllegalArgumentException(
+                    "the event has " + facts.size() + " facts: expected at most " + MAX_FACTS);
         }
         requireShort(rule);
         requireShort(what);

@@ -61,16 +61,16 @@ public record Member(
      */
     public static void requirePriority(NodeId node, int priority) {
         if (priority < 0 || priority > MAX_PRIORITY) {
-            throw new IllegalArgumentException(
-                    "invalid value \"" + priority + "\" for the priority of " + node + ": expected an integer from 0 to " + MAX_PRIORITY);
+            throw new IllegalArgumentException("invalid value \"" + priority + "\" for the priority of " + node
+                    + ": expected an integer from 0 to " + MAX_PRIORITY);
         }
     }
 
     public Member {
         requirePriority(id, priority);
         if (raftIncarnation < FIRST_INCARNATION) {
-            throw new IllegalArgumentException(
-                    "invalid value \"" + raftIncarnation + "\" for the Raft incarnation of " + id + ": expected at least 1");
+            throw new IllegalArgumentException("invalid value \"" + raftIncarnation + "\" for the Raft incarnation of "
+                    + id + ": expected at least 1");
         }
     }
 
@@ -107,7 +107,8 @@ public record Member(
     public record Change(
             NodeId node, Optional<Integer> priority, Optional<Boolean> mayAcknowledge, Optional<Boolean> maintenance) {
         /** Lists the properties that can be changed, for the error message about an empty change. */
-        public static final String CHANGEABLE_PROPERTIES = "the priority, the eligibility as a synchronous standby, or maintenance mode";
+        public static final String CHANGEABLE_PROPERTIES =
+                "the priority, the eligibility as a synchronous standby, or maintenance mode";
 
         public Change {
             priority.ifPresent(number -> requirePriority(node, number));
@@ -156,10 +157,11 @@ public record Member(
         /** Returns a description of the change for the event log. */
         public String describe() {
             List<String> parts = new ArrayList<>();
-            maintenance.ifPresent(asked ->
-                    parts.add(asked ? "put " + node + " into maintenance mode" : "took " + node + " out of maintenance mode"));
+            maintenance.ifPresent(asked -> parts.add(
+                    asked ? "put " + node + " into maintenance mode" : "took " + node + " out of maintenance mode"));
             priority.ifPresent(number -> parts.add("set the priority of " + node + " to " + number));
-            mayAcknowledge.ifPresent(may -> parts.add("made " + node + (may ? " eligible" : " ineligible") + " as a synchronous standby"));
+            mayAcknowledge.ifPresent(may ->
+                    parts.add("made " + node + (may ? " eligible" : " ineligible") + " as a synchronous standby"));
             return String.join(", ", parts);
         }
     }

@@ -19,10 +19,12 @@ public record PermanentSlot(String name, String database, String plugin) {
      */
     public PermanentSlot {
         if (!NAME.matcher(name).matches()) {
-            throw new IllegalArgumentException("invalid value \"" + name + "\" for replication slot name: expected up to 63 lower-case letters, digits and underscores");
+            throw new IllegalArgumentException("invalid value \"" + name
+                    + "\" for replication slot name: expected up to 63 lower-case letters, digits and underscores");
         }
         if (database.isEmpty() != plugin.isEmpty()) {
-            throw new IllegalArgumentException("replication slot " + name + " must have both a database and a plugin, or neither");
+            throw new IllegalArgumentException(
+                    "replication slot " + name + " must have both a database and a plugin, or neither");
         }
     }
 

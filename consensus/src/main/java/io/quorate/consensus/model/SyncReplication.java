@@ -37,10 +37,12 @@ public record SyncReplication(
         members = Collections.unmodifiableMap(new TreeMap<>(members));
         boolean fits = members.isEmpty() ? promises == 0 : promises >= 1 && promises <= members.size();
         if (!fits) {
-            throw new IllegalArgumentException("invalid election quorum: " + promises + " promises from the members " + members.keySet());
+            throw new IllegalArgumentException(
+                    "invalid election quorum: " + promises + " promises from the members " + members.keySet());
         }
         if (members.containsKey(holder)) {
-            throw new IllegalArgumentException("the lease holder " + holder + " cannot be one of its own synchronous standbys");
+            throw new IllegalArgumentException(
+                    "the lease holder " + holder + " cannot be one of its own synchronous standbys");
         }
     }
 

@@ -21,8 +21,8 @@ public record SyncSet(Set<NodeId> standbys, int acknowledgements) {
     public SyncSet {
         standbys = Collections.unmodifiableSet(new TreeSet<>(standbys));
         if (acknowledgements < 0 || (acknowledgements == 0 && !standbys.isEmpty())) {
-            throw new IllegalArgumentException(
-                    "invalid value \"" + acknowledgements + "\" for the acknowledgements from " + standbys + ": expected at least 1");
+            throw new IllegalArgumentException("invalid value \"" + acknowledgements
+                    + "\" for the acknowledgements from " + standbys + ": expected at least 1");
         }
     }
 

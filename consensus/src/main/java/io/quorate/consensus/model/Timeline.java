@@ -9,7 +9,8 @@ public record Timeline(long number) implements Comparable<Timeline> {
 
     public Timeline {
         if (number < 1 || number > MAX) {
-            throw new IllegalArgumentException("invalid value \"" + number + "\" for timeline: expected an integer from 1 to " + MAX);
+            throw new IllegalArgumentException(
+                    "invalid value \"" + number + "\" for timeline: expected an integer from 1 to " + MAX);
         }
     }
 

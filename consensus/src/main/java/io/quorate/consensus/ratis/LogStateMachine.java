@@ -141,7 +141,8 @@ final class LogStateMachine extends BaseStateMachine {
                 .build();
         int bytes = request.getMessage().getContent().size();
         if (bytes > ServerProperties.LARGEST_COMMAND_BYTES) {
-            return transaction.setException(new CodecException("the command is too large for the Raft log: " + bytes + " bytes, expected at most " + ServerProperties.LARGEST_COMMAND_BYTES));
+            return transaction.setException(new CodecException("the command is too large for the Raft log: " + bytes
+                    + " bytes, expected at most " + ServerProperties.LARGEST_COMMAND_BYTES));
         }
         try {
             requireKnown(CommandCodec.decode(request.getMessage().getContent().toByteArray()));
@@ -157,7 +158,8 @@ final class LogStateMachine extends BaseStateMachine {
      */
     private static void requireKnown(ClusterCommand command) throws CodecException {
         if (command instanceof ClusterCommand.UseFormat next && next.version() > ClusterState.FORMAT_VERSION) {
-            throw new CodecException("cannot switch the cluster to format version " + next.version() + ": the agent on the Raft leader supports only 1 to " + ClusterState.FORMAT_VERSION);
+            throw new CodecException("cannot switch the cluster to format version " + next.version()
+                    + ": the agent on the Raft leader supports only 1 to " + ClusterState.FORMAT_VERSION);
         }
     }
 

@@ -45,7 +45,8 @@ final class PeerServiceOnly implements GrpcServices.Customizer, ServerIntercepto
             return new AddresseeCheck<>(call, next.startCall(call, headers));
         }
         call.close(
-                Status.PERMISSION_DENIED.withDescription("this port serves only Raft requests between voters"), new Metadata());
+                Status.PERMISSION_DENIED.withDescription("this port serves only Raft requests between voters"),
+                new Metadata());
         return new ServerCall.Listener<>() {};
     }
 
@@ -83,7 +84,8 @@ final class PeerServiceOnly implements GrpcServices.Customizer, ServerIntercepto
             if (addressee.isPresent() && !addressee.get().equals(self)) {
                 isRefused = true;
                 call.close(
-                        Status.FAILED_PRECONDITION.withDescription("the request reached Raft peer " + self + ", but is addressed to " + addressee.get()),
+                        Status.FAILED_PRECONDITION.withDescription(
+                                "the request reached Raft peer " + self + ", but is addressed to " + addressee.get()),
                         new Metadata());
                 return;
             }

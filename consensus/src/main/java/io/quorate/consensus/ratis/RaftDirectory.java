@@ -52,7 +52,8 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
      * @throws IOException if the directory could not be scanned, so that the result is unknown
      */
     public static boolean isEmpty(Path directory) throws IOException {
-        return findFileExcept(Set.of(LOST_AND_FOUND), directory, unused -> false).isEmpty();
+        return findFileExcept(Set.of(LOST_AND_FOUND), directory, unused -> false)
+                .isEmpty();
     }
 
     /**
@@ -75,7 +76,8 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
      * @throws IOException if the directory could not be scanned, so that the result is unknown
      */
     public boolean isUnused() throws IOException {
-        return findFileExcept(Set.of(LOST_AND_FOUND), path, this::isOwnUnusedGroup).isEmpty();
+        return findFileExcept(Set.of(LOST_AND_FOUND), path, this::isOwnUnusedGroup)
+                .isEmpty();
     }
 
     /**
@@ -181,7 +183,8 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
         } catch (OverlappingFileLockException heldByThisProcess) {
             return true;
         } catch (IOException e) {
-            throw new LogStartException("could not determine whether an agent holds the lock file \"" + lock + "\": " + e, e);
+            throw new LogStartException(
+                    "could not determine whether an agent holds the lock file \"" + lock + "\": " + e, e);
         }
     }
 
@@ -281,13 +284,17 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
     }
 
     private LogStartException damaged(String found) {
-        return new LogStartException(found + ". Do not repair the directory manually: this node has lost the record of its Raft votes. Move all files out of \"" + path + "\" and have the node rejoin the cluster with a new Raft incarnation");
+        return new LogStartException(found
+                + ". Do not repair the directory manually: this node has lost the record of its Raft votes. Move all files out of \""
+                + path + "\" and have the node rejoin the cluster with a new Raft incarnation");
     }
 
     private void refuseOtherClusters() throws LogStartException {
         List<Path> others = otherGroups();
         if (!others.isEmpty()) {
-            throw new LogStartException("Raft directory \"" + path + "\" belongs to another cluster, or to another Raft group of this cluster (group " + others.get(0).getFileName() + "): cluster \"" + cluster + "\" needs its own directory");
+            throw new LogStartException("Raft directory \"" + path
+                    + "\" belongs to another cluster, or to another Raft group of this cluster (group "
+                    + others.get(0).getFileName() + "): cluster \"" + cluster + "\" needs its own directory");
         }
     }
 

@@ -97,7 +97,8 @@ final class RaftNode implements AutoCloseable {
                 RaftShutdown.close(server);
             }
             throw new LogStartException(
-                    "could not start the Raft log in \"" + settings.directory() + "\" for node " + settings.self() + " on " + settings.listenHost() + ":" + settings.listenPort() + ": " + rootOf(e),
+                    "could not start the Raft log in \"" + settings.directory() + "\" for node " + settings.self()
+                            + " on " + settings.listenHost() + ":" + settings.listenPort() + ": " + rootOf(e),
                     e);
         }
     }
@@ -120,8 +121,8 @@ final class RaftNode implements AutoCloseable {
         GrpcServices.Customizer effectivePortGate = portGate;
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
-                (builder, types) ->
-                        network.customize(effectivePortGate.customize(peersOnly.customize(builder, types), types), types));
+                (builder, types) -> network.customize(
+                        effectivePortGate.customize(peersOnly.customize(builder, types), types), types));
         return RaftServer.newBuilder()
                 .setServerId(self)
                 .setGroup(RaftGroup.valueOf(group, peers))
@@ -169,7 +170,8 @@ final class RaftNode implements AutoCloseable {
     /** Returns the reason why the server has failed permanently, or empty while it works. */
     Optional<String> failureReason() {
         return failureReason("Raft server", server.getLifeCycleState())
-                .or(() -> failureReason("Raft group division", division.getInfo().getLifeCycleState()));
+                .or(() ->
+                        failureReason("Raft group division", division.getInfo().getLifeCycleState()));
     }
 
     /**
@@ -216,12 +218,14 @@ final class RaftNode implements AutoCloseable {
         if (!division.getInfo().isLeader()) {
             return List.of();
         }
-        Set<ByteString> responsive = division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-                .filter(follower -> follower.getLastRpcElapsedTimeMs() <= limit.toMillis())
-                .map(follower -> follower.getId().getId())
-                .collect(Collectors.toSet());
+        Set<ByteString> responsive =
+                division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+                        .filter(follower -> follower.getLastRpcElapsedTimeMs() <= limit.toMillis())
+                        .map(follower -> follower.getId().getId())
+                        .collect(Collectors.toSet());
         return voters.stream()
-                .filter(voter -> !isSelf(voter) && responsive.contains(voter.getId().toByteString()))
+                .filter(voter ->
+                        !isSelf(voter) && responsive.contains(voter.getId().toByteString()))
                 .toList();
     }
 
@@ -243,7 +247,9 @@ final class RaftNode implements AutoCloseable {
 
     /** Closes the connections that this node has opened to the voter. The next message opens new connections. */
     void reconnect(RaftPeer voter) {
-        server.getServerRpc().handleException(voter.getId(), new IOException("resetting the connection after a network partition"), true);
+        server.getServerRpc()
+                .handleException(
+                        voter.getId(), new IOException("resetting the connection after a network partition"), true);
     }
 
     boolean isSelf(RaftPeer peer) {
@@ -320,7 +326,10 @@ final class RaftNode implements AutoCloseable {
                         : CompletableFuture.completedFuture(reply))
                 .whenComplete((reply, failure) -> {
                     if (failure != null) {
-                        LOG.atWarn().log("could not determine whether this node is still the Raft leader: {}", failure.toString());
+                        LOG.atWarn()
+                                .log(
+                                        "could not determine whether this node is still the Raft leader: {}",
+                                        failure.toString());
                     }
                 });
     }

@@ -94,7 +94,8 @@ final class RaftPortGate implements GrpcServices.Customizer, InternalProtocolNeg
      * Takes the place of the protocol negotiator until the first byte shows whether the connection uses TLS or
      * plaintext.
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // Results are delivered to listeners, so no code waits for the futures.
+    @SuppressWarnings(
+            "FutureReturnValueIgnored") // Results are delivered to listeners, so no code waits for the futures.
     private final class ProtocolDetector extends ByteToMessageDecoder {
         private final GrpcHttp2ConnectionHandler connection;
         private Optional<Object> negotiationEvent = Optional.empty();
@@ -109,7 +110,10 @@ final class RaftPortGate implements GrpcServices.Customizer, InternalProtocolNeg
             Channel channel = context.channel();
             unauthenticated.register(channel, () -> closeChannel(channel));
             timeout = Optional.of(channel.eventLoop()
-                    .schedule(() -> closeChannel(channel), UnauthenticatedConnections.HANDSHAKE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+                    .schedule(
+                            () -> closeChannel(channel),
+                            UnauthenticatedConnections.HANDSHAKE_TIMEOUT.toMillis(),
+                            TimeUnit.MILLISECONDS));
             channel.closeFuture().addListener(closed -> finishNegotiation(channel));
         }
 

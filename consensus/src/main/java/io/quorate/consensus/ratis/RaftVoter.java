@@ -13,12 +13,12 @@ import io.quorate.consensus.model.NodeId;
 public record RaftVoter(NodeId node, int incarnation, String address) {
     public RaftVoter {
         if (incarnation < 1) {
-            throw new IllegalArgumentException(
-                    "invalid value \"" + incarnation + "\" for the Raft incarnation of " + node + ": expected at least 1");
+            throw new IllegalArgumentException("invalid value \"" + incarnation + "\" for the Raft incarnation of "
+                    + node + ": expected at least 1");
         }
         if (!Member.isAddress(address)) {
-            throw new IllegalArgumentException(
-                    "invalid value \"" + address + "\" for the Raft address of " + node + ": expected the form host:port");
+            throw new IllegalArgumentException("invalid value \"" + address + "\" for the Raft address of " + node
+                    + ": expected the form host:port");
         }
     }
 }

@@ -42,7 +42,11 @@ public record RatisSettings(
         require(!cluster.isBlank(), "cluster", cluster, "a nonempty name");
         require(incarnation >= 1, "Raft incarnation", incarnation, "at least 1");
         require(!listenHost.isBlank(), "Raft listen host", listenHost, "a host name or an IP address");
-        require(listenPort >= 1 && listenPort <= MAX_PORT, "Raft listen port", listenPort, "an integer from 1 to " + MAX_PORT);
+        require(
+                listenPort >= 1 && listenPort <= MAX_PORT,
+                "Raft listen port",
+                listenPort,
+                "an integer from 1 to " + MAX_PORT);
         requireVoters(self, incarnation, voters);
     }
 
@@ -91,7 +95,11 @@ public record RatisSettings(
     private static void requireVoters(NodeId self, int incarnation, List<RaftVoter> voters) {
         Set<NodeId> names = new HashSet<>();
         for (RaftVoter voter : voters) {
-            require(names.add(voter.node()), "voters", voter.node() + " twice", "a list that contains each node only once");
+            require(
+                    names.add(voter.node()),
+                    "voters",
+                    voter.node() + " twice",
+                    "a list that contains each node only once");
         }
         boolean includesSelf =
                 voters.stream().anyMatch(voter -> voter.node().equals(self) && voter.incarnation() == incarnation);

@@ -58,7 +58,8 @@ final class Replica {
         Transition transition = transition(applied.state(), command);
         if (transition.breaksInvariant()) {
             isValid = false;
-            events.died("invariant violated: " + transition.rejection().orElseThrow().detail() + " (Raft log entry " + index + ")");
+            events.died("invariant violated: "
+                    + transition.rejection().orElseThrow().detail() + " (Raft log entry " + index + ")");
         } else {
             applied = new AppliedState(index, transition.state());
             events.changed();

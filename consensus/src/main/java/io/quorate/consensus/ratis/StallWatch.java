@@ -30,7 +30,8 @@ final class StallWatch {
         lastNanos = nanos;
         lastApplied = applied;
         return stalledNanos > LIMIT.toNanos()
-                ? Optional.of("no Raft log entry was applied for " + LIMIT.toSeconds() + " s: the last applied entry is " + applied + ", the last committed entry is " + committed)
+                ? Optional.of("no Raft log entry was applied for " + LIMIT.toSeconds()
+                        + " s: the last applied entry is " + applied + ", the last committed entry is " + committed)
                 : Optional.empty();
     }
 }

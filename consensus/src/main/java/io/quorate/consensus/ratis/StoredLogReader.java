@@ -79,8 +79,8 @@ final class StoredLogReader {
 
     private void accept(LogEntryProto entry) {
         if (entry.getIndex() > appliedIndex + 1) {
-            throw new IllegalStateException(
-                    "Raft log entry " + (appliedIndex + 1) + " is missing; the next stored entry is " + entry.getIndex());
+            throw new IllegalStateException("Raft log entry " + (appliedIndex + 1)
+                    + " is missing; the next stored entry is " + entry.getIndex());
         }
         term = Math.max(term, entry.getTerm());
         index = Math.max(index, entry.getIndex());

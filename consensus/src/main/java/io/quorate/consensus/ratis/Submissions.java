@@ -53,18 +53,21 @@ final class Submissions implements AutoCloseable {
         Future<?> timeout;
         try {
             timeout = outcomes.schedule(
-                    () -> answer.complete(unanswered.apply("no response from the Raft log within " + deadline.toMillis() + " ms")),
+                    () -> answer.complete(
+                            unanswered.apply("no response from the Raft log within " + deadline.toMillis() + " ms")),
                     deadline.toNanos(),
                     TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
             return CompletableFuture.completedFuture(unanswered.apply("the Raft log is closed"));
         }
-        Runnable abandon = () -> answer.complete(unanswered.apply("the Raft log was closed while the request was pending"));
+        Runnable abandon =
+                () -> answer.complete(unanswered.apply("the Raft log was closed while the request was pending"));
         pending.add(abandon);
         try {
             proposer.execute(() -> submit(answer, unanswered, submission));
         } catch (RejectedExecutionException e) {
-            answer.complete(unanswered.apply("the Raft log is closed, or " + MAX_WAITING + " requests are already waiting"));
+            answer.complete(
+                    unanswered.apply("the Raft log is closed, or " + MAX_WAITING + " requests are already waiting"));
         }
         return answer.whenComplete((value, failure) -> {
             timeout.cancel(false);

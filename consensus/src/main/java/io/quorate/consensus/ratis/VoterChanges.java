@@ -124,7 +124,8 @@ final class VoterChanges {
         List<RaftPeer> others =
                 voters.stream().filter(voter -> !voter.equals(leaving)).toList();
         if (!majorityResponds(others)) {
-            throw new IOException("too few of the remaining voters " + others + " respond to continue without " + leaving);
+            throw new IOException(
+                    "too few of the remaining voters " + others + " respond to continue without " + leaving);
         }
         if (node.isSelf(leaving)) {
             LOG.atInfo().log("this node is no longer a cluster member, transferring Raft leadership");

@@ -24,7 +24,9 @@ final class BootstrapTransitions {
     static Transition bootstrap(ClusterState state, FoundCluster command) {
         if (state.isBootstrapped()) {
             return Transition.rejected(
-                    state, Code.ALREADY_FOUNDED, "the cluster has already been created with the name \"" + state.cluster() + "\"");
+                    state,
+                    Code.ALREADY_FOUNDED,
+                    "the cluster has already been created with the name \"" + state.cluster() + "\"");
         }
         if (command.cluster().isBlank()) {
             return Transition.rejected(state, Code.TOPOLOGY_NOT_VALID, "the cluster has no name");
@@ -65,6 +67,7 @@ final class BootstrapTransitions {
         return Transition.rejected(
                 state,
                 Code.SYSTEM_IDENTIFIER_DIFFERS,
-                "the cluster's system identifier is " + Long.toUnsignedString(recorded) + ", but " + command.holder() + " has " + Long.toUnsignedString(command.systemIdentifier()));
+                "the cluster's system identifier is " + Long.toUnsignedString(recorded) + ", but " + command.holder()
+                        + " has " + Long.toUnsignedString(command.systemIdentifier()));
     }
 }

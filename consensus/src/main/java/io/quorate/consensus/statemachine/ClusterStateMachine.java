@@ -35,7 +35,8 @@ public final class ClusterStateMachine {
             return Transition.rejected(
                     state,
                     Code.NOT_UNDERSTOOD,
-                    "the command requires format version " + command.formatVersion() + ", but the cluster uses version " + state.formatVersion() + " until every member supports a later one");
+                    "the command requires format version " + command.formatVersion() + ", but the cluster uses version "
+                            + state.formatVersion() + " until every member supports a later one");
         }
         Optional<Rejection> end = DetachTransitions.rejectIfDetaching(state, command);
         if (end.isPresent()) {
@@ -109,7 +110,9 @@ public final class ClusterStateMachine {
 
         @Override
         public Transition recordSystemIdentifier(ClusterCommand.RecordSystemIdentifier command) {
-            return state.isBootstrapped() ? BootstrapTransitions.recordSystemIdentifier(state, command) : notBootstrapped();
+            return state.isBootstrapped()
+                    ? BootstrapTransitions.recordSystemIdentifier(state, command)
+                    : notBootstrapped();
         }
 
         @Override
@@ -189,7 +192,9 @@ public final class ClusterStateMachine {
 
         @Override
         public Transition replaceDatabase(ClusterCommand.ReplaceDatabase command) {
-            return state.isBootstrapped() ? ReplacementTransitions.replace(state, command.replacement()) : notBootstrapped();
+            return state.isBootstrapped()
+                    ? ReplacementTransitions.replace(state, command.replacement())
+                    : notBootstrapped();
         }
 
         @Override

@@ -41,7 +41,8 @@ final class CommandPreconditions {
         if (member == null) {
             return refuse(
                     Code.UNKNOWN_MEMBER,
-                    node + " is not a cluster member; the members are " + state.members().keySet());
+                    node + " is not a cluster member; the members are "
+                            + state.members().keySet());
         }
         return member.isData()
                 ? Optional.empty()
@@ -53,7 +54,8 @@ final class CommandPreconditions {
         return switch (state.pause().kind()) {
             case RUNNING -> Optional.empty();
             case PAUSED -> refuse(Code.PAUSED, "the cluster is paused");
-            case RESUMING -> refuse(Code.PAUSED, "the lease holder has not renewed the lease since the cluster was resumed");
+            case RESUMING ->
+                refuse(Code.PAUSED, "the lease holder has not renewed the lease since the cluster was resumed");
         };
     }
 

@@ -75,7 +75,8 @@ final class DetachTransitions {
                 ? Optional.empty()
                 : CommandPreconditions.refuse(
                         Code.NOT_ESTABLISHED,
-                        "no primary is established in epoch " + state.lastEpoch() + ", so the node that has all writes cannot be determined");
+                        "no primary is established in epoch " + state.lastEpoch()
+                                + ", so the node that has all writes cannot be determined");
     }
 
     /**

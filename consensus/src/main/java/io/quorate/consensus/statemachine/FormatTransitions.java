@@ -24,7 +24,9 @@ final class FormatTransitions {
         if (command.version() > ClusterState.FORMAT_VERSION) {
             return Transition.broken(
                     state,
-                    List.of("the cluster has switched to format version " + command.version() + ", but this agent supports only 1 to " + ClusterState.FORMAT_VERSION + ": upgrade the agent"));
+                    List.of("the cluster has switched to format version " + command.version()
+                            + ", but this agent supports only 1 to " + ClusterState.FORMAT_VERSION
+                            + ": upgrade the agent"));
         }
         if (command.version() < state.formatVersion()) {
             return Transition.rejected(

@@ -49,7 +49,8 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
     public Verdict firstPrimary(Evidence.FirstPrimary evidence) {
         if (state.systemIdentifier().isPresent()) {
             return Verdict.refuse(
-                    Code.EVIDENCE_DOES_NOT_FIT, "the cluster has already had a primary: its system identifier is recorded");
+                    Code.EVIDENCE_DOES_NOT_FIT,
+                    "the cluster has already had a primary: its system identifier is recorded");
         }
         boolean wasLast =
                 state.vacancy().map(Vacancy::lastHolder).filter(grantee::equals).isPresent();
@@ -136,7 +137,10 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
                 ? Verdict.valid(0)
                 : Verdict.refuse(
                         Code.TOO_FEW_PROMISES,
-                        "the promises of " + promised + " are not enough: the election needs promises from " + recorded.promises() + " of " + recorded.members() + ", or from " + recorded.holder() + " with incarnation " + recorded.incarnation() + ", or from the last lease holder with the incarnation that it was elected with");
+                        "the promises of " + promised + " are not enough: the election needs promises from "
+                                + recorded.promises() + " of " + recorded.members() + ", or from " + recorded.holder()
+                                + " with incarnation " + recorded.incarnation()
+                                + ", or from the last lease holder with the incarnation that it was elected with");
     }
 
     /**
@@ -150,13 +154,15 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
                 ? Verdict.valid(bytesBehindLastPrimary(own))
                 : Verdict.refuse(
                         Code.TOO_FEW_PROMISES,
-                        "after a quorum recovery, the election needs the promises of all surviving nodes; missing: " + missing);
+                        "after a quorum recovery, the election needs the promises of all surviving nodes; missing: "
+                                + missing);
     }
 
     private Verdict againstFinalEnd(WalPosition own, WalPosition end) {
         return state.walHistory().compare(own, end) < 0
                 ? Verdict.refuse(
-                        Code.BEHIND_EVIDENCE, grantee + " at " + own + " is behind the last primary's final WAL position " + end)
+                        Code.BEHIND_EVIDENCE,
+                        grantee + " at " + own + " is behind the last primary's final WAL position " + end)
                 : Verdict.valid(0);
     }
 
@@ -166,7 +172,10 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
         if (lacks.isEmpty() || lacks.get() > allowed) {
             return Verdict.refuse(
                     Code.BEHIND_EVIDENCE,
-                    grantee + " at " + own + " lacks " + lacks.map(bytes -> bytes + " bytes").orElse("an unknown amount") + " of the last primary's WAL, which ended at or after " + end + "; max_lag_on_failover is " + allowed + " bytes");
+                    grantee + " at " + own + " lacks "
+                            + lacks.map(bytes -> bytes + " bytes").orElse("an unknown amount")
+                            + " of the last primary's WAL, which ended at or after " + end + "; max_lag_on_failover is "
+                            + allowed + " bytes");
         }
         return Verdict.valid(lacks.get());
     }
@@ -198,7 +207,8 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
         if (unfenced.isPresent()) {
             return Verdict.refuse(
                     Code.TOO_FEW_PROMISES,
-                    unfenced.get() + " held the lease when the quorum was lost, and that lease never expired: the failover needs the promise of that node first");
+                    unfenced.get()
+                            + " held the lease when the quorum was lost, and that lease never expired: the failover needs the promise of that node first");
         }
         WalPosition own = ownPosition(evidence.promises());
         long loss = bytesBehindLastPrimary(own);
@@ -223,10 +233,12 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
                 return Optional.of(notData.get().detail());
             }
             if (!reported.epoch().equals(state.lastEpoch().next())) {
-                return Optional.of("the promise of " + reported.node() + " is for epoch " + reported.epoch() + ", not " + state.lastEpoch().next());
+                return Optional.of("the promise of " + reported.node() + " is for epoch " + reported.epoch() + ", not "
+                        + state.lastEpoch().next());
             }
             if (reported.renewals().isPresent()) {
-                return Optional.of("the promise of " + reported.node() + " was made during a suspicion of the lease holder that has since ended");
+                return Optional.of("the promise of " + reported.node()
+                        + " was made during a suspicion of the lease holder that has since ended");
             }
             if (!seen.add(reported.node())) {
                 return Optional.of("the promise of " + reported.node() + " appears more than once");

@@ -10,7 +10,9 @@ final class HistoryInvariants {
 
     static void check(ClusterState before, ClusterState after, Invariants.Violations violations) {
         List<Promotion> history = after.history();
-        violations.addUnless(history.size() <= ClusterState.MAX_HISTORY, "the promotion history has too many entries: " + history.size());
+        violations.addUnless(
+                history.size() <= ClusterState.MAX_HISTORY,
+                "the promotion history has too many entries: " + history.size());
         if (history.equals(before.history())) {
             return;
         }
@@ -41,14 +43,16 @@ final class HistoryInvariants {
     private static void checkOrder(Promotion earlier, Promotion later, Invariants.Violations violations) {
         violations.addUnless(
                 later.timeline().isAfter(earlier.timeline()),
-                "timeline " + later.timeline() + " comes after timeline " + earlier.timeline() + " in the promotion history");
+                "timeline " + later.timeline() + " comes after timeline " + earlier.timeline()
+                        + " in the promotion history");
         violations.addUnless(
                 later.timeline().isAfter(later.parentTimeline()),
                 "timeline " + later.timeline() + " is not newer than its parent timeline");
         if (later.epoch().equals(earlier.epoch())) {
             violations.addUnless(
                     later.holder().equals(earlier.holder()),
-                    "epoch " + later.epoch() + " has promotions of both " + earlier.holder() + " and " + later.holder());
+                    "epoch " + later.epoch() + " has promotions of both " + earlier.holder() + " and "
+                            + later.holder());
             violations.addUnless(
                     later.number() == earlier.number() + 1,
                     "the promotions of epoch " + later.epoch() + " are not numbered consecutively");
@@ -74,6 +78,7 @@ final class HistoryInvariants {
                                 && reserved.epoch().equals(last.epoch()))
                         .isPresent(),
                 "timeline " + last.timeline() + " was not reserved in epoch " + last.epoch());
-        violations.addUnless(last.lostBytes() >= 0, "the promotion has a negative number of lost bytes: " + last.lostBytes());
+        violations.addUnless(
+                last.lostBytes() >= 0, "the promotion has a negative number of lost bytes: " + last.lostBytes());
     }
 }

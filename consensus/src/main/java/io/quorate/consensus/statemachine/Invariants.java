@@ -58,7 +58,8 @@ public final class Invariants {
             checkMembers(before, after, violations);
         }
         if (after.isBootstrapped()) {
-            violations.addUnless(after.members().values().stream().anyMatch(Member::isData), "no member runs PostgreSQL");
+            violations.addUnless(
+                    after.members().values().stream().anyMatch(Member::isData), "no member runs PostgreSQL");
         } else {
             violations.addUnless(
                     after.lastEpoch().equals(ClusterState.EMPTY.lastEpoch()),
@@ -120,18 +121,23 @@ public final class Invariants {
         violations.addUnless(
                 after.postgresSettings().equals(before.postgresSettings())
                         || after.postgresSettings().number() == last + 1,
-                "the settings version changed from " + last + " to " + after.postgresSettings().number() + " instead of increasing by one");
+                "the settings version changed from " + last + " to "
+                        + after.postgresSettings().number() + " instead of increasing by one");
     }
 
     private static void checkEpochs(ClusterState before, ClusterState after, Violations violations) {
         boolean isSame = after.lastEpoch().equals(before.lastEpoch());
         boolean isNext = after.lastEpoch().equals(before.lastEpoch().next());
-        violations.addUnless(isSame || isNext, "the epoch changed from " + before.lastEpoch() + " to " + after.lastEpoch() + " instead of increasing by one");
+        violations.addUnless(
+                isSame || isNext,
+                "the epoch changed from " + before.lastEpoch() + " to " + after.lastEpoch()
+                        + " instead of increasing by one");
         if (isNext) {
             violations.addUnless(
                     before.lease().isEmpty() || before.suspectedAtRenewal().isPresent(),
                     "a lease was granted while the previous lease was still held");
-            violations.addUnless(before.pause().kind() == Kind.RUNNING, "a lease was granted while the cluster was paused");
+            violations.addUnless(
+                    before.pause().kind() == Kind.RUNNING, "a lease was granted while the cluster was paused");
             violations.addUnless(after.lease().isPresent(), "a new epoch started without a lease holder");
         }
         if (isSame && before.lease().isEmpty()) {
@@ -145,15 +151,20 @@ public final class Invariants {
         }
         Lease lease = after.lease().get();
         Member holder = after.members().get(lease.holder());
-        violations.addUnless(holder != null && holder.isData(), "the lease holder " + lease.holder() + " is not a data member");
         violations.addUnless(
-                holder == null || !holder.isMaintenanceRequested(), "the lease holder " + lease.holder() + " is in maintenance mode");
+                holder != null && holder.isData(), "the lease holder " + lease.holder() + " is not a data member");
+        violations.addUnless(
+                holder == null || !holder.isMaintenanceRequested(),
+                "the lease holder " + lease.holder() + " is in maintenance mode");
         violations.addUnless(
                 lease.epoch().equals(after.lastEpoch()),
                 "the lease has epoch " + lease.epoch() + ", but the last epoch is " + after.lastEpoch());
-        violations.addUnless(!lease.duration().isNegative() && !lease.duration().isZero(), "the lease duration is not positive");
+        violations.addUnless(
+                !lease.duration().isNegative() && !lease.duration().isZero(), "the lease duration is not positive");
         violations.addUnless(lease.renewals() >= 0, "the lease has a negative renewal count: " + lease.renewals());
-        violations.addUnless(lease.possibleLossBytes() >= 0, "the possible WAL loss is negative: " + lease.possibleLossBytes() + " bytes");
+        violations.addUnless(
+                lease.possibleLossBytes() >= 0,
+                "the possible WAL loss is negative: " + lease.possibleLossBytes() + " bytes");
     }
 
     private static void checkSameLease(ClusterState before, ClusterState after, Violations violations) {
@@ -170,7 +181,8 @@ public final class Invariants {
                 "epoch " + now.epoch() + " has two lease holders, " + old.holder() + " and " + now.holder());
         violations.addUnless(
                 now.renewals() == old.renewals() || now.renewals() == old.renewals() + 1,
-                "the renewal count changed from " + old.renewals() + " to " + now.renewals() + " instead of increasing by one");
+                "the renewal count changed from " + old.renewals() + " to " + now.renewals()
+                        + " instead of increasing by one");
         violations.addUnless(
                 now.duration().compareTo(old.duration()) >= 0
                         || (now.renewals() > old.renewals()
@@ -202,7 +214,8 @@ public final class Invariants {
             violations.addUnless(
                     after.lease()
                             .filter(lease -> lease.isSuspected()
-                                    == (lease.renewals() > before.suspectedAtRenewal().get()))
+                                    == (lease.renewals()
+                                            > before.suspectedAtRenewal().get()))
                             .isEmpty(),
                     "a suspicion of the lease holder ended without a lease renewal, or continued after one");
         }
@@ -225,14 +238,16 @@ public final class Invariants {
     }
 
     private static void checkPause(ClusterState before, ClusterState after, Violations violations) {
-        violations.addUnless(after.pause().resumeNumber() >= before.pause().resumeNumber(), "the resume number has decreased");
+        violations.addUnless(
+                after.pause().resumeNumber() >= before.pause().resumeNumber(), "the resume number has decreased");
         violations.addUnless(
                 after.pause().kind() != Kind.RESUMING || after.lease().isPresent(),
                 "the cluster is resuming, but there is no lease holder to complete the resume");
     }
 
     private static void checkSwitchovers(ClusterState before, ClusterState after, Violations violations) {
-        violations.addUnless(after.lastSwitchoverId() >= before.lastSwitchoverId(), "the last switchover ID has decreased");
+        violations.addUnless(
+                after.lastSwitchoverId() >= before.lastSwitchoverId(), "the last switchover ID has decreased");
         Optional<Switchover> pending = after.switchover();
         violations.addUnless(
                 pending.isEmpty() || pending.get().id() == after.lastSwitchoverId(),
@@ -241,7 +256,9 @@ public final class Invariants {
                 after.lastSwitchover().isEmpty()
                         || after.lastSwitchover().get().switchover().id() <= after.lastSwitchoverId(),
                 "a switchover finished that was never started");
-        violations.addUnless(pending.isEmpty() || after.pause().kind() != Kind.PAUSED, "a switchover is pending while the cluster is paused");
+        violations.addUnless(
+                pending.isEmpty() || after.pause().kind() != Kind.PAUSED,
+                "a switchover is pending while the cluster is paused");
     }
 
     /**
@@ -261,7 +278,9 @@ public final class Invariants {
                             : after.lease()
                                     .filter(lease -> lease.isHeldBy(release.holder(), release.epoch()))
                                     .isPresent(),
-                    "the cluster is detached or being detached with the data of " + release.holder() + ", but the lease holder is " + after.lease().map(lease -> lease.holder().name()).orElse("none"));
+                    "the cluster is detached or being detached with the data of " + release.holder()
+                            + ", but the lease holder is "
+                            + after.lease().map(lease -> lease.holder().name()).orElse("none"));
             violations.addUnless(
                     after.pause().kind() == Kind.RUNNING && after.switchover().isEmpty(),
                     "a cluster that is detached or being detached is paused or has a pending switchover");
@@ -271,14 +290,16 @@ public final class Invariants {
     private static void checkTimelines(ClusterState before, ClusterState after, Violations violations) {
         violations.addUnless(
                 after.unreported().size() <= ClusterState.MAX_HISTORY,
-                "too many unreported timeline reservations are retained: " + after.unreported().size());
+                "too many unreported timeline reservations are retained: "
+                        + after.unreported().size());
         if (before.lastTimeline().isPresent()) {
             ReservedTimeline old = before.lastTimeline().get();
             violations.addUnless(
                     after.lastTimeline()
                             .filter(now -> now.equals(old) || now.timeline().isAfter(old.timeline()))
                             .isPresent(),
-                    "the last reserved timeline did not increase: it changed from " + before.lastTimeline() + " to " + after.lastTimeline());
+                    "the last reserved timeline did not increase: it changed from " + before.lastTimeline() + " to "
+                            + after.lastTimeline());
         }
         violations.addUnless(
                 after.lastTimeline()
@@ -291,7 +312,9 @@ public final class Invariants {
         if (after.sync().equals(before.sync())) {
             return;
         }
-        violations.addUnless(after.sync().isPresent(), "the synchronous replication record of the last established epoch was removed");
+        violations.addUnless(
+                after.sync().isPresent(),
+                "the synchronous replication record of the last established epoch was removed");
         violations.addUnless(
                 after.established().isPresent() && after.primary().isPresent(),
                 "the synchronous replication record was changed by a node other than the promoted lease holder");
@@ -311,7 +334,8 @@ public final class Invariants {
                                     && now.epoch().equals(old.epoch())
                                     && now.holder().equals(old.holder())
                                     && now.incarnation().equals(old.incarnation())),
-                    "the synchronous replication record of " + old.holder() + " in epoch " + old.epoch() + " was replaced out of order by that of " + now.holder() + " in epoch " + now.epoch());
+                    "the synchronous replication record of " + old.holder() + " in epoch " + old.epoch()
+                            + " was replaced out of order by that of " + now.holder() + " in epoch " + now.epoch());
         }
     }
 

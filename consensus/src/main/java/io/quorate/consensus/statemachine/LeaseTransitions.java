@@ -51,8 +51,8 @@ final class LeaseTransitions {
      * given the holder a later deadline.
      */
     static Transition renewFor(ClusterState state, RenewLeaseFor command) {
-        Optional<Rejection> refusal =
-                CommandPreconditions.holdsLease(state, command.holder(), command.epoch()).or(() -> CommandPreconditions.isRunning(state));
+        Optional<Rejection> refusal = CommandPreconditions.holdsLease(state, command.holder(), command.epoch())
+                .or(() -> CommandPreconditions.isRunning(state));
         if (refusal.isPresent()) {
             return CommandPreconditions.refused(state, refusal.get());
         }
@@ -119,12 +119,14 @@ final class LeaseTransitions {
 
     static Optional<Rejection> isOfEpoch(ClusterState state, Epoch epoch) {
         if (state.lease().isEmpty()) {
-            return CommandPreconditions.refuse(Code.NO_LEASE, "no node holds the lease; the last epoch was " + state.lastEpoch());
+            return CommandPreconditions.refuse(
+                    Code.NO_LEASE, "no node holds the lease; the last epoch was " + state.lastEpoch());
         }
         Epoch held = state.lease().get().epoch();
         return held.equals(epoch)
                 ? Optional.empty()
-                : CommandPreconditions.refuse(Code.STALE_EPOCH, "the current lease has epoch " + held + ", not " + epoch);
+                : CommandPreconditions.refuse(
+                        Code.STALE_EPOCH, "the current lease has epoch " + held + ", not " + epoch);
     }
 
     /** Returns the state after the lease has ended without being released by its holder. */
@@ -152,7 +154,8 @@ final class LeaseTransitions {
                 ? Optional.empty()
                 : CommandPreconditions.refuse(
                         Code.RENEWED_MEANWHILE,
-                        "the lease has been renewed " + renewals + " times, but the command expected " + renewalsSeen + " renewals");
+                        "the lease has been renewed " + renewals + " times, but the command expected " + renewalsSeen
+                                + " renewals");
     }
 
     /** The WAL position of the last primary, with which a successor is compared. */

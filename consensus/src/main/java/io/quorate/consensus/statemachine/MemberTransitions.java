@@ -125,7 +125,8 @@ final class MemberTransitions {
     private static Optional<Rejection> hasPrimary(ClusterState state) {
         return state.lease().isPresent() && state.systemIdentifier().isPresent()
                 ? Optional.empty()
-                : CommandPreconditions.refuse(Code.NO_LEASE, "there is no primary from which a new node could be cloned");
+                : CommandPreconditions.refuse(
+                        Code.NO_LEASE, "there is no primary from which a new node could be cloned");
     }
 
     private static Optional<Rejection> mayLeave(ClusterState state, NodeId node) {
@@ -133,7 +134,8 @@ final class MemberTransitions {
         if (member == null) {
             return CommandPreconditions.refuse(
                     Code.UNKNOWN_MEMBER,
-                    node + " is not a cluster member; the members are " + state.members().keySet());
+                    node + " is not a cluster member; the members are "
+                            + state.members().keySet());
         }
         if (!member.isData()) {
             return Optional.empty();
@@ -143,7 +145,8 @@ final class MemberTransitions {
 
     private static Optional<Rejection> isFree(ClusterState state, NodeId node) {
         if (state.lease().map(Lease::holder).equals(Optional.of(node))) {
-            return CommandPreconditions.refuse(Code.LEASE_IS_HELD, node + " is the primary: switch over to another node first");
+            return CommandPreconditions.refuse(
+                    Code.LEASE_IS_HELD, node + " is the primary: switch over to another node first");
         }
         return isInSwitchover(state, node);
     }
@@ -165,7 +168,8 @@ final class MemberTransitions {
         return state.established().get().members().containsKey(node)
                 ? CommandPreconditions.refuse(
                         Code.QUORUM_NOT_SAFE,
-                        node + " is a synchronous standby: stop its agent and its PostgreSQL server, and the primary will stop waiting for it within seconds")
+                        node
+                                + " is a synchronous standby: stop its agent and its PostgreSQL server, and the primary will stop waiting for it within seconds")
                 : Optional.empty();
     }
 
@@ -180,7 +184,8 @@ final class MemberTransitions {
         if (!Member.isAddress(member.raftAddress()) || !Member.isAddress(member.apiAddress())) {
             return CommandPreconditions.refuse(
                     Code.TOPOLOGY_NOT_VALID,
-                    "invalid value \"" + addresses(member).toList() + "\" for the addresses of " + member.id() + ": expected the form host:port");
+                    "invalid value \"" + addresses(member).toList() + "\" for the addresses of " + member.id()
+                            + ": expected the form host:port");
         }
         Optional<Member> before = departed(state, command.inPlaceOf()).stream()
                 .filter(each -> each.id().equals(member.id()))
@@ -190,7 +195,8 @@ final class MemberTransitions {
         if (before.isPresent()) {
             return CommandPreconditions.refuse(
                     Code.MEMBER_EXISTS,
-                    "the name " + member.id() + " was used by a member with the addresses " + addresses(before.get()).toList() + ": choose another name for a different machine");
+                    "the name " + member.id() + " was used by a member with the addresses "
+                            + addresses(before.get()).toList() + ": choose another name for a different machine");
         }
         for (Member other : without(state, command.inPlaceOf())) {
             if (other.id().equals(member.id())) {
@@ -200,7 +206,8 @@ final class MemberTransitions {
                     .filter(addresses(other).toList()::contains)
                     .findFirst();
             if (shared.isPresent()) {
-                return CommandPreconditions.refuse(Code.MEMBER_EXISTS, "address " + shared.get() + " is already used by " + other.id());
+                return CommandPreconditions.refuse(
+                        Code.MEMBER_EXISTS, "address " + shared.get() + " is already used by " + other.id());
             }
         }
         return Optional.empty();

@@ -100,13 +100,15 @@ final class PromotionTransitions {
         if (last.isPresent() && !command.timeline().isAfter(last.get().timeline())) {
             return CommandPreconditions.refuse(
                     Code.TIMELINE_IN_USE,
-                    "a promotion to timeline " + command.timeline() + " has already been reported, from timeline " + last.get().parentTimeline() + " at " + last.get().forkLsn());
+                    "a promotion to timeline " + command.timeline() + " has already been reported, from timeline "
+                            + last.get().parentTimeline() + " at " + last.get().forkLsn());
         }
         return command.timeline().isAfter(command.parentTimeline())
                 ? Optional.empty()
                 : CommandPreconditions.refuse(
                         Code.EVIDENCE_DOES_NOT_FIT,
-                        "timeline " + command.timeline() + " cannot branch off from timeline " + command.parentTimeline() + ", which is not older");
+                        "timeline " + command.timeline() + " cannot branch off from timeline "
+                                + command.parentTimeline() + ", which is not older");
     }
 
     private static Promotion promotion(ClusterState state, ReportPromoted command) {

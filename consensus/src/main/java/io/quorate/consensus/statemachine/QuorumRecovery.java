@@ -46,10 +46,13 @@ public final class QuorumRecovery {
         requireRecoverable(last);
         lost.forEach(node -> require(
                 last.members().containsKey(node),
-                node + " is not a cluster member; the members are " + last.members().keySet()));
+                node + " is not a cluster member; the members are "
+                        + last.members().keySet()));
         require(
                 2 * lost.size() >= last.members().size(),
-                "the lost members " + new TreeSet<>(lost) + " are not a majority of " + last.members().keySet() + ", so the remaining members still have a quorum (a member that never joined must be listed as lost too)");
+                "the lost members " + new TreeSet<>(lost) + " are not a majority of "
+                        + last.members().keySet()
+                        + ", so the remaining members still have a quorum (a member that never joined must be listed as lost too)");
         List<Member> survivors = last.members().values().stream()
                 .filter(member -> !lost.contains(member.id()))
                 // Raft incarnations start again at 1 in each Raft group.
@@ -85,19 +88,25 @@ public final class QuorumRecovery {
                 last.systemIdentifier().isPresent() && last.lastTimeline().isPresent(),
                 "this node's Raft log does not record any primary, so the cluster's data cannot be identified");
         last.release()
-                .ifPresent(release -> require(
-                        false,
-                        release.requestedBy() + " has detached this cluster with the data of " + release.holder() + ", which may be writable. Continue with that data, or with the data of another node if it is permanently lost. Run 'quorate-agent detach-data' on that node to remove any remaining fence"));
+                .ifPresent(
+                        release -> require(
+                                false,
+                                release.requestedBy() + " has detached this cluster with the data of "
+                                        + release.holder()
+                                        + ", which may be writable. Continue with that data, or with the data of another node if it is permanently lost. Run 'quorate-agent detach-data' on that node to remove any remaining fence"));
     }
 
     /** Checks the invariants of a recovered state, and returns a description of each violation. */
     static List<String> violations(ClusterState recovered) {
         Invariants.Violations violations = new Invariants.Violations();
         violations.addUnless(recovered.isBootstrapped(), "the cluster has no name");
-        violations.addUnless(recovered.recovery() > 0, "epoch " + recovered.lastEpoch() + " does not belong to a quorum recovery");
+        violations.addUnless(
+                recovered.recovery() > 0, "epoch " + recovered.lastEpoch() + " does not belong to a quorum recovery");
         violations.addUnless(recovered.systemIdentifier().isPresent(), "the system identifier is missing");
         violations.addUnless(recovered.lease().isEmpty(), "the recovered state has a lease holder");
-        violations.addUnless(recovered.sync().isEmpty(), "the recovered state has a synchronous replication record, so an election would not need all survivors");
+        violations.addUnless(
+                recovered.sync().isEmpty(),
+                "the recovered state has a synchronous replication record, so an election would not need all survivors");
         violations.addUnless(recovered.release().isEmpty(), "the cluster was detached");
         violations.addUnless(recovered.switchover().isEmpty(), "a switchover is pending");
         violations.addUnless(recovered.pause().kind() == PauseState.Kind.RUNNING, "the cluster is paused");

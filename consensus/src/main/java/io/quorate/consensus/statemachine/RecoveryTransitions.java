@@ -17,7 +17,9 @@ final class RecoveryTransitions {
     static Transition recover(ClusterState state, RecoverCluster command) {
         if (state.isBootstrapped()) {
             return Transition.rejected(
-                    state, Code.ALREADY_FOUNDED, "the cluster has already been created with the name \"" + state.cluster() + "\"");
+                    state,
+                    Code.ALREADY_FOUNDED,
+                    "the cluster has already been created with the name \"" + state.cluster() + "\"");
         }
         List<String> wrong = QuorumRecovery.violations(command.state());
         return wrong.isEmpty()

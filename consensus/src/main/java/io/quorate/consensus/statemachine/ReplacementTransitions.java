@@ -32,7 +32,8 @@ final class ReplacementTransitions {
         if (state.lastReplacement().equals(Optional.of(replacement))) {
             return Transition.applied(state);
         }
-        Optional<Rejection> notHolder = CommandPreconditions.holdsLease(state, replacement.holder(), replacement.epoch());
+        Optional<Rejection> notHolder =
+                CommandPreconditions.holdsLease(state, replacement.holder(), replacement.epoch());
         if (notHolder.isPresent()) {
             return CommandPreconditions.refused(state, notHolder.get());
         }
@@ -44,7 +45,10 @@ final class ReplacementTransitions {
             return Transition.rejected(
                     state,
                     Code.SYSTEM_IDENTIFIER_DIFFERS,
-                    "the cluster's system identifier is " + state.systemIdentifier().map(Long::toUnsignedString).orElse("unknown") + ", not " + Long.toUnsignedString(replacement.before()));
+                    "the cluster's system identifier is "
+                            + state.systemIdentifier()
+                                    .map(Long::toUnsignedString)
+                                    .orElse("unknown") + ", not " + Long.toUnsignedString(replacement.before()));
         }
         SyncReplication alone = state.established().get().changed(Map.of(), 0);
         return Transition.applied(state.change()

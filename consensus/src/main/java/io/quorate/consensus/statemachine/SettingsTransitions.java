@@ -25,7 +25,8 @@ final class SettingsTransitions {
             return Transition.rejected(
                     state,
                     Code.RECORDED_MEANWHILE,
-                    "the current settings version is " + last + ", not " + (command.version().number() - 1));
+                    "the current settings version is " + last + ", not "
+                            + (command.version().number() - 1));
         }
         List<SettingsVersion> versions = new ArrayList<>(state.settingsVersions());
         versions.add(command.version());

@@ -35,7 +35,8 @@ final class SuspicionTransitions {
             return Transition.rejected(
                     state,
                     Code.STALE_EPOCH,
-                    "eager failover can be enabled only before the first lease grant; the last epoch is " + state.lastEpoch());
+                    "eager failover can be enabled only before the first lease grant; the last epoch is "
+                            + state.lastEpoch());
         }
         return Transition.applied(state.change()
                 .settings(state.settings().withEagerFailover(true))
@@ -55,8 +56,9 @@ final class SuspicionTransitions {
                                 : Optional.of("eager failover is disabled"))
                         .map(why -> new Rejection(Code.NOT_TO_BE_DOUBTED, why)));
         return refusal.map(reason -> CommandPreconditions.refused(state, reason))
-                .orElseGet(() -> Transition.applied(
-                        state.change().lease(state.lease().map(Lease::suspected)).build()));
+                .orElseGet(() -> Transition.applied(state.change()
+                        .lease(state.lease().map(Lease::suspected))
+                        .build()));
     }
 
     /**
@@ -70,7 +72,10 @@ final class SuspicionTransitions {
         List<Promise> promises = command.evidence().promises();
         Optional<Rejection> refusal = command.evidence() instanceof Evidence.Promises
                 ? areForCurrentSuspicion(lease, promises).or(() -> areEnough(state, promises))
-                : CommandPreconditions.refuse(Code.LEASE_IS_HELD, "the suspected lease of " + lease.holder() + " can be ended early only by an election with promises");
+                : CommandPreconditions.refuse(
+                        Code.LEASE_IS_HELD,
+                        "the suspected lease of " + lease.holder()
+                                + " can be ended early only by an election with promises");
         if (refusal.isPresent()) {
             return CommandPreconditions.refused(state, refusal.get());
         }
@@ -80,7 +85,9 @@ final class SuspicionTransitions {
         Transition granted = GrantTransitions.grant(
                 LeaseTransitions.ended(state, Vacancy.SUSPECTED_REASON),
                 new GrantLease(command.holder(), command.epoch(), new Evidence.Promises(permanent), command.reason()));
-        return granted.rejection().map(reason -> CommandPreconditions.refused(state, reason)).orElse(granted);
+        return granted.rejection()
+                .map(reason -> CommandPreconditions.refused(state, reason))
+                .orElse(granted);
     }
 
     private static Optional<Rejection> areForCurrentSuspicion(Lease lease, List<Promise> promises) {
@@ -93,7 +100,9 @@ final class SuspicionTransitions {
             if (!promise.renewals().equals(Optional.of(lease.renewals()))) {
                 return CommandPreconditions.refuse(
                         Code.RENEWED_MEANWHILE,
-                        "the promise of " + promise.node() + " was not made during the current suspicion (renewal count " + lease.renewals() + ")");
+                        "the promise of " + promise.node()
+                                + " was not made during the current suspicion (renewal count " + lease.renewals()
+                                + ")");
             }
         }
         return Optional.empty();
@@ -102,9 +111,13 @@ final class SuspicionTransitions {
     private static Optional<Rejection> areEnough(ClusterState state, List<Promise> promises) {
         Map<NodeId, Incarnation> incarnations = new TreeMap<>();
         promises.forEach(promise -> incarnations.put(promise.node(), promise.incarnation()));
-        return state.established().filter(record -> record.isSatisfiedBy(incarnations)).isPresent()
+        return state.established()
+                        .filter(record -> record.isSatisfiedBy(incarnations))
+                        .isPresent()
                 ? Optional.empty()
                 : CommandPreconditions.refuse(
-                        Code.TOO_FEW_PROMISES, "the lease holder could still acknowledge writes without the promising standbys " + incarnations.keySet());
+                        Code.TOO_FEW_PROMISES,
+                        "the lease holder could still acknowledge writes without the promising standbys "
+                                + incarnations.keySet());
     }
 }

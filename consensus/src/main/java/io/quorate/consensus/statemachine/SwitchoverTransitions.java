@@ -82,7 +82,8 @@ final class SwitchoverTransitions {
             return Optional.empty();
         }
         if (state.lease().isEmpty()) {
-            return CommandPreconditions.refuse(Code.NO_LEASE, "no node holds the lease, so there is no primary to switch over from");
+            return CommandPreconditions.refuse(
+                    Code.NO_LEASE, "no node holds the lease, so there is no primary to switch over from");
         }
         NodeId holder = state.lease().get().holder();
         return command.from().equals(Optional.of(holder))

@@ -63,7 +63,9 @@ final class SyncTransitions {
         return state.established().get().equals(next)
                 ? Transition.applied(state)
                 : Transition.rejected(
-                        state, Code.NOT_ESTABLISHED, "epoch " + command.epoch() + " has already been established with different values");
+                        state,
+                        Code.NOT_ESTABLISHED,
+                        "epoch " + command.epoch() + " has already been established with different values");
     }
 
     /**
@@ -80,7 +82,8 @@ final class SyncTransitions {
                 .or(() -> isEstablished(state, command.epoch()))
                 .or(() -> isLatest(state, command.revision()))
                 .or(() -> areOtherDataMembers(state, command.holder(), command.members()))
-                .or(() -> canAllBeSynchronous(state, addedMembers(state, command.members().keySet())))
+                .or(() -> canAllBeSynchronous(
+                        state, addedMembers(state, command.members().keySet())))
                 .or(() -> quorumsIntersect(state, command));
         if (refusal.isPresent()) {
             return CommandPreconditions.refused(state, refusal.get());
@@ -117,7 +120,9 @@ final class SyncTransitions {
         return revision == latest
                 ? Optional.empty()
                 : CommandPreconditions.refuse(
-                        Code.RECORDED_MEANWHILE, "the synchronous replication record has revision " + latest + ", but the command expected " + revision);
+                        Code.RECORDED_MEANWHILE,
+                        "the synchronous replication record has revision " + latest + ", but the command expected "
+                                + revision);
     }
 
     private static Optional<Rejection> areOtherDataMembers(
@@ -161,12 +166,15 @@ final class SyncTransitions {
             case QUORUM -> Math.min(configured, available);
             case STRICT -> configured;
         };
-        boolean isFit = command.acknowledgements() == expected && expected <= available && (expected > 0 || available == 0);
+        boolean isFit =
+                command.acknowledgements() == expected && expected <= available && (expected > 0 || available == 0);
         return isFit
                 ? Optional.empty()
                 : CommandPreconditions.refuse(
                         Code.QUORUM_NOT_SAFE,
-                        command.acknowledgements() + " acknowledgements from " + command.standbys().keySet() + " do not satisfy durability " + durability + " with " + configured + " configured acknowledgements");
+                        command.acknowledgements() + " acknowledgements from "
+                                + command.standbys().keySet() + " do not satisfy durability " + durability + " with "
+                                + configured + " configured acknowledgements");
     }
 
     private static Optional<Rejection> quorumsIntersect(ClusterState state, RecordSync command) {
@@ -174,7 +182,8 @@ final class SyncTransitions {
         boolean isQuorum = size == 0 ? command.promises() == 0 : command.promises() >= 1 && command.promises() <= size;
         if (!isQuorum) {
             return CommandPreconditions.refuse(
-                    Code.QUORUM_NOT_SAFE, "invalid election quorum: " + command.promises() + " promises from " + size + " members");
+                    Code.QUORUM_NOT_SAFE,
+                    "invalid election quorum: " + command.promises() + " promises from " + size + " members");
         }
         SyncReplication recorded = state.established().orElseThrow();
         for (Map.Entry<NodeId, Incarnation> member : command.members().entrySet()) {
@@ -182,7 +191,9 @@ final class SyncTransitions {
             if (before != null && !before.equals(member.getValue())) {
                 return CommandPreconditions.refuse(
                         Code.QUORUM_NOT_SAFE,
-                        member.getKey() + " is recorded with incarnation " + before + " and must be removed from the synchronous replication record before it is added with incarnation " + member.getValue());
+                        member.getKey() + " is recorded with incarnation " + before
+                                + " and must be removed from the synchronous replication record before it is added with incarnation "
+                                + member.getValue());
             }
         }
         return isSafe(recorded, recorded.changed(command.members(), command.promises()), command.inEffect());
@@ -193,6 +204,9 @@ final class SyncTransitions {
                 ? Optional.empty()
                 : CommandPreconditions.refuse(
                         Code.QUORUM_NOT_SAFE,
-                        "the commit quorum (" + inEffect + ") does not intersect both the new election quorum (" + next.promises() + " of " + next.members().keySet() + ") and the recorded one (" + recorded.promises() + " of " + recorded.members().keySet() + ")");
+                        "the commit quorum (" + inEffect + ") does not intersect both the new election quorum ("
+                                + next.promises() + " of " + next.members().keySet() + ") and the recorded one ("
+                                + recorded.promises() + " of "
+                                + recorded.members().keySet() + ")");
     }
 }

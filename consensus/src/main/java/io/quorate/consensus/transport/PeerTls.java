@@ -14,4 +14,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * @param acceptsPlaintext returns whether a new incoming connection may use plaintext
  */
 public record PeerTls(
-        X509ExtendedKeyManager key, X509ExtendedTrustManager trust, boolean connectsWithTls, BooleanSupplier acceptsPlaintext) {}
+        X509ExtendedKeyManager key,
+        X509ExtendedTrustManager trust,
+        boolean connectsWithTls,
+        BooleanSupplier acceptsPlaintext) {}

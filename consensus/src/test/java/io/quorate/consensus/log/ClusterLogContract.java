@@ -173,7 +173,8 @@ public abstract class ClusterLogContract {
         cluster.log(leader).subscribe(applied -> notified.add(applied.index()));
         apply(BOOTSTRAP);
         long index = apply(new ClusterCommand.Observe());
-        soon().untilAsserted(() -> assertThat(notified).as(() -> cluster.describe()).anyMatch(each -> each >= index));
+        soon().untilAsserted(
+                        () -> assertThat(notified).as(() -> cluster.describe()).anyMatch(each -> each >= index));
     }
 
     @Test
@@ -237,7 +238,8 @@ public abstract class ClusterLogContract {
             assertThat(get(answer, SHORT_DEADLINE.plus(cluster.timeout())))
                     .isInstanceOfAny(ProposalOutcome.Unknown.class, ProposalOutcome.NotLeader.class);
         }
-        assertThat(cluster.log(isolated).applied().state().pause().requestedBy()).isEmpty();
+        assertThat(cluster.log(isolated).applied().state().pause().requestedBy())
+                .isEmpty();
     }
 
     @Test
@@ -257,7 +259,8 @@ public abstract class ClusterLogContract {
         cluster.heal();
         awaitAll(index);
         assertThat(states()).hasSize(1);
-        assertThat(cluster.log(isolated).applied().state().pause().requestedBy()).isEqualTo("majority");
+        assertThat(cluster.log(isolated).applied().state().pause().requestedBy())
+                .isEqualTo("majority");
         assertThat(lost.getNow(new ProposalOutcome.Unknown("not answered yet")).isApplied())
                 .isFalse();
     }

@@ -35,7 +35,9 @@ class ValuesTest {
         Lsn greatest = Lsn.parse("FFFFFFFF/FFFFFFFF");
         assertThat(greatest.isAfter(least)).isTrue();
         assertThat(least.bytesSince(greatest)).isZero();
-        assertThat(greatest.bytesSince(least)).as("the difference exceeds the range of a long").isEqualTo(Long.MAX_VALUE);
+        assertThat(greatest.bytesSince(least))
+                .as("the difference exceeds the range of a long")
+                .isEqualTo(Long.MAX_VALUE);
         assertThat(Lsn.parse("1/0").bytesSince(Lsn.parse("0/FFFFFFFF"))).isEqualTo(1);
     }
 

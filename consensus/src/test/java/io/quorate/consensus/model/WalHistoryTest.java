@@ -51,8 +51,12 @@ class WalHistoryTest {
     void an_unreserved_timeline_was_created_manually_unless_it_predates_the_records() {
         assertThat(HISTORY.isFromManualPromotion(new Timeline(9))).isTrue();
         assertThat(HISTORY.isFromManualPromotion(new Timeline(4))).isTrue();
-        assertThat(HISTORY.isFromManualPromotion(new Timeline(6))).as("reserved").isFalse();
-        assertThat(HISTORY.isFromManualPromotion(new Timeline(5))).as("reported").isFalse();
+        assertThat(HISTORY.isFromManualPromotion(new Timeline(6)))
+                .as("reserved")
+                .isFalse();
+        assertThat(HISTORY.isFromManualPromotion(new Timeline(5)))
+                .as("reported")
+                .isFalse();
         assertThat(HISTORY.isFromManualPromotion(new Timeline(1)))
                 .as("before the records")
                 .isFalse();

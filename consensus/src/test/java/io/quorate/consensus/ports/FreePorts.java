@@ -52,7 +52,8 @@ public final class FreePorts {
                 return base;
             }
         }
-        throw new AssertionError("tried " + ATTEMPTS + " random bases from " + LOW + " to " + (HIGH - furthest) + ", but none has free ports at all of the offsets " + Arrays.toString(distances));
+        throw new AssertionError("tried " + ATTEMPTS + " random bases from " + LOW + " to " + (HIGH - furthest)
+                + ", but none has free ports at all of the offsets " + Arrays.toString(distances));
     }
 
     private static boolean isFree(int port) {

@@ -45,7 +45,8 @@ record ModelChecker(Path model, Path scratch, Duration limit) {
         }
         List<String> lines = Files.readAllLines(output);
         if (!hasEnded) {
-            throw new AssertionError("TLC did not finish " + config + " within " + limit + ":\n" + String.join("\n", lines.subList(Math.max(0, lines.size() - 20), lines.size())));
+            throw new AssertionError("TLC did not finish " + config + " within " + limit + ":\n"
+                    + String.join("\n", lines.subList(Math.max(0, lines.size() - 20), lines.size())));
         }
         return Verdict.read(config, lines);
     }

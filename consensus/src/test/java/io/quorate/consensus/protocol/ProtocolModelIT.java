@@ -132,7 +132,9 @@ class ProtocolModelIT {
     }
 
     static Stream<String> configurations() {
-        return REQUESTED_CONFIG.map(Stream::of).orElseGet(() -> SMALL.keySet().stream().sorted());
+        return REQUESTED_CONFIG
+                .map(Stream::of)
+                .orElseGet(() -> SMALL.keySet().stream().sorted());
     }
 
     static Stream<String> variants() {
@@ -172,8 +174,7 @@ class ProtocolModelIT {
 
     @ParameterizedTest
     @MethodSource("otherInvariants")
-    void each_remaining_invariant_can_be_violated(String invariant)
-            throws IOException, InterruptedException {
+    void each_remaining_invariant_can_be_violated(String invariant) throws IOException, InterruptedException {
         String variant = requireNonNull(ALSO_VIOLATED.get(invariant));
         Path config = scratch.resolve(variant + "-" + invariant + ".cfg");
         String broken = Files.readString(MODEL.resolve("broken").resolve(variant + ".cfg"));

@@ -194,8 +194,7 @@ class RaftDirectoryTest {
 
     /** After a power loss, the metadata may be older than the node's last vote. */
     @Test
-    void after_a_machine_crash_the_server_restarts_in_a_term_in_which_it_cannot_have_voted()
-            throws Exception {
+    void after_a_machine_crash_the_server_restarts_in_a_term_in_which_it_cannot_have_voted() throws Exception {
         Path group = directory.groupDirectory();
         writeMetadata("term=7\nvotedFor=node-a.1\n");
         LostVotes.skipTermsIfNeeded(group, "boot-1");

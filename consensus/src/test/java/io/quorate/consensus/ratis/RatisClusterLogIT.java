@@ -4,8 +4,8 @@ import static io.quorate.consensus.model.ClusterStates.NODE_A;
 import static io.quorate.consensus.model.ClusterStates.NODE_B;
 import static io.quorate.consensus.ratis.RatisNodes.DEADLINE;
 import static io.quorate.consensus.ratis.RatisNodes.NODES;
-import static io.quorate.consensus.ratis.RatisNodes.TIMEOUT;
 import static io.quorate.consensus.ratis.RatisNodes.RENEWAL;
+import static io.quorate.consensus.ratis.RatisNodes.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -168,7 +168,8 @@ class RatisClusterLogIT {
         assertThat(move.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isFalse();
         nodes.heal();
         nodes.awaitEqualStates(nodes.apply(RENEWAL));
-        assertThat(nodes.log(leader).applied().state().pause().blocksLeaseChanges()).isFalse();
+        assertThat(nodes.log(leader).applied().state().pause().blocksLeaseChanges())
+                .isFalse();
     }
 
     @Test

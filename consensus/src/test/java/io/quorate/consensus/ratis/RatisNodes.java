@@ -164,7 +164,9 @@ public final class RatisNodes implements LogsUnderTest {
 
     @Override
     public void isolate(NodeId node) {
-        settings.keySet().stream().filter(other -> !other.equals(node)).forEach(other -> network.partition(node, other));
+        settings.keySet().stream()
+                .filter(other -> !other.equals(node))
+                .forEach(other -> network.partition(node, other));
     }
 
     @Override

@@ -3,8 +3,8 @@ package io.quorate.consensus.ratis;
 import static io.quorate.consensus.model.ClusterStates.NODE_A;
 import static io.quorate.consensus.ratis.RatisNodes.DEADLINE;
 import static io.quorate.consensus.ratis.RatisNodes.NODES;
-import static io.quorate.consensus.ratis.RatisNodes.TIMEOUT;
 import static io.quorate.consensus.ratis.RatisNodes.RENEWAL;
+import static io.quorate.consensus.ratis.RatisNodes.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -150,7 +150,9 @@ class RatisStorageIT {
         NodeId lost = nodes.other(nodes.awaitLeader());
         nodes.stop(lost);
         Path group = nodes.settings(lost).raftDirectory().groupDirectory();
-        assertThat(group.resolve("in_use.lock")).as("lock file after a clean shutdown").doesNotExist();
+        assertThat(group.resolve("in_use.lock"))
+                .as("lock file after a clean shutdown")
+                .doesNotExist();
         RatisNodes.awaitClosed();
         Files.writeString(group.resolve("last-run"), "another boot");
         Files.write(group.resolve("in_use.lock"), new byte[0]);

@@ -40,8 +40,7 @@ class StoredFormatIT {
     }
 
     @Test
-    void the_stored_format_never_decreases_even_if_the_leader_sends_an_older_format()
-            throws Exception {
+    void the_stored_format_never_decreases_even_if_the_leader_sends_an_older_format() throws Exception {
         try (RatisNodes nodes = new RatisNodes(root, RatisNodes.SOON_PURGED)) {
             nodes.startAll(NODES);
             nodes.awaitEqualStates(nodes.apply(new ClusterCommand.FoundCluster(

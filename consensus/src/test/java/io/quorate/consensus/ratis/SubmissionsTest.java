@@ -33,7 +33,8 @@ class SubmissionsTest {
 
     @Test
     void a_request_without_a_response_completes_at_the_deadline() throws Exception {
-        assertThat(get(submissions.request(SHORT, reason -> reason, answer -> {}))).isEqualTo("no outcome within 20 ms");
+        assertThat(get(submissions.request(SHORT, reason -> reason, answer -> {})))
+                .isEqualTo("no outcome within 20 ms");
     }
 
     @Test
@@ -49,7 +50,8 @@ class SubmissionsTest {
             });
             assertThat(get(blocked)).contains("no outcome");
         }
-        CompletableFuture<String> second = submissions.request(SHORT, reason -> reason, answer -> wasSubmitted.set(true));
+        CompletableFuture<String> second =
+                submissions.request(SHORT, reason -> reason, answer -> wasSubmitted.set(true));
 
         assertThat(get(second)).contains("no outcome");
         released.countDown();

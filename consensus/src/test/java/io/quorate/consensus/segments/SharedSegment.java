@@ -78,8 +78,8 @@ public record SharedSegment(String id, String creator) {
                 new ProcessBuilder("ipcrm", "-m", id).redirectErrorStream(true).start();
         ipcrm.onExit().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         if (exists()) {
-            throw new IOException(
-                    "could not remove " + this + ": " + new String(ipcrm.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+            throw new IOException("could not remove " + this + ": "
+                    + new String(ipcrm.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
         }
     }
 

@@ -6,9 +6,9 @@ import static io.quorate.consensus.model.ClusterStates.NODE_A;
 import static io.quorate.consensus.model.ClusterStates.NODE_B;
 import static io.quorate.consensus.model.ClusterStates.TIMELINE;
 import static io.quorate.consensus.model.ClusterStates.WITNESS;
+import static io.quorate.consensus.model.ClusterStates.bootstrapped;
 import static io.quorate.consensus.model.ClusterStates.data;
 import static io.quorate.consensus.model.ClusterStates.expired;
-import static io.quorate.consensus.model.ClusterStates.bootstrapped;
 import static io.quorate.consensus.model.ClusterStates.healthy;
 import static io.quorate.consensus.model.ClusterStates.paused;
 import static io.quorate.consensus.model.ClusterStates.resuming;
@@ -66,7 +66,8 @@ class InvariantsTest {
 
     @Test
     void a_state_that_does_not_change_breaks_nothing() {
-        for (ClusterState state : List.of(ClusterState.EMPTY, bootstrapped(), healthy(), expired(), paused(), resuming())) {
+        for (ClusterState state :
+                List.of(ClusterState.EMPTY, bootstrapped(), healthy(), expired(), paused(), resuming())) {
             assertThat(Invariants.violations(state, state)).isEmpty();
         }
     }
@@ -105,7 +106,8 @@ class InvariantsTest {
                 state,
                 state.change().lastEpoch(EPOCH).lease(Optional.of(lease(WITNESS, EPOCH, 6, 0))),
                 "not a data member");
-        assertViolation(healthy(), healthy().change().lease(Optional.of(lease(NODE_A, NEXT, 6, 5))), "the last epoch is 1");
+        assertViolation(
+                healthy(), healthy().change().lease(Optional.of(lease(NODE_A, NEXT, 6, 5))), "the last epoch is 1");
     }
 
     @Test
@@ -119,15 +121,18 @@ class InvariantsTest {
     void a_current_lease_and_an_ended_lease_record_exclude_each_other() {
         assertViolation(healthy(), healthy().change().vacancy(expired().vacancy()), "do not exclude each other");
         assertViolation(healthy(), healthy().change().lease(Optional.empty()), "do not exclude each other");
-        assertViolation(bootstrapped(), bootstrapped().change().vacancy(expired().vacancy()), "do not exclude each other");
+        assertViolation(
+                bootstrapped(), bootstrapped().change().vacancy(expired().vacancy()), "do not exclude each other");
     }
 
     @Test
     void the_cluster_name_members_and_system_identifier_cannot_change_arbitrarily() {
         assertViolation(healthy(), healthy().change().cluster("invoices"), "name has changed");
         assertViolation(healthy(), healthy().change().members(List.of(data(NODE_A))), "members have changed");
-        assertViolation(healthy(), healthy().change().systemIdentifier(Optional.of(1L)), "system identifier has changed");
-        assertViolation(healthy(), healthy().change().systemIdentifier(Optional.empty()), "system identifier has changed");
+        assertViolation(
+                healthy(), healthy().change().systemIdentifier(Optional.of(1L)), "system identifier has changed");
+        assertViolation(
+                healthy(), healthy().change().systemIdentifier(Optional.empty()), "system identifier has changed");
     }
 
     @Test

@@ -3,8 +3,8 @@ package io.quorate.consensus.statemachine;
 import static io.quorate.consensus.model.ClusterStates.EPOCH;
 import static io.quorate.consensus.model.ClusterStates.NODE_A;
 import static io.quorate.consensus.model.ClusterStates.NODE_C;
-import static io.quorate.consensus.model.ClusterStates.expired;
 import static io.quorate.consensus.model.ClusterStates.bootstrapped;
+import static io.quorate.consensus.model.ClusterStates.expired;
 import static io.quorate.consensus.model.ClusterStates.healthy;
 import static io.quorate.consensus.model.ClusterStates.paused;
 import static io.quorate.consensus.model.ClusterStates.quorum;
@@ -53,7 +53,9 @@ class RandomWalkTest {
             granted += walk(start, new RandomCommands(new Random(seed)), "seed " + seed, applied, refused);
             seed++;
         }
-        assertThat(walkFromSuspicions(applied, refused)).as("grants during a suspicion").isPositive();
+        assertThat(walkFromSuspicions(applied, refused))
+                .as("grants during a suspicion")
+                .isPositive();
 
         // A walk in which every command is refused would test nothing.
         assertThat(granted).as("epochs that were granted").isGreaterThan(60);

@@ -69,7 +69,9 @@ class AdoptedSettingsIT {
                 cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
                 CommonConfiguration before = awaitCommonConfiguration(cluster);
                 cluster.awaitThat(
-                        "the slot copies on n2 are usable", LocalCluster.STARTUP_TIMEOUT, () -> isSoundOnceConsumed(cluster));
+                        "the slot copies on n2 are usable",
+                        LocalCluster.STARTUP_TIMEOUT,
+                        () -> isSoundOnceConsumed(cluster));
 
                 cluster.succeed("clusterctl", "--timeout=60", "switchover", "--to", "n2", "--yes");
 

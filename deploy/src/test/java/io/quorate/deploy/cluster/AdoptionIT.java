@@ -42,7 +42,8 @@ class AdoptionIT {
     void a_foreign_server_keeps_running_whatever_happens_to_the_node() throws IOException {
         try (PgbenchDatabase database = PgbenchDatabase.create();
                 LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(NODES))) {
-            String node = Incident.in(cluster, new MeasurementTable()).standbys().get(0);
+            String node =
+                    Incident.in(cluster, new MeasurementTable()).standbys().get(0);
             cluster.crash(node, "host");
             pointTo(database.data(), cluster, node);
             database.start();

@@ -92,8 +92,8 @@ class AlertsIT {
             QuorateNodeHasProblems | quorate_problems                 | 0     | 2        | 15
             QuoratePaused          | quorate_paused                   | 0     | 1        | 60
             """)
-    void the_other_alerts_fire_after_their_time(String alert, String metric, String normal, String abnormal, int minutes)
-            throws IOException {
+    void the_other_alerts_fire_after_their_time(
+            String alert, String metric, String normal, String abnormal, int minutes) throws IOException {
         String labels = "{cluster=\"demo\",node=\"n1\"}";
         expectSoFar(60 * (70 + minutes));
         expect(60 * (71 + minutes), FIRING, alert);

@@ -180,7 +180,8 @@ class ArchiveFaultsIT {
                     () -> load.acknowledgements().all().stream().anyMatch(answer -> answer.epoch() > before.epoch()));
         }
         cluster.start(primary);
-        awaitRecordingTimes(cluster, "the cluster is healthy", () -> cluster.status().isHealthy(2));
+        awaitRecordingTimes(
+                cluster, "the cluster is healthy", () -> cluster.status().isHealthy(2));
         log(fault + " on " + primary + " in epoch " + before.epoch());
     }
 

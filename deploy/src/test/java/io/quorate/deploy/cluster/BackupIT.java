@@ -38,8 +38,7 @@ class BackupIT {
     }
 
     @Test
-    void one_command_restores_a_dropped_table_with_all_acknowledged_rows()
-            throws IOException, SQLException {
+    void one_command_restores_a_dropped_table_with_all_acknowledged_rows() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(3, Map.of())) {
             cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
             String stanza = "--stanza=test-" + ProcessHandle.current().pid();

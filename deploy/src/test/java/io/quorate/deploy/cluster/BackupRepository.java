@@ -87,7 +87,8 @@ final class BackupRepository implements AutoCloseable {
      * stanza lock.
      */
     void awaitNoBackup() {
-        cluster.awaitThat("no backup runs", LONG, () -> pgBackRestProcesses("backup").isEmpty());
+        cluster.awaitThat(
+                "no backup runs", LONG, () -> pgBackRestProcesses("backup").isEmpty());
     }
 
     private List<Long> pgBackRestProcesses(String command) {
@@ -99,7 +100,8 @@ final class BackupRepository implements AutoCloseable {
 
     /** Simulates a mount that disappears or comes back. */
     void setReachable(boolean isReachable) throws IOException {
-        Files.setPosixFilePermissions(repository, PosixFilePermissions.fromString(isReachable ? "rwx------" : "---------"));
+        Files.setPosixFilePermissions(
+                repository, PosixFilePermissions.fromString(isReachable ? "rwx------" : "---------"));
     }
 
     /**

@@ -36,7 +36,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 @TestMethodOrder(MethodOrderer.MethodName.class)
 class BenchmarkIT {
     private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 10);
-    private static final List<String> PARTS = listProperty("benchmark.parts", "postmaster,switchover,host,cut,idle,commands");
+    private static final List<String> PARTS =
+            listProperty("benchmark.parts", "postmaster,switchover,host,cut,idle,commands");
     private static final boolean IS_EAGER = Boolean.getBoolean("benchmark.eager");
 
     /** After an eager failover, no lease is suspected for 30 renewals. */
@@ -91,8 +92,8 @@ class BenchmarkIT {
         assumeTrue(!PARTS.equals(List.of("cut")));
         for (String nodes : listProperty("benchmark.nodes", "3")) {
             ClusterShape shape = new ClusterShape(Integer.parseInt(nodes), false, Map.of(), IS_EAGER);
-            try (LocalCluster cluster =
-                    LocalCluster.in(ClusterLocation.singleUse(shape.nodes()), shape, ClusterTemplate.REPEATED_FAILOVERS)) {
+            try (LocalCluster cluster = LocalCluster.in(
+                    ClusterLocation.singleUse(shape.nodes()), shape, ClusterTemplate.REPEATED_FAILOVERS)) {
                 measure(cluster, nodes + " nodes, ");
             }
         }
@@ -123,7 +124,11 @@ class BenchmarkIT {
             measureOutage(cluster, size + "postmaster killed", round, cluster::killPostmaster);
         }
         for (int round = 0; round < ROUNDS && PARTS.contains("switchover"); round++) {
-            measureOutage(cluster, size + "switchover", round, primary -> cluster.succeed("clusterctl", "switchover", "--yes"));
+            measureOutage(
+                    cluster,
+                    size + "switchover",
+                    round,
+                    primary -> cluster.succeed("clusterctl", "switchover", "--yes"));
         }
         for (int round = 0; round < ROUNDS && PARTS.contains("host"); round++) {
             sleep(round > 0 ? AFTER_EAGER : Duration.ZERO);
@@ -152,7 +157,8 @@ class BenchmarkIT {
     }
 
     /** Injects a fault and measures the write outage. The cluster is not queried during the outage. */
-    private void measureOutage(LocalCluster cluster, String figure, int round, Consumer<String> fault) throws SQLException {
+    private void measureOutage(LocalCluster cluster, String figure, int round, Consumer<String> fault)
+            throws SQLException {
         Incident incident = Incident.in(cluster, new MeasurementTable());
         try (ProcessorUse processors = new ProcessorUse();
                 InsertLoad load = InsertLoad.start(cluster.jdbcUrl() + NO_TLS, "benchmark", BETWEEN_ATTEMPTS)) {

@@ -58,7 +58,8 @@ class CrashRestartIT {
     void with_a_witness_a_crashed_primary_restarts_in_place_and_is_replaced_when_the_restart_hangs()
             throws IOException, SQLException {
         Map<String, String> settings = Map.of("QUORATE_PRIMARY_CRASH_RESTART_TIMEOUT", "15s");
-        try (LocalCluster cluster = LocalCluster.in(ClusterLocation.singleUse(3), ClusterShape.TWO_AND_A_WITNESS, settings)) {
+        try (LocalCluster cluster =
+                LocalCluster.in(ClusterLocation.singleUse(3), ClusterShape.TWO_AND_A_WITNESS, settings)) {
             Incident incident = Incident.in(cluster, new MeasurementTable());
             try (InsertLoad load = incident.load()) {
                 crashBackend(incident, load);

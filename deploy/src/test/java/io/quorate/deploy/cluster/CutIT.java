@@ -85,7 +85,8 @@ class CutIT {
             isolated.stop();
             assertNothingAcknowledged(isolated, cut);
             assertNotWritableBeyondLease(isolated, cut);
-            assertFailover(report("primary partitioned with a client" + describeLastWritable(isolated, cut), load, isolated, rejoin));
+            assertFailover(report(
+                    "primary partitioned with a client" + describeLastWritable(isolated, cut), load, isolated, rejoin));
         }
     }
 
@@ -103,7 +104,11 @@ class CutIT {
             Duration rejoin = heal(primary);
             isolated.stop();
             assertNotWritableBeyondLease(isolated, cut);
-            assertFailover(report("primary partitioned from the Raft leader" + describeLastWritable(isolated, cut), load, isolated, rejoin));
+            assertFailover(report(
+                    "primary partitioned from the Raft leader" + describeLastWritable(isolated, cut),
+                    load,
+                    isolated,
+                    rejoin));
         }
     }
 
@@ -120,7 +125,8 @@ class CutIT {
                     standby + " does not stream",
                     Incident.WRITABLE,
                     now -> now.isQuorum() && !now.isStreaming(standby));
-            assertNoFailover(report("primary and " + standby + " partitioned from each other", load, null, heal(standby)));
+            assertNoFailover(
+                    report("primary and " + standby + " partitioned from each other", load, null, heal(standby)));
         }
     }
 
@@ -146,7 +152,9 @@ class CutIT {
             cluster.namesExcept(primary).forEach(cluster.network::partition);
             long cut = System.nanoTime();
             cluster.awaitThat(
-                    "the partition has lasted long enough", Incident.STREAMS, () -> System.nanoTime() - cut > LONG_PARTITION.toNanos());
+                    "the partition has lasted long enough",
+                    Incident.STREAMS,
+                    () -> System.nanoTime() - cut > LONG_PARTITION.toNanos());
 
             long healed = momentAfter(cluster.network::heal);
             awaitRowsBegunAfter(healed, load);
@@ -277,7 +285,8 @@ class CutIT {
                 answers.addAll(isolated.rows());
             }
         }
-        FaultMeasurement figure = new FaultMeasurement(fault, before.coordinator(), gap, rejoin, after.epoch(), answers.size(), missing);
+        FaultMeasurement figure =
+                new FaultMeasurement(fault, before.coordinator(), gap, rejoin, after.epoch(), answers.size(), missing);
         figures.add(figure);
         figure.assertNothingMissing();
         assertThat(EpochOrder.overtaken(answers))

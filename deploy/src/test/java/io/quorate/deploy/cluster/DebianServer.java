@@ -22,7 +22,8 @@ final class DebianServer implements AutoCloseable {
     private DebianServer(Path folder, Path home) throws IOException {
         this.folder = folder;
         this.home = home;
-        this.server = new ManualPgCtl(LocalCluster.postgresPrograms(), home.resolve("data"), PortBases.free(1) + 1, home);
+        this.server =
+                new ManualPgCtl(LocalCluster.postgresPrograms(), home.resolve("data"), PortBases.free(1) + 1, home);
     }
 
     /** Creates and starts a server with the given settings in {@code conf.d} and the given pg_hba.conf rules. */

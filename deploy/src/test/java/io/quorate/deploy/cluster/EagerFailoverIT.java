@@ -105,7 +105,9 @@ class EagerFailoverIT {
 
     private static LocalCluster createCluster() throws IOException {
         return LocalCluster.in(
-                ClusterLocation.singleUse(SHAPE.nodes()), SHAPE, Map.of("QUORATE_LEASE_DURATION", LEASE.toSeconds() + "s"));
+                ClusterLocation.singleUse(SHAPE.nodes()),
+                SHAPE,
+                Map.of("QUORATE_LEASE_DURATION", LEASE.toSeconds() + "s"));
     }
 
     /**

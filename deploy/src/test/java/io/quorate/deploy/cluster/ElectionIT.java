@@ -85,7 +85,8 @@ class ElectionIT {
     @Tag("slow")
     @ParameterizedTest(allowZeroInvocations = true)
     @ArgumentsSource(Rounds.class)
-    void a_failover_just_after_a_standby_rejoins_a_lone_primary_loses_nothing(int round, Incident incident) throws SQLException {
+    void a_failover_just_after_a_standby_rejoins_a_lone_primary_loses_nothing(int round, Incident incident)
+            throws SQLException {
         LocalCluster cluster = incident.cluster();
         Duration back = Rounds.randomDuration(Rounds.randomFor(round), Duration.ZERO, Duration.ofSeconds(3));
         String down = incident.standbys().get(round % 2);
@@ -129,7 +130,8 @@ class ElectionIT {
             incident.standbys().forEach(cluster::start);
             cluster.await("two of three, and no primary", Incident.WRITABLE, ElectionIT::hasQuorumAndNoPrimary);
             assertThat(cluster.isWithin(
-                            ELECTION_TIMEOUT, now -> now.isQuorum() && now.primary().isPresent()))
+                            ELECTION_TIMEOUT,
+                            now -> now.isQuorum() && now.primary().isPresent()))
                     .as("a node becomes primary without the acknowledged rows")
                     .isFalse();
             cluster.start(incident.primary());

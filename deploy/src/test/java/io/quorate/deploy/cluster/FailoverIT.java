@@ -66,7 +66,9 @@ class FailoverIT {
             new Thread(busy, "busy-session").start();
             Path serverLog = cluster.node(incident.primary()).resolve("state/postgres/log/postgresql.log");
             cluster.awaitThat(
-                    "the session is busy", REJOIN, () -> Files.readString(serverLog).contains("LOG:  busy"));
+                    "the session is busy",
+                    REJOIN,
+                    () -> Files.readString(serverLog).contains("LOG:  busy"));
 
             cluster.killPostmaster(incident.primary());
 

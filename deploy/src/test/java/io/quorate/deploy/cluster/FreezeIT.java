@@ -68,7 +68,8 @@ class FreezeIT {
             long thaw = System.nanoTime();
             cluster.succeed("thaw", incident.primary());
             Duration rejoin = incident.awaitStreaming(incident.primary(), thaw);
-            FaultMeasurement figure = incident.report("host frozen, " + round + " (" + seen.text() + ")", old.with(load), rejoin);
+            FaultMeasurement figure =
+                    incident.report("host frozen, " + round + " (" + seen.text() + ")", old.with(load), rejoin);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch() + 1);
         }
     }
@@ -80,8 +81,8 @@ class FreezeIT {
     @Tag("slow")
     @ParameterizedTest(allowZeroInvocations = true)
     @ArgumentsSource(Rounds.class)
-    void a_primary_whose_peers_are_frozen_acknowledges_nothing_and_stops_when_its_lease_expires(int round, Incident incident)
-            throws SQLException {
+    void a_primary_whose_peers_are_frozen_acknowledges_nothing_and_stops_when_its_lease_expires(
+            int round, Incident incident) throws SQLException {
         LocalCluster cluster = incident.cluster();
         Duration phase = Rounds.randomDuration(Rounds.randomFor(round), Duration.ZERO, LEASE);
         List<String> others = incident.standbys();

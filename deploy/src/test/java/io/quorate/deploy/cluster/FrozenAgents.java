@@ -24,8 +24,7 @@ record FrozenAgents(LocalCluster cluster) implements AutoCloseable {
      */
     static FrozenAgents of(LocalCluster cluster, String primary) {
         cluster.succeed("clusterctl", "pause");
-        cluster.awaitThat(
-                "the guard of " + primary + " knows of the pause", TIMEOUT, () -> isPaused(cluster, primary));
+        cluster.awaitThat("the guard of " + primary + " knows of the pause", TIMEOUT, () -> isPaused(cluster, primary));
         // Stop the agents first, because a running agent would replace a stopped guard.
         cluster.names().forEach(name -> cluster.succeed("freeze", name, "agent"));
         FrozenAgents frozen = new FrozenAgents(cluster);

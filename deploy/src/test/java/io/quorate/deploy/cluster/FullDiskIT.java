@@ -103,8 +103,8 @@ class FullDiskIT {
     }
 
     private static void aWriterThatTakesTheReserve(LocalCluster cluster) throws IOException {
-        String standby =
-                cluster.dataNamesExcept(cluster.status().primary().orElseThrow()).get(0);
+        String standby = cluster.dataNamesExcept(cluster.status().primary().orElseThrow())
+                .get(0);
         List<String> agents = agents(cluster);
         Path reserve = cluster.node(standby).resolve("state/disk-reserve");
         cluster.awaitThat("PostgreSQL is killed", TIMEOUT, () -> {

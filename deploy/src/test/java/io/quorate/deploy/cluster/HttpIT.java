@@ -98,7 +98,11 @@ class HttpIT {
     }
 
     private static void awaitOutput(ExternalProgram haproxy, String text) {
-        Waiting.until("HAProxy logs: " + text, DETECTION_TIMEOUT, () -> haproxy.describe().contains(text), haproxy::describe);
+        Waiting.until(
+                "HAProxy logs: " + text,
+                DETECTION_TIMEOUT,
+                () -> haproxy.describe().contains(text),
+                haproxy::describe);
     }
 
     private static void failOver(Incident incident, int port, String table) throws SQLException {

@@ -58,8 +58,7 @@ class ImportIT {
      * off.
      */
     private static String shown(LocalCluster cluster, String node, String name) {
-        String query =
-                "SELECT setting FROM pg_file_settings WHERE name = '" + name + "' ORDER BY seqno DESC LIMIT 1";
+        String query = "SELECT setting FROM pg_file_settings WHERE name = '" + name + "' ORDER BY seqno DESC LIMIT 1";
         return cluster.succeed("psql", node, "-Atc", query).stdout().replaceFirst("\n$", "");
     }
 }

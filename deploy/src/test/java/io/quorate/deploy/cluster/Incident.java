@@ -119,7 +119,8 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Meas
                 lacking.forEach(id -> missing.add(load.table() + " " + id));
             }
         }
-        FaultMeasurement figure = new FaultMeasurement(fault, raftLeader(), gap, rejoin, after.epoch(), all.size(), missing);
+        FaultMeasurement figure =
+                new FaultMeasurement(fault, raftLeader(), gap, rejoin, after.epoch(), all.size(), missing);
         figures.add(figure);
         figure.assertNothingMissing();
         assertThat(EpochOrder.begunTooLate(all))

@@ -125,7 +125,9 @@ class InvitationIT {
         hosts.awaitThat(
                 host + " is removed",
                 CLUSTER_TIMEOUT,
-                () -> hosts.runUnrecorded("n1", "clusterctl member remove " + host).exitCode() == 0);
+                () -> hosts.runUnrecorded("n1", "clusterctl member remove " + host)
+                                .exitCode()
+                        == 0);
         hosts.await("the remaining three nodes are healthy", CLUSTER_TIMEOUT, now -> now.isHealthy(2));
     }
 

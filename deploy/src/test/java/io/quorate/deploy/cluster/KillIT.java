@@ -91,7 +91,8 @@ class KillIT {
         }
     }
 
-    private static void assertFencedBeforeFailover(String fault, Incident incident, InsertLoad load) throws SQLException {
+    private static void assertFencedBeforeFailover(String fault, Incident incident, InsertLoad load)
+            throws SQLException {
         Succession seen = incident.awaitSuccessor(load);
         seen.assertOneAfterTheOther();
         Duration rejoin = incident.start(incident.primary());

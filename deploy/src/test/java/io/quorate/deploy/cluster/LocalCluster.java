@@ -73,7 +73,11 @@ final class LocalCluster implements AutoCloseable {
 
     /** Starts the cluster at the given location, and creates it first if it does not exist. */
     private LocalCluster(
-            Path programs, ClusterShape shape, Optional<Path> adopted, Map<String, String> settings, ClusterLocation location)
+            Path programs,
+            ClusterShape shape,
+            Optional<Path> adopted,
+            Map<String, String> settings,
+            ClusterLocation location)
             throws IOException {
         this.shape = shape;
         this.adopted = adopted;
@@ -117,7 +121,8 @@ final class LocalCluster implements AutoCloseable {
         return in(ClusterLocation.singleUse(nodes), ClusterShape.ofData(nodes), settings);
     }
 
-    static LocalCluster in(ClusterLocation location, ClusterShape shape, Map<String, String> settings) throws IOException {
+    static LocalCluster in(ClusterLocation location, ClusterShape shape, Map<String, String> settings)
+            throws IOException {
         return new LocalCluster(UnpackedPrograms.ofThisRun().programs(), shape, Optional.empty(), settings, location);
     }
 
@@ -169,7 +174,9 @@ final class LocalCluster implements AutoCloseable {
     /** Returns the directory in which the scripts find the PostgreSQL binaries. */
     static Path postgresPrograms() {
         ProgramRun run = ProgramRun.of(
-                REQUESTED_VERSION, SCRIPT_TIMEOUT, List.of("bash", "-c", ". " + SCRIPTS.resolve("lib.sh") + " && choose_postgresql"));
+                REQUESTED_VERSION,
+                SCRIPT_TIMEOUT,
+                List.of("bash", "-c", ". " + SCRIPTS.resolve("lib.sh") + " && choose_postgresql"));
         assertThat(run.exitCode()).as("choose_postgresql: " + run.output()).isZero();
         return Path.of(run.stdout().strip());
     }
@@ -284,7 +291,8 @@ final class LocalCluster implements AutoCloseable {
     }
 
     private ProgramRun runAgent(List<String> command) {
-        return ProgramRun.of(Map.of("JAVA_HOME", requireNonNull(environment.get("JAVA_HOME"))), SCRIPT_TIMEOUT, command);
+        return ProgramRun.of(
+                Map.of("JAVA_HOME", requireNonNull(environment.get("JAVA_HOME"))), SCRIPT_TIMEOUT, command);
     }
 
     /** Runs a script from {@code deploy/local} without checking its exit code. */
@@ -333,8 +341,9 @@ final class LocalCluster implements AutoCloseable {
 
     /** Returns the status that the given node's agent reports, regardless of which node is the leader. */
     ClusterStatus statusSeenFrom(String name) {
-        return new ClusterStatus(InProcessClusterctl.run(directory, "127.0.0.1:" + apiPort(name), "-o", "json", "status")
-                .json());
+        return new ClusterStatus(
+                InProcessClusterctl.run(directory, "127.0.0.1:" + apiPort(name), "-o", "json", "status")
+                        .json());
     }
 
     /** Returns the history, which has one entry for each promotion. */
@@ -354,7 +363,8 @@ final class LocalCluster implements AutoCloseable {
      * no response.
      */
     private JsonNode json(String command) {
-        return InProcessClusterctl.run(directory, endpoints(), "-o", "json", command).json();
+        return InProcessClusterctl.run(directory, endpoints(), "-o", "json", command)
+                .json();
     }
 
     private String endpoints() {

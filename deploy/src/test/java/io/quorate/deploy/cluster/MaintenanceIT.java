@@ -17,8 +17,8 @@ class MaintenanceIT {
     private static final Duration A_WHILE = Duration.ofSeconds(5);
 
     @Test
-    void a_server_in_maintenance_is_left_alone_during_a_failover_and_rejoins_with_one_command(
-            Incident incident) throws SQLException, IOException {
+    void a_server_in_maintenance_is_left_alone_during_a_failover_and_rejoins_with_one_command(Incident incident)
+            throws SQLException, IOException {
         LocalCluster cluster = incident.cluster();
         String node = incident.standbys().get(0);
         try (InsertLoad load = incident.load()) {

@@ -101,7 +101,8 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     ClusterStatus awaitHealthy() {
-        return await("one primary and two streaming standbys", LocalCluster.STARTUP_TIMEOUT, now -> now.isHealthy(STANDBYS));
+        return await(
+                "one primary and two streaming standbys", LocalCluster.STARTUP_TIMEOUT, now -> now.isHealthy(STANDBYS));
     }
 
     /** Waits until the status satisfies the condition, and returns that status. */

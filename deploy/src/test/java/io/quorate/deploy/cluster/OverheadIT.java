@@ -36,7 +36,8 @@ class OverheadIT {
     void agents_cost_at_most_five_percent_of_throughput_and_latency(String durability, @TempDir Path logs)
             throws IOException {
         try (LocalCluster cluster = LocalCluster.up(3, Map.of("QUORATE_DURABILITY", durability))) {
-            String primary = cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
+            String primary =
+                    cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
             Pgbench pgbench = new Pgbench(cluster.succeed("uri").stdout().strip(), logs);
             pgbench.fill();
             String before = loadAverage();

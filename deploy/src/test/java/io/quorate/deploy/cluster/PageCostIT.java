@@ -31,7 +31,8 @@ class PageCostIT {
     void the_page_is_small_and_quick_and_ten_of_them_take_less_than_a_hundredth_of_a_processor() throws IOException {
         try (LocalCluster cluster = LocalCluster.create(ClusterShape.ofData(3));
                 Browser browser = Browser.start(directory)) {
-            String primary = cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
+            String primary =
+                    cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
             String page = PageIT.page(cluster, primary);
             List<Double> millis = new ArrayList<>();
             for (int load = 0; load < LOADS; load++) {
@@ -53,7 +54,9 @@ class PageCostIT {
 
             assertThat(bytes).isLessThan(100_000);
             assertThat(PairedMeasurements.median(millis)).as("ms to load").isLessThan(300);
-            assertThat(PairedMeasurements.median(more)).as("additional CPU percentage").isLessThan(1);
+            assertThat(PairedMeasurements.median(more))
+                    .as("additional CPU percentage")
+                    .isLessThan(1);
         }
     }
 

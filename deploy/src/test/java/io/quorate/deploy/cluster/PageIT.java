@@ -52,7 +52,8 @@ class PageIT {
 
             cluster.repair();
             browser.awaitText(
-                    "h1", cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow() + " accepts writes");
+                    "h1",
+                    cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow() + " accepts writes");
             assertThat(browser.consoleErrors()).isEmpty();
         }
     }
@@ -101,7 +102,8 @@ class PageIT {
     void shows_backups_and_pending_restarts_but_no_parameter_values() throws IOException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3));
                 Browser browser = Browser.start(directory)) {
-            String primary = cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
+            String primary =
+                    cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
             browser.open(page(cluster, primary));
             Path repository = ServerAccount.newDirectory(cluster.directory);
             String stanza = "--stanza=page-" + ProcessHandle.current().pid();
@@ -121,8 +123,10 @@ class PageIT {
             cluster.succeed("clusterctl", "restart", "--pending", "--yes");
             cluster.succeed("clusterctl", "backup", "verify");
             browser.await(
-                    "the age of the last verification is shown", () -> browser.text("#backups").matches(".*Last proved backup \\d+ s ago.*"));
-            browser.await("no restart is pending", () -> browser.text("#restart").isEmpty());
+                    "the age of the last verification is shown",
+                    () -> browser.text("#backups").matches(".*Last proved backup \\d+ s ago.*"));
+            browser.await(
+                    "no restart is pending", () -> browser.text("#restart").isEmpty());
             browser.checkOnAllScreens("backups");
         }
     }

@@ -22,8 +22,7 @@ class PriorityIT {
     static final SharedCluster CLUSTER = SharedCluster.forThisClass(RISING);
 
     @Test
-    void promotes_the_higher_priority_among_standbys_at_the_same_position(Incident incident)
-            throws SQLException {
+    void promotes_the_higher_priority_among_standbys_at_the_same_position(Incident incident) throws SQLException {
         LocalCluster cluster = incident.cluster();
         String preferred = incident.standbys().get(1);
         InsertLoad load = finishedLoad(incident);

@@ -30,8 +30,7 @@ class RecoverQuorumIT {
     private static final int REFUSED = 5;
 
     @Test
-    void the_survivor_has_all_acknowledged_writes_and_returning_lost_nodes_stay_fenced()
-            throws Exception {
+    void the_survivor_has_all_acknowledged_writes_and_returning_lost_nodes_stay_fenced() throws Exception {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
             ClusterStatus before = cluster.awaitHealthy(TIMEOUT);
             String primary = before.primary().orElseThrow();

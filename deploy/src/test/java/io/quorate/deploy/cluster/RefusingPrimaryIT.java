@@ -75,9 +75,7 @@ class RefusingPrimaryIT {
                         .output())
                 .contains("wraparound");
         cluster.await(
-                "the cause",
-                TIMEOUT,
-                now -> now.problemsOf(primary).stream().anyMatch(text -> text.startsWith(CAUSE)));
+                "the cause", TIMEOUT, now -> now.problemsOf(primary).stream().anyMatch(text -> text.startsWith(CAUSE)));
 
         ProgramRun check = cluster.run("clusterctl", "check", "--nagios", "primary");
         assertThat(check.exitCode()).as(check.output()).isEqualTo(2);

@@ -28,7 +28,9 @@ class RejoinIT {
             cluster.crashHosts(incident.standbys());
             CompletableFuture<String> unreplicated = insertUnreplicated(cluster, primary, load.table(), probe);
             cluster.crash(primary, "host");
-            assertThat(unreplicated.join()).as("the result that the inserting client received").isNotEqualTo("inserted");
+            assertThat(unreplicated.join())
+                    .as("the result that the inserting client received")
+                    .isNotEqualTo("inserted");
             AgentLog log = AgentLog.of(cluster.node(primary));
             incident.standbys().forEach(cluster::start);
             incident.awaitSuccessor(load);

@@ -18,8 +18,7 @@ class ReleaseIT {
     private static final Duration SOON = Duration.ofSeconds(60);
 
     @Test
-    void the_last_primary_becomes_a_standalone_server_and_all_others_stay_read_only()
-            throws IOException, SQLException {
+    void the_last_primary_becomes_a_standalone_server_and_all_others_stay_read_only() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
             Incident incident = Incident.in(cluster, new MeasurementTable());
             String absent = incident.standbys().get(0);
@@ -115,7 +114,8 @@ class ReleaseIT {
         return Files.exists(cluster.node(node).resolve("supervisor.pid"));
     }
 
-    private static void assertWritableWithAllRows(LocalCluster cluster, String node, InsertLoad load) throws SQLException {
+    private static void assertWritableWithAllRows(LocalCluster cluster, String node, InsertLoad load)
+            throws SQLException {
         try (ServerProbe probe = cluster.probe(node)) {
             assertThat(probe.isWritable()).as(node + " is writable").isTrue();
             assertThat(probe.ids(load.table()))

@@ -33,7 +33,9 @@ final class ReleasedPrograms {
         String build = "git -c safe.directory='*' -C '" + checkout + "' archive " + commit + " | tar x && mvn -q"
                 + (Files.isDirectory(local) ? " --offline" : "") + " -DskipTests -pl deploy -am package";
         ProgramRun run = ProgramRun.of(
-                environment, BUILD_TIMEOUT, List.of("bash", "-o", "pipefail", "-c", "cd '" + sources + "' && " + build));
+                environment,
+                BUILD_TIMEOUT,
+                List.of("bash", "-o", "pipefail", "-c", "cd '" + sources + "' && " + build));
         assertThat(run.exitCode())
                 .as("building " + commit + ": " + run.output())
                 .isZero();

@@ -45,7 +45,8 @@ class RenamedDirectoryIT {
         renameUnderRunningPrimary(replacement, incident);
     }
 
-    private static void renameUnderRunningPrimary(Replacement replacement, Incident incident) throws SQLException, IOException {
+    private static void renameUnderRunningPrimary(Replacement replacement, Incident incident)
+            throws SQLException, IOException {
         LocalCluster cluster = incident.cluster();
         String primary = incident.primary();
         AgentLog log = AgentLog.of(cluster.node(primary));
@@ -73,7 +74,8 @@ class RenamedDirectoryIT {
 
     @Tag("slow")
     @Test
-    void guards_kill_the_primary_at_the_deadline_when_the_agent_is_frozen(Incident incident) throws SQLException, IOException {
+    void guards_kill_the_primary_at_the_deadline_when_the_agent_is_frozen(Incident incident)
+            throws SQLException, IOException {
         LocalCluster cluster = incident.cluster();
         String primary = incident.primary();
         try (InsertLoad load = incident.load();

@@ -85,12 +85,16 @@ class RestoreIT {
             assertRestores(cluster, before);
             assertThat(backups.sql(ROWS)).isEqualTo("1 2");
             cluster.awaitThat(
-                    "the restored data has a backup", LONG, () -> backups.labels().size() > backupCount + 1);
+                    "the restored data has a backup",
+                    LONG,
+                    () -> backups.labels().size() > backupCount + 1);
 
             cluster.succeed("clusterctl", "upgrade-server", "--back", "--yes");
             assertThat(backups.sql(ROWS)).isEqualTo("1 2 3");
             cluster.awaitThat(
-                    "the data from before the restore has a new backup", LONG, () -> backups.labels().size() > backupCount + 2);
+                    "the data from before the restore has a new backup",
+                    LONG,
+                    () -> backups.labels().size() > backupCount + 2);
             backups.sql("INSERT INTO t VALUES (4)");
             assertRestores(cluster, "latest");
             assertThat(backups.sql(ROWS)).isEqualTo("1 2 3 4");

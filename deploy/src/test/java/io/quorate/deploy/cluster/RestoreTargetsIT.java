@@ -71,7 +71,8 @@ class RestoreTargetsIT {
             assertThat(result.at("/loss/transactions").asInt()).isGreaterThanOrEqualTo(lost);
             assertThat(Instant.parse(result.at("/loss/until").asText())).isAfter(acknowledged);
 
-            cluster.awaitThat("the restored data has a backup", LONG, () -> !initialBackups.containsAll(backups.labels()));
+            cluster.awaitThat(
+                    "the restored data has a backup", LONG, () -> !initialBackups.containsAll(backups.labels()));
             String repeated = backups.sql("SELECT pg_create_restore_point('it''s time')");
             assertThat(restore(cluster, "--to=name:it's time").stderr())
                     .contains("ambiguous", "--to lsn:" + lsn, "--to lsn:" + repeated);
@@ -91,7 +92,8 @@ class RestoreTargetsIT {
             String before = backups.sql("SELECT now()");
             backups.sql("INSERT INTO t VALUES (2)");
             assertRestores(cluster, "--to=" + before);
-            cluster.awaitThat("the restored data has a backup", LONG, () -> !initialBackups.containsAll(backups.labels()));
+            cluster.awaitThat(
+                    "the restored data has a backup", LONG, () -> !initialBackups.containsAll(backups.labels()));
             backups.sql("INSERT INTO t VALUES (3)");
             String timeInRestoredData = backups.sql("SELECT now()");
             backups.sql("INSERT INTO t VALUES (4)");

@@ -177,7 +177,9 @@ class RollingUpgradeIT {
         AgentLog log = AgentLog.of(cluster.node(node));
         cluster.restartAgent(node);
         cluster.awaitThat(
-                "an agent of the old version refuses to start", AGENT_TIMEOUT, () -> log.contains("written by a newer agent"));
+                "an agent of the old version refuses to start",
+                AGENT_TIMEOUT,
+                () -> log.contains("written by a newer agent"));
         cluster.install(UnpackedPrograms.ofThisRun().programs());
         List<String> others = new ArrayList<>(cluster.names());
         others.remove(node);

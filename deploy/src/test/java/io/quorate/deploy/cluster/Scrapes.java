@@ -51,8 +51,7 @@ final class Scrapes implements AutoCloseable {
     private String metrics(String node) {
         URI uri = URI.create("http://127.0.0.1:" + cluster.httpPort(node) + "/metrics");
         try {
-            return http.send(
-                            HttpRequest.newBuilder(uri).timeout(TIMEOUT).build(), HttpResponse.BodyHandlers.ofString())
+            return http.send(HttpRequest.newBuilder(uri).timeout(TIMEOUT).build(), HttpResponse.BodyHandlers.ofString())
                     .body();
         } catch (IOException down) {
             return "";

@@ -37,8 +37,12 @@ final class ServerAccount {
         if (!isRoot()) {
             return command;
         }
-        List<String> wrapped =
-                new ArrayList<>(List.of("setpriv", "--reuid=" + USER_INSTEAD_OF_ROOT, "--regid=" + USER_INSTEAD_OF_ROOT, "--init-groups", "--"));
+        List<String> wrapped = new ArrayList<>(List.of(
+                "setpriv",
+                "--reuid=" + USER_INSTEAD_OF_ROOT,
+                "--regid=" + USER_INSTEAD_OF_ROOT,
+                "--init-groups",
+                "--"));
         wrapped.addAll(command);
         return wrapped;
     }

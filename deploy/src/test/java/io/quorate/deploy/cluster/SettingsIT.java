@@ -40,7 +40,8 @@ class SettingsIT {
             addSlot(cluster);
             raiseLimitAndRestartPrimaryFirst(cluster);
             for (String node : cluster.names()) {
-                cluster.awaitThat(node + " has a valid slot", LocalCluster.STARTUP_TIMEOUT, () -> hasValidSlot(cluster, node));
+                cluster.awaitThat(
+                        node + " has a valid slot", LocalCluster.STARTUP_TIMEOUT, () -> hasValidSlot(cluster, node));
             }
 
             String next = failOver(cluster);

@@ -63,7 +63,8 @@ final class StandbyFaults implements AutoCloseable {
                 Thread.currentThread().interrupt();
             }
             if (thread.isAlive()) {
-                throw new AssertionError(thread.getName() + " is still running: " + actions + "\n" + cluster.describe());
+                throw new AssertionError(
+                        thread.getName() + " is still running: " + actions + "\n" + cluster.describe());
             }
         }
     }

@@ -111,8 +111,8 @@ class StrangerIT {
     @Test
     void unauthenticated_clients_get_only_health_checks_and_metrics(Incident incident, @TempDir Path directory)
             throws Exception {
-        List<UnauthenticatedClient> clients =
-                List.of(UnauthenticatedClient.withoutCertificate(), UnauthenticatedClient.ofAnotherCluster(CLUSTER, directory));
+        List<UnauthenticatedClient> clients = List.of(
+                UnauthenticatedClient.withoutCertificate(), UnauthenticatedClient.ofAnotherCluster(CLUSTER, directory));
 
         String table = requests(incident.cluster()).entrySet().stream()
                 .map(request -> request.getKey() + "\n"
@@ -143,7 +143,8 @@ class StrangerIT {
     }
 
     @Test
-    void many_unauthenticated_connections_do_not_prevent_lease_renewal(Incident incident) throws IOException, SQLException {
+    void many_unauthenticated_connections_do_not_prevent_lease_renewal(Incident incident)
+            throws IOException, SQLException {
         LocalCluster cluster = incident.cluster();
         String primary = incident.primary();
         List<Socket> connections = new ArrayList<>();

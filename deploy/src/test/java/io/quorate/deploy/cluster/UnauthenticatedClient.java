@@ -59,7 +59,8 @@ final class UnauthenticatedClient {
         Path secrets = Files.createDirectory(directory.resolve("secrets"));
         CertificateAuthority.create(secrets);
         Path tls = directory.resolve("tls");
-        NodeIdentity identity = NodeIdentity.open(CertificateAuthority.read(secrets), cluster, "n2", List.of(HOST), tls);
+        NodeIdentity identity =
+                NodeIdentity.open(CertificateAuthority.read(secrets), cluster, "n2", List.of(HOST), tls);
         return new UnauthenticatedClient(Optional.of(new ClientCertificate(identity, NodeIdentity.fileIn(tls))));
     }
 
@@ -78,7 +79,8 @@ final class UnauthenticatedClient {
     /** Returns the error that psql reported, or its output if it succeeded. */
     String psql(int port, String role, String mode) {
         String parameters = "host=" + HOST + " port=" + port + " user=" + role + " dbname=postgres sslmode=" + mode
-                + certificate.map(own -> " sslcert=" + own.file() + " sslkey=" + own.file())
+                + certificate
+                        .map(own -> " sslcert=" + own.file() + " sslkey=" + own.file())
                         .orElse("");
         ProgramRun run = ProgramRun.of(
                 Map.of("HOME", "/nonexistent", "LC_ALL", "C"),

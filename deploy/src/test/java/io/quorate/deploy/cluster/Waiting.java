@@ -40,6 +40,7 @@ final class Waiting {
      * get a third of the time.
      */
     private static Duration pauseAfter(Duration pollDuration) {
-        return Duration.ofNanos(Math.max(POLL.toNanos(), Math.min(2 * pollDuration.toNanos(), LONGEST_PAUSE.toNanos())));
+        return Duration.ofNanos(
+                Math.max(POLL.toNanos(), Math.min(2 * pollDuration.toNanos(), LONGEST_PAUSE.toNanos())));
     }
 }

@@ -64,8 +64,7 @@ class WitnessIT {
 
     @Tag("slow")
     @Test
-    void the_primary_continues_without_either_the_witness_or_the_standby(Incident incident)
-            throws SQLException {
+    void the_primary_continues_without_either_the_witness_or_the_standby(Incident incident) throws SQLException {
         LocalCluster cluster = incident.cluster();
         try (InsertLoad load = incident.load()) {
             cluster.crash(WITNESS, "host");
@@ -143,7 +142,8 @@ class WitnessIT {
             cluster.start(standby(incident));
             cluster.await("two of three, and no primary", Incident.WRITABLE, WitnessIT::hasQuorumAndNoPrimary);
             assertThat(cluster.isWithin(
-                            NO_PROMOTION_WAIT, now -> now.epoch() > incident.before().epoch()))
+                            NO_PROMOTION_WAIT,
+                            now -> now.epoch() > incident.before().epoch()))
                     .as("a node becomes primary without the acknowledged rows")
                     .isFalse();
             cluster.start(incident.primary());

@@ -180,7 +180,8 @@ public final class Browser implements AutoCloseable {
                     .pollInterval(Duration.ofMillis(200))
                     .until(condition);
         } catch (ConditionTimeoutException e) {
-            throw new AssertionError("timed out waiting for: " + what + "\n" + text("body") + "\n" + consoleErrors(), e);
+            throw new AssertionError(
+                    "timed out waiting for: " + what + "\n" + text("body") + "\n" + consoleErrors(), e);
         }
     }
 

@@ -52,7 +52,10 @@ class PageAndStatusTest {
         return Stream.of(
                 situation("healthy", "yes", cluster -> {}),
                 situation("a standby lost", "yes", cluster -> cluster.silence(NODE_C)),
-                situation("a standby behind", "yes", cluster -> cluster.updateStatus(NODE_C, it -> it.setLsn(0x100_0000))),
+                situation(
+                        "a standby behind",
+                        "yes",
+                        cluster -> cluster.updateStatus(NODE_C, it -> it.setLsn(0x100_0000))),
                 situation(
                         "paused",
                         "yes",
@@ -63,9 +66,13 @@ class PageAndStatusTest {
                         "not_known",
                         cluster -> List.of(NODE_A, NODE_C).forEach(cluster::silence)),
                 situation(
-                        "a lease that ran out", "no", cluster -> cluster.updateStatus(NODE_A, it -> it.setLeaseRemainingMs(0))),
+                        "a lease that ran out",
+                        "no",
+                        cluster -> cluster.updateStatus(NODE_A, it -> it.setLeaseRemainingMs(0))),
                 situation(
-                        "no client admitted", "no", cluster -> cluster.updateStatus(NODE_A, it -> it.setAdmitsClients(false))),
+                        "no client admitted",
+                        "no",
+                        cluster -> cluster.updateStatus(NODE_A, it -> it.setAdmitsClients(false))),
                 situation(
                         "not established",
                         "no",
@@ -80,8 +87,8 @@ class PageAndStatusTest {
                 situation(
                         "a primary that was not checked yet",
                         "not_known",
-                        cluster ->
-                                cluster.updateStatus(NODE_A, it -> it.getHealthBuilder().setServerChecked(false))),
+                        cluster -> cluster.updateStatus(
+                                NODE_A, it -> it.getHealthBuilder().setServerChecked(false))),
                 situation(
                         "a primary that refuses writes",
                         "no",
@@ -96,7 +103,8 @@ class PageAndStatusTest {
                 situation("strict without standbys", "no", cluster -> {
                     use(cluster, Durability.STRICT);
                     List.of(NODE_B, NODE_C)
-                            .forEach(node -> cluster.updateStatus(node, it -> it.setState(NodeState.NODE_STATE_CATCHING_UP)));
+                            .forEach(node ->
+                                    cluster.updateStatus(node, it -> it.setState(NodeState.NODE_STATE_CATCHING_UP)));
                 }));
     }
 
@@ -106,7 +114,8 @@ class PageAndStatusTest {
 
     private static void expireLease(FakeCluster cluster) {
         cluster.change(state -> ClusterStates.quorum(ClusterStates.expired()));
-        cluster.updateStatus(NODE_A, it -> it.setRole(NodeRole.NODE_ROLE_UNSPECIFIED).setState(NodeState.NODE_STATE_STOPPED));
+        cluster.updateStatus(
+                NODE_A, it -> it.setRole(NodeRole.NODE_ROLE_UNSPECIFIED).setState(NodeState.NODE_STATE_STOPPED));
         cluster.updateStatus(NODE_C, it -> it.addProblems("PostgreSQL does not answer"));
     }
 

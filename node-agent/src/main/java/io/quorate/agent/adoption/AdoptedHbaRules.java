@@ -1,9 +1,9 @@
 package io.quorate.agent.adoption;
 
 import io.quorate.agent.os.RawText;
-import io.quorate.agent.postgres.config.PreviousConfigFiles;
 import io.quorate.agent.postgres.config.HbaLines;
 import io.quorate.agent.postgres.config.HbaText;
+import io.quorate.agent.postgres.config.PreviousConfigFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.config.UserFiles;
@@ -89,7 +89,8 @@ final class AdoptedHbaRules {
         for (HbaLines.Line line : HbaLines.of(file)) {
             String text = RawText.readable(line.text());
             if (text.isEmpty()) {
-                skipped.add(line.location() + ": the rule matches no client, because the file that it refers to is empty");
+                skipped.add(
+                        line.location() + ": the rule matches no client, because the file that it refers to is empty");
             } else if (line.isLocalRule()) {
                 localRules++;
             } else {
@@ -97,7 +98,9 @@ final class AdoptedHbaRules {
             }
         }
         if (localRules > 0) {
-            skipped.add(file + ": " + localRules + " rules for Unix-domain sockets (local): the socket is reserved for the agent, and clients connect by TCP");
+            skipped.add(
+                    file + ": " + localRules
+                            + " rules for Unix-domain sockets (local): the socket is reserved for the agent, and clients connect by TCP");
         }
         hba.addAll(HbaText.REJECT_ALL_RULES);
     }
@@ -108,7 +111,9 @@ final class AdoptedHbaRules {
      */
     private void adoptHbaRule(HbaLines.Line line, String text) {
         List<String> refusals = LikelySecrets.isInLine(text)
-                ? List.of(line.location() + " contains a password, which would be visible to every user who can read the cluster-wide settings")
+                ? List.of(
+                        line.location()
+                                + " contains a password, which would be visible to every user who can read the cluster-wide settings")
                 : refusals(line, List.of(text), List.of());
         if (refusals.isEmpty()) {
             hba.add(text);
@@ -124,7 +129,8 @@ final class AdoptedHbaRules {
         if (source.uncertainty().isEmpty()) {
             HbaLines.of(source.file()).forEach(this::adoptMapping);
         } else {
-            skipped.add("pg_ident.conf mappings: " + source.uncertainty() + "; add them with 'clusterctl settings set --add-ident'");
+            skipped.add("pg_ident.conf mappings: " + source.uncertainty()
+                    + "; add them with 'clusterctl settings set --add-ident'");
         }
     }
 

@@ -104,8 +104,9 @@ public final class AdoptedServer {
 
     /** Shows the settings that were not adopted in this node's status, for a limited time. */
     public void reportSkipped(List<String> skipped) {
-        skipped.forEach(text ->
-                context.problems().noteTemporarily(ProblemCode.SETTING_NOT_ADOPTED.remark("not adopted as a cluster-wide setting: " + text)));
+        skipped.forEach(text -> context.problems()
+                .noteTemporarily(
+                        ProblemCode.SETTING_NOT_ADOPTED.remark("not adopted as a cluster-wide setting: " + text)));
     }
 
     /** Returns true if some of the adopted server's slots are not recorded yet. */
@@ -142,7 +143,8 @@ public final class AdoptedServer {
      * switchover came first or they were already lost.
      */
     public List<String> lostSlots(PostgresSettings clusterWide) throws IOException {
-        List<String> kept = clusterWide.slots().stream().map(PermanentSlot::name).toList();
+        List<String> kept =
+                clusterWide.slots().stream().map(PermanentSlot::name).toList();
         return Files.readString(context.files().formerSlots())
                 .lines()
                 .filter(name -> !name.isBlank() && !kept.contains(name))

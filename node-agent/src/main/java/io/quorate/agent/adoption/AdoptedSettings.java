@@ -2,9 +2,9 @@ package io.quorate.agent.adoption;
 
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ConfigTree;
-import io.quorate.agent.postgres.config.PreviousConfigFiles;
 import io.quorate.agent.postgres.config.HbaText;
 import io.quorate.agent.postgres.config.OwnedSettings;
+import io.quorate.agent.postgres.config.PreviousConfigFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.config.UserFiles;
@@ -44,7 +44,8 @@ public record AdoptedSettings(
     private static final Set<String> HOST_SPECIFIC_PARAMETERS = Set.of("external_pid_file", "stats_temp_directory");
 
     private static final String SECRET =
-            "the value appears to be a secret, which every user who can read the cluster-wide settings would see, so it applies to this node only." + " Add it to postgresql.user.conf on every other node as well, because the next primary needs it";
+            "the value appears to be a secret, which every user who can read the cluster-wide settings would see, so it applies to this node only."
+                    + " Add it to postgresql.user.conf on every other node as well, because the next primary needs it";
 
     private static final String SLOTS = "max_replication_slots";
 
@@ -75,13 +76,16 @@ public record AdoptedSettings(
         lines(context).forEach(draft::take);
         earlier.parameters()
                 .forEach((name, value) -> draft.put(
-                        name, value, clusterWide.parameters().containsKey(name) ? "cluster-wide setting" : copy.toString()));
+                        name,
+                        value,
+                        clusterWide.parameters().containsKey(name) ? "cluster-wide setting" : copy.toString()));
         int slots = slots(context.files()).size() + earlier.slots().size();
         if (slots > 0) {
             draft.ensureSlotCapacity(slots);
         }
         draft.skipDisallowed();
-        return draft.with(AdoptedHbaRules.read(context, earlier), context.settings().userHba());
+        return draft.with(
+                AdoptedHbaRules.read(context, earlier), context.settings().userHba());
     }
 
     /** Merges two sets of settings. The first takes precedence. */
@@ -167,7 +171,9 @@ public record AdoptedSettings(
             if (HOST_SPECIFIC_PARAMETERS.contains(name)) {
                 skip(name, "the value is a path specific to this host, so it applies to this node only");
             } else if (!RawText.isUtf8(raw) || !isValidParameter(name, RawText.readable(raw))) {
-                skip(name, "the value is not plain UTF-8 text, as cluster-wide settings must be, so it applies to this node only");
+                skip(
+                        name,
+                        "the value is not plain UTF-8 text, as cluster-wide settings must be, so it applies to this node only");
             } else if (!OwnedSettings.includes(name) && LikelySecrets.isParameter(name, RawText.readable(raw))) {
                 skip(name, SECRET);
             }
@@ -201,7 +207,10 @@ public record AdoptedSettings(
                     .or(() -> SettingsRules.replacementValue(SLOTS))
                     .orElse("");
             if (configured.matches("[0-9]{1,9}") && Integer.parseInt(configured) < least) {
-                put(SLOTS, String.valueOf(least), "raised for " + slots + " existing slots and for the slots of the nodes");
+                put(
+                        SLOTS,
+                        String.valueOf(least),
+                        "raised for " + slots + " existing slots and for the slots of the nodes");
             }
         }
 
@@ -256,7 +265,8 @@ public record AdoptedSettings(
             }
             String reasons = shortened(obstacles);
             if (Files.exists(own)) {
-                notAdopted.add(own + " applies to this node only, and every other node needs the same file: " + reasons);
+                notAdopted.add(
+                        own + " applies to this node only, and every other node needs the same file: " + reasons);
                 return new AdoptedSettings(
                         with(List.of(HbaText.PER_NODE_RULES_MARKER), lines.ident()), sources, notAdopted, List.of());
             }

@@ -38,7 +38,8 @@ public final class AdoptionPreflight {
                 boolean isRunning = checkServer(draft, limit);
                 checkOwner(draft, limit);
                 checkRecovery(draft);
-                ControlData control = context.programs().controlData(context.files().data(), limit);
+                ControlData control =
+                        context.programs().controlData(context.files().data(), limit);
                 if (!isRunning) {
                     checkShutdown(draft, control);
                 }
@@ -58,7 +59,8 @@ public final class AdoptionPreflight {
     private boolean isComplete(AdoptionReport.Draft draft) throws IOException {
         Path data = context.files().data();
         if (context.rejoin().isUnderWay()) {
-            draft.refuse("an operation on " + data + " has not finished: " + context.rejoin().operation().orElse("?"));
+            draft.refuse("an operation on " + data + " has not finished: "
+                    + context.rejoin().operation().orElse("?"));
             return false;
         }
         if (DataDirectoryProbe.majorVersion(data).isEmpty()
@@ -74,13 +76,16 @@ public final class AdoptionPreflight {
             throws OperationFailed, InterruptedException {
         List<Long> running = new ServerExitCheck(context).running(deadline);
         if (!running.isEmpty()) {
-            draft.refuse("a server is running in " + context.files().data() + " (processes " + running + "); stop it with pg_ctl stop -m fast, and disable the service that starts it");
+            draft.refuse("a server is running in " + context.files().data() + " (processes " + running
+                    + "); stop it with pg_ctl stop -m fast, and disable the service that starts it");
         }
         String version = context.programs().version(deadline);
-        Optional<Integer> major = DataDirectoryProbe.majorVersion(context.files().data());
+        Optional<Integer> major =
+                DataDirectoryProbe.majorVersion(context.files().data());
         // A prerelease version has no dot, as in 19beta1.
         if (!version.matches(major.orElseThrow() + "\\D.*")) {
-            draft.refuse("the data directory is for PostgreSQL " + major.get() + ", but the programs in " + context.settings().binaries() + " are version " + version);
+            draft.refuse("the data directory is for PostgreSQL " + major.get() + ", but the programs in "
+                    + context.settings().binaries() + " are version " + version);
         }
         return !running.isEmpty();
     }
@@ -90,7 +95,8 @@ public final class AdoptionPreflight {
         String owner = String.valueOf(Files.getAttribute(context.files().data(), "unix:uid"));
         String user = context.programs().osUserId(deadline);
         if (!owner.equals(user)) {
-            draft.refuse("the data directory is owned by UID " + owner + ", but PostgreSQL will run as UID " + user + "; both must be the same");
+            draft.refuse("the data directory is owned by UID " + owner + ", but PostgreSQL will run as UID " + user
+                    + "; both must be the same");
         }
     }
 
@@ -102,23 +108,28 @@ public final class AdoptionPreflight {
             }
         }
         if (Files.exists(context.files().data().resolve("backup_label"))) {
-            draft.refuse("file backup_label indicates a restored backup that has never been started; start the server once" + " and stop it");
+            draft.refuse(
+                    "file backup_label indicates a restored backup that has never been started; start the server once"
+                            + " and stop it");
         }
         if (context.fence().isRaised()) {
             draft.warn("the standing fence is already in place: Quorate has managed this data directory before");
         } else {
-            draft.change("the standing fence is added to the data directory: a manually started server is read-only" + " until the directory is detached from Quorate");
+            draft.change("the standing fence is added to the data directory: a manually started server is read-only"
+                    + " until the directory is detached from Quorate");
         }
     }
 
     private static void checkShutdown(AdoptionReport.Draft draft, ControlData control) {
         if (!control.isCleanlyShutDown()) {
-            draft.refuse("the server was not shut down cleanly (its state is '" + control.state() + "'); start it once and stop it with pg_ctl stop -m fast");
+            draft.refuse("the server was not shut down cleanly (its state is '" + control.state()
+                    + "'); start it once and stop it with pg_ctl stop -m fast");
         }
     }
 
     private static void checkControlData(AdoptionReport.Draft draft, ControlData control) {
-        draft.change("the first start switches to a new timeline after timeline " + control.checkpoint().timeline());
+        draft.change("the first start switches to a new timeline after timeline "
+                + control.checkpoint().timeline());
         if ("off".equals(control.fields().get("wal_log_hints setting"))) {
             draft.change("wal_log_hints is turned on, because pg_rewind needs it; somewhat more WAL is written");
         }
@@ -126,14 +137,17 @@ public final class AdoptionPreflight {
             draft.change("wal_level is raised to replica, unless your configuration sets it to logical");
         }
         if (!control.hasChecksums()) {
-            draft.warn("data checksums are disabled, so page corruption goes unnoticed (pg_checksums --enable enables them while" + " the server is stopped)");
+            draft.warn(
+                    "data checksums are disabled, so page corruption goes unnoticed (pg_checksums --enable enables them while"
+                            + " the server is stopped)");
         }
         draft.warn("unlogged tables are emptied by every restart, because every start goes through recovery");
     }
 
     private void checkPaths(AdoptionReport.Draft draft) throws IOException {
         if (!DataDirectoryProbe.isEmpty(context.files().data().resolve("pg_tblspc"))) {
-            draft.warn("the server has tablespaces: a clone creates them at the same paths, which must be free on every node");
+            draft.warn(
+                    "the server has tablespaces: a clone creates them at the same paths, which must be free on every node");
         }
         if (Files.isSymbolicLink(context.files().wal())) {
             draft.warn("pg_wal is a symbolic link: a clone keeps its WAL inside the data directory instead");

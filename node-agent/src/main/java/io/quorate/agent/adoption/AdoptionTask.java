@@ -83,7 +83,8 @@ public final class AdoptionTask implements AutoCloseable {
         String lastFailure =
                 task.lastFailure().map(failure -> ": " + failure.getMessage()).orElse("");
         return areSettingsAwaited(log.applied().state())
-                ? Optional.of("the adopted server's settings must first be recorded as cluster-wide settings" + lastFailure)
+                ? Optional.of(
+                        "the adopted server's settings must first be recorded as cluster-wide settings" + lastFailure)
                 : Optional.empty();
     }
 
@@ -121,7 +122,8 @@ public final class AdoptionTask implements AutoCloseable {
         ClusterState state = log.applied().state();
         reportRecorded(adopted, state);
         if (areSettingsAwaited(state)) {
-            if (state.isBootstrapped() && FirstPrimary.nodeWithExistingData(view(state)).equals(Optional.of(self))) {
+            if (state.isBootstrapped()
+                    && FirstPrimary.nodeWithExistingData(view(state)).equals(Optional.of(self))) {
                 recordSettings(adopted, state);
             }
         } else if (!adopted.hasSlots()) {
@@ -145,7 +147,10 @@ public final class AdoptionTask implements AutoCloseable {
             throw new IOException(String.join("; ", found.obstacles()));
         }
         PostgresSettings settings = found.settings();
-        String what = "recorded the configuration that " + self + "'s server had before adoption as cluster-wide settings: " + settings.parameters().size() + " parameters, " + settings.hbaLines().size() + " pg_hba.conf rules";
+        String what =
+                "recorded the configuration that " + self + "'s server had before adoption as cluster-wide settings: "
+                        + settings.parameters().size() + " parameters, "
+                        + settings.hbaLines().size() + " pg_hba.conf rules";
         pendingNote = Optional.of(Note.of(state.lastEpoch(), EventCode.SETTINGS_ADOPTED, what, found.skipped()));
         boolean unused = tryRecord(state, settings);
     }
@@ -183,13 +188,15 @@ public final class AdoptionTask implements AutoCloseable {
             journal.note(Note.of(
                     state.lastEpoch(),
                     EventCode.SLOTS_NOT_ADOPTED,
-                    "did not record the replication slots that " + self + " had before adoption; they stay on that node only",
+                    "did not record the replication slots that " + self
+                            + " had before adoption; they stay on that node only",
                     refusals));
             adopted.forgetSlots();
         } else if (next.get().equals(before)) {
             forgetSlots(adopted, state, lost);
         } else if (tryRecord(state, next.get())) {
-            String what = "recorded the replication slots that " + self + "'s server had before adoption as permanent slots";
+            String what =
+                    "recorded the replication slots that " + self + "'s server had before adoption as permanent slots";
             journal.note(Note.of(state.lastEpoch(), EventCode.SLOTS_ADOPTED, what));
             forgetSlots(adopted, state, lost);
         }
@@ -197,7 +204,9 @@ public final class AdoptionTask implements AutoCloseable {
 
     private void forgetSlots(AdoptedServer adopted, ClusterState state, List<String> lost) throws IOException {
         if (!lost.isEmpty()) {
-            String what = "the primary lacks the replication slots " + String.join(", ", lost) + ", which " + self + "'s server had before adoption: create them with 'clusterctl settings set --add-slot', and give their" + " consumers a new copy of the data";
+            String what = "the primary lacks the replication slots " + String.join(", ", lost) + ", which " + self
+                    + "'s server had before adoption: create them with 'clusterctl settings set --add-slot', and give their"
+                    + " consumers a new copy of the data";
             journal.note(Note.of(state.lastEpoch(), EventCode.SLOTS_NOT_ADOPTED, what));
             adopted.reportSkipped(List.of(what));
         }
@@ -217,15 +226,15 @@ public final class AdoptionTask implements AutoCloseable {
                 state.postgresSettings().number() + 1, settings, requester(), System.currentTimeMillis());
         ProposalOutcome outcome =
                 proposals.propose(new ChangeSettings(next), LIMIT).join();
-        LOG.atInfo().addKeyValue("node", self).addKeyValue("outcome", outcome).log("proposed the adopted server's settings as cluster-wide settings");
+        LOG.atInfo()
+                .addKeyValue("node", self)
+                .addKeyValue("outcome", outcome)
+                .log("proposed the adopted server's settings as cluster-wide settings");
         return outcome.isApplied();
     }
 
     private void logFailure(Exception failure) {
-        LOG.atWarn()
-                .addKeyValue("node", self)
-                .setCause(failure)
-                .log("could not record the adopted server's settings");
+        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("could not record the adopted server's settings");
     }
 
     @Override

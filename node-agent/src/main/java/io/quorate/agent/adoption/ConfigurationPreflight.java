@@ -3,8 +3,8 @@ package io.quorate.agent.adoption;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.config.ConfigTree;
-import io.quorate.agent.postgres.config.PreviousConfigFiles;
 import io.quorate.agent.postgres.config.OwnedSettings;
+import io.quorate.agent.postgres.config.PreviousConfigFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -42,14 +42,23 @@ final class ConfigurationPreflight {
         reportParameters(draft, adopted);
         reportHbaRules(draft, adopted.settings().hbaLines());
         reportMappingsAndSlots(draft, adopted.settings());
-        draft.change("role " + UpstreamConfig.REPLICATION_ROLE + " is created (LOGIN, REPLICATION, and access to the four functions" + " that pg_rewind calls); if it exists, its password and attributes are set, and Quorate maintains them");
         draft.change(
-                "role " + ServerSessions.AGENT_ROLE + " is created (SUPERUSER, LOGIN); the agent uses it when role " + settings.superuser() + " is rejected, and no other client can log in with it");
-        draft.change("role " + settings.applicationRole() + " and database " + settings.applicationDatabase() + " are created if they do not exist");
+                "role " + UpstreamConfig.REPLICATION_ROLE
+                        + " is created (LOGIN, REPLICATION, and access to the four functions"
+                        + " that pg_rewind calls); if it exists, its password and attributes are set, and Quorate maintains them");
+        draft.change(
+                "role " + ServerSessions.AGENT_ROLE + " is created (SUPERUSER, LOGIN); the agent uses it when role "
+                        + settings.superuser() + " is rejected, and no other client can log in with it");
+        draft.change("role " + settings.applicationRole() + " and database " + settings.applicationDatabase()
+                + " are created if they do not exist");
         draft.warn(
-                "if role " + settings.applicationRole() + " already exists, creating the cluster gives it LOGIN and the new password from " + settings.secrets() + ", which applications that use the role then need. To keep the old password, set postgres.application_role to another role");
+                "if role " + settings.applicationRole()
+                        + " already exists, creating the cluster gives it LOGIN and the new password from "
+                        + settings.secrets()
+                        + ", which applications that use the role then need. To keep the old password, set postgres.application_role to another role");
         draft.change("physical replication slots whose names begin with quorate_ are created and dropped by Quorate");
-        draft.warn("role " + settings.superuser() + " must be a superuser on this server, and database " + UpstreamConfig.DATABASE + " must exist");
+        draft.warn("role " + settings.superuser() + " must be a superuser on this server, and database "
+                + UpstreamConfig.DATABASE + " must exist");
     }
 
     private static void checkSource(AdoptionReport.Draft draft, Path target, PreviousConfigFiles.Source former) {
@@ -59,9 +68,12 @@ final class ConfigurationPreflight {
         } else if (!former.uncertainty().isEmpty()) {
             draft.warn(former.uncertainty());
         } else if (Files.exists(source)) {
-            draft.change(source + " is kept, but has no effect while Quorate manages the server; its content becomes" + " cluster-wide, and is changed with 'clusterctl settings'");
+            draft.change(source + " is kept, but has no effect while Quorate manages the server; its content becomes"
+                    + " cluster-wide, and is changed with 'clusterctl settings'");
         } else {
-            draft.warn("file " + source + " does not exist; copy the server's own file (such as" + " /etc/postgresql/VERSION/main/" + source.getFileName() + ") and its includes to " + target + ", or its settings are lost");
+            draft.warn("file " + source + " does not exist; copy the server's own file (such as"
+                    + " /etc/postgresql/VERSION/main/" + source.getFileName() + ") and its includes to " + target
+                    + ", or its settings are lost");
         }
     }
 
@@ -73,7 +85,8 @@ final class ConfigurationPreflight {
             throws IOException, OperationFailed, InterruptedException {
         for (ConfigTree.Line line : ConfigTree.linesOf(AdoptedSettings.config(context))) {
             line.missing()
-                    .ifPresent(missing -> draft.warn(line.file() + ":" + line.number() + " includes " + missing + ", which does not exist; copy it from the file's original location, or remove the line"));
+                    .ifPresent(missing -> draft.warn(line.file() + ":" + line.number() + " includes " + missing
+                            + ", which does not exist; copy it from the file's original location, or remove the line"));
         }
         if (Files.exists(former) && Files.notExists(context.settings().userConfig())) {
             ProgramRun run = context.programs().readConfiguration(former, "wal_level", deadline);
@@ -85,14 +98,17 @@ final class ConfigurationPreflight {
         for (ConfigTree.Line line : ConfigTree.linesOf(auto)) {
             String name = line.content().name();
             if (OwnedSettings.includes(name)) {
-                draft.change("setting '" + name + "' is removed from " + auto + ": the parameter is managed by Quorate");
+                draft.change(
+                        "setting '" + name + "' is removed from " + auto + ": the parameter is managed by Quorate");
             }
         }
     }
 
     private void reportParameters(AdoptionReport.Draft draft, AdoptedSettings adopted) {
         if (Files.exists(context.files().settingsCopy())) {
-            draft.warn(context.files().settingsCopy() + " contains the settings of the cluster that this data belonged to, which override the server's own files. Remove the file if" + " you do not want them");
+            draft.warn(context.files().settingsCopy()
+                    + " contains the settings of the cluster that this data belonged to, which override the server's own files. Remove the file if"
+                    + " you do not want them");
         }
         adopted.settings()
                 .parameters()
@@ -121,10 +137,12 @@ final class ConfigurationPreflight {
             draft.share("pg_hba.conf: " + line);
             if (line.matches(".*\\strust(\\s.*)?")) {
                 draft.warn(
-                        "a pg_hba.conf rule accepts connections without a password, including those through any proxy whose" + " address matches: " + line);
+                        "a pg_hba.conf rule accepts connections without a password, including those through any proxy whose"
+                                + " address matches: " + line);
             }
             if (LikelySecrets.isInLine(line)) {
-                draft.warn("a pg_hba.conf rule contains a password, which 'clusterctl settings show' displays: " + line);
+                draft.warn(
+                        "a pg_hba.conf rule contains a password, which 'clusterctl settings show' displays: " + line);
             }
         }
         if (!lines.isEmpty() && lines.stream().allMatch(line -> line.contains(" reject"))) {
@@ -135,9 +153,12 @@ final class ConfigurationPreflight {
     private void reportMappingsAndSlots(AdoptionReport.Draft draft, PostgresSettings settings) throws IOException {
         settings.identLines().forEach(line -> draft.share("pg_ident.conf: " + line));
         settings.slots()
-                .forEach(slot -> draft.share("slot " + slot.name() + " is recreated if it does not exist, in which case its consumer" + " needs a new copy of the data"));
+                .forEach(slot -> draft.share(
+                        "slot " + slot.name() + " is recreated if it does not exist, in which case its consumer"
+                                + " needs a new copy of the data"));
         for (String slot : AdoptedSettings.slots(context.files())) {
-            draft.share("slot " + slot + ": if it is unused, drop it before the adoption, because each node retains WAL for it");
+            draft.share("slot " + slot
+                    + ": if it is unused, drop it before the adoption, because each node retains WAL for it");
         }
     }
 }

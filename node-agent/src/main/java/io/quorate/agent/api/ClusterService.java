@@ -11,9 +11,9 @@ import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
-import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.agent.settings.SettingsCalls;
@@ -189,7 +189,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         GrpcResponses.send(
                 reply,
                 "GetStatus",
-                commands.confirm().thenApply(isConfirmed -> answers.status(views.now(), views.answerSource(isConfirmed))));
+                commands.confirm()
+                        .thenApply(isConfirmed -> answers.status(views.now(), views.answerSource(isConfirmed))));
     }
 
     @Override
@@ -197,7 +198,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         GrpcResponses.send(
                 reply,
                 "GetHistory",
-                commands.confirm().thenApply(isConfirmed -> answers.history(views.now(), views.answerSource(isConfirmed))));
+                commands.confirm()
+                        .thenApply(isConfirmed -> answers.history(views.now(), views.answerSource(isConfirmed))));
     }
 
     @Override
@@ -318,7 +320,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         answer(
                 reply,
                 "InviteMember",
-                () -> runAndRecordRejection(OperatorRule.MEMBERS, request.getRequestedBy(), false, () -> memberCalls.invite(request)));
+                () -> runAndRecordRejection(
+                        OperatorRule.MEMBERS, request.getRequestedBy(), false, () -> memberCalls.invite(request)));
     }
 
     @Override
@@ -331,7 +334,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         GrpcResponses.send(
                 reply,
                 "GetSettings",
-                commands.confirm().thenApply(isConfirmed -> answers.settings(views.now(), views.answerSource(isConfirmed))));
+                commands.confirm()
+                        .thenApply(isConfirmed -> answers.settings(views.now(), views.answerSource(isConfirmed))));
     }
 
     @Override

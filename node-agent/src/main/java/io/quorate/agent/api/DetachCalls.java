@@ -1,7 +1,7 @@
 package io.quorate.agent.api;
 
-import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.DetachPreflight;
+import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.OperatorCommands;

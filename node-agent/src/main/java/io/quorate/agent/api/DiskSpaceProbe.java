@@ -20,10 +20,12 @@ final class DiskSpaceProbe {
     private List<Location> locations() throws IOException {
         List<Location> locations = new ArrayList<>();
         if (config.postgres().isPresent()) {
-            DataVolumes.of(config.postgres().get().data()).forEach((use, path) -> locations.add(new Location(use, path, 0)));
+            DataVolumes.of(config.postgres().get().data())
+                    .forEach((use, path) -> locations.add(new Location(use, path, 0)));
         }
         locations.add(new Location("state", config.directories().state(), 0));
-        locations.add(new Location("raft", config.directories().raft(), config.raft().minFreeSpaceBytes()));
+        locations.add(
+                new Location("raft", config.directories().raft(), config.raft().minFreeSpaceBytes()));
         return locations;
     }
 

@@ -88,7 +88,8 @@ public final class JoinProvisioner {
      */
     JoinToken issueJoinToken(NodeId joiningNode, MemberIncarnation incarnation) {
         try {
-            return CertificateAuthority.read(secrets).createJoinToken(cluster, joiningNode, incarnation, clock.instant());
+            return CertificateAuthority.read(secrets)
+                    .createJoinToken(cluster, joiningNode, incarnation, clock.instant());
         } catch (IdentityException e) {
             throw lacking(String.valueOf(e.getMessage()));
         }
@@ -108,7 +109,8 @@ public final class JoinProvisioner {
             try {
                 equipment.putSecrets(name, ByteString.copyFrom(Files.readAllBytes(secrets.resolve(name))));
             } catch (IOException e) {
-                throw lacking("could not read file \"" + secrets.resolve(name) + "\": " + e.getClass().getSimpleName());
+                throw lacking("could not read file \"" + secrets.resolve(name) + "\": "
+                        + e.getClass().getSimpleName());
             }
         }
         return equipment;

@@ -104,7 +104,8 @@ final class MemberCalls {
             throw Refusals.invalid(String.valueOf(wrong.getMessage()));
         }
         if (change.isEmpty()) {
-            throw Refusals.invalid("no change was specified for " + node + ": specify " + Member.Change.CHANGEABLE_PROPERTIES);
+            throw Refusals.invalid(
+                    "no change was specified for " + node + ": specify " + Member.Change.CHANGEABLE_PROPERTIES);
         }
         return change;
     }
@@ -157,8 +158,8 @@ final class MemberCalls {
         commands.requireCoordinator();
         Optional<JoinToken> joinToken = JoinProvisioner.currentJoinToken();
         if (joinToken.isEmpty() && !request.getCluster().equals(identity.cluster())) {
-            throw Refusals.invalid(
-                    "invalid value \"" + request.getCluster() + "\" for cluster: expected \"" + identity.cluster() + "\", the cluster of this node");
+            throw Refusals.invalid("invalid value \"" + request.getCluster() + "\" for cluster: expected \""
+                    + identity.cluster() + "\", the cluster of this node");
         }
         String node = joinToken.map(token -> token.node().name()).orElse(request.getNode());
         Optional<Equipment.Builder> secrets = joinToken.map(unused -> joinProvisioner.secrets());
@@ -169,7 +170,8 @@ final class MemberCalls {
                     .setMember(MemberCodec.toProto(member))
                     .setRecoveryOrder(joinProvisioner.recoveryOrder());
             if (secrets.isPresent()) {
-                reply.setEquipment(JoinProvisioner.withMembers(secrets.get(), state.members().values()));
+                reply.setEquipment(JoinProvisioner.withMembers(
+                        secrets.get(), state.members().values()));
                 commands.recordRequest("sent the cluster's secrets to joining node " + node, node + " (invited)");
             }
             return reply.build();
@@ -182,7 +184,9 @@ final class MemberCalls {
      */
     private static void requireCurrentIncarnation(JoinToken token, MemberIncarnation incarnation) {
         if (!token.incarnation().equals(incarnation)) {
-            throw Refusals.refused("the join token for " + token.node() + " was issued before the member was added again: run 'clusterctl member invite " + token.node() + "' to get a new token");
+            throw Refusals.refused("the join token for " + token.node()
+                    + " was issued before the member was added again: run 'clusterctl member invite " + token.node()
+                    + "' to get a new token");
         }
     }
 
@@ -195,10 +199,14 @@ final class MemberCalls {
                 .orElseThrow(() -> Refusals.refused(
                         name + " has not been added to the cluster: run 'clusterctl member add " + name + "' first"));
         if (member.raftIncarnation() == Member.FIRST_INCARNATION) {
-            throw Refusals.refused(member.id() + " is an initial member of the cluster and cannot join. If it has lost its disks, run 'clusterctl member replace " + member.id() + "' to add it again");
+            throw Refusals.refused(member.id()
+                    + " is an initial member of the cluster and cannot join. If it has lost its disks, run 'clusterctl member replace "
+                    + member.id() + "' to add it again");
         }
         if (commands.isVoter(member)) {
-            throw Refusals.refused(member.id() + " has already joined. If it has since lost its disks or its Raft log, and with them its Raft votes, run 'clusterctl member replace " + member.id() + "' to add it again");
+            throw Refusals.refused(member.id()
+                    + " has already joined. If it has since lost its disks or its Raft log, and with them its Raft votes, run 'clusterctl member replace "
+                    + member.id() + "' to add it again");
         }
         return member;
     }

@@ -58,6 +58,7 @@ public final class NetworkThreads {
     private static void warn(Server server, String what, Duration limit) {
         LOG.atWarn()
                 .addKeyValue("operation", "close")
-                .log(what + " on port " + server.getPort() + " did not terminate within " + limit.toMillis() + " ms; the port may stay in use until this process exits");
+                .log(what + " on port " + server.getPort() + " did not terminate within " + limit.toMillis()
+                        + " ms; the port may stay in use until this process exits");
     }
 }

@@ -3,9 +3,9 @@ package io.quorate.agent.api;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.recovery.RecoveryOrder;
+import io.quorate.agent.recovery.RecoveryOrders;
 import io.quorate.agent.recovery.RecoveryPlan;
 import io.quorate.agent.recovery.RecoveryRefusal;
-import io.quorate.agent.recovery.RecoveryOrders;
 import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
@@ -132,8 +132,8 @@ public final class RecoveryCalls {
         boolean isKilled = killServer.getAsBoolean();
         try {
             if (!isKilled) {
-                throw new RecoveryRefusal(
-                        "could not kill PostgreSQL on " + self + ": stop the server manually, then submit the recovery plan again");
+                throw new RecoveryRefusal("could not kill PostgreSQL on " + self
+                        + ": stop the server manually, then submit the recovery plan again");
             }
             work.accept(order);
         } catch (RecoveryRefusal | RuntimeException failed) {
@@ -155,7 +155,9 @@ public final class RecoveryCalls {
     private void requireNoLeader() {
         Optional<NodeId> leader = log.leadership().leader();
         if (leader.isPresent()) {
-            String found = leader.get().equals(self) ? "this node is the Raft leader" : "this node still follows Raft leader " + leader.get();
+            String found = leader.get().equals(self)
+                    ? "this node is the Raft leader"
+                    : "this node still follows Raft leader " + leader.get();
             throw Refusals.refused(found + ": the cluster has a quorum, so no recovery is needed");
         }
     }

@@ -83,7 +83,8 @@ final class ServerCalls {
         if (request.getDryRun()) {
             return CompletableFuture.completedFuture(reply);
         }
-        commands.recordRequest("rebuilding this standby from the primary; the old data directory is retained", requestedBy);
+        commands.recordRequest(
+                "rebuilding this standby from the primary; the old data directory is retained", requestedBy);
         return done(ServerRequest.REINIT).thenApply(begun -> reply);
     }
 

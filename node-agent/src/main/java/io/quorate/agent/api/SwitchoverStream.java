@@ -88,7 +88,8 @@ final class SwitchoverStream {
     /** Sends the first message, and then polls the cluster state on the given thread. */
     void start(ScheduledExecutorService thread, Phase first) {
         send(first);
-        pollTask.set(thread.scheduleWithFixedDelay(this::poll, 0, timing.pollInterval().toMillis(), TimeUnit.MILLISECONDS));
+        pollTask.set(thread.scheduleWithFixedDelay(
+                this::poll, 0, timing.pollInterval().toMillis(), TimeUnit.MILLISECONDS));
     }
 
     private void poll() {
@@ -134,7 +135,8 @@ final class SwitchoverStream {
         } else if (tracker.isSuperseded(view)) {
             fail("a later switchover has finished in the meantime: see 'clusterctl history'");
         } else if (elapsed().minus(lastProgress).compareTo(timing.overall()) >= 0) {
-            fail("the switchover did not finish within " + Wording.seconds(timing.overall()) + ": see 'clusterctl status'");
+            fail("the switchover did not finish within " + Wording.seconds(timing.overall())
+                    + ": see 'clusterctl status'");
         }
     }
 

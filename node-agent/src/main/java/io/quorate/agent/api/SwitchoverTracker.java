@@ -152,11 +152,14 @@ final class SwitchoverTracker {
                         ? ", its WAL ends at " + position
                         : ", its last known WAL position is " + position)
                 .orElse("");
-        return vacancy.lastHolder() + (vacancy.released() ? " released" : " failed to renew") + " the lease of epoch " + vacancy.epoch() + end;
+        return vacancy.lastHolder() + (vacancy.released() ? " released" : " failed to renew") + " the lease of epoch "
+                + vacancy.epoch() + end;
     }
 
     private Optional<Phase> granted(ClusterView view) {
-        return newLease(view).map(lease -> new Phase("granted", "the lease of epoch " + lease.epoch() + " was granted to " + lease.holder()));
+        return newLease(view)
+                .map(lease -> new Phase(
+                        "granted", "the lease of epoch " + lease.epoch() + " was granted to " + lease.holder()));
     }
 
     private Optional<Phase> promoted(ClusterView view) {
@@ -165,7 +168,8 @@ final class SwitchoverTracker {
                 .filter(promotion -> promotion.epoch().compareTo(before) > 0)
                 .map(promotion -> new Phase(
                         "promoted",
-                        promotion.holder() + " was promoted to timeline " + promotion.timeline() + " at " + promotion.forkLsn()));
+                        promotion.holder() + " was promoted to timeline " + promotion.timeline() + " at "
+                                + promotion.forkLsn()));
     }
 
     private Optional<Phase> following(ClusterView view) {

@@ -91,7 +91,8 @@ final class BackgroundJob implements AutoCloseable {
         int before = activeRuns.getAndIncrement();
         if (before >= MAX_RUNS) {
             activeRuns.decrementAndGet();
-            return CompletableFuture.completedFuture(ActionResult.failed("a job of type \"" + name + "\" is running, and " + (MAX_RUNS - 1) + " more are queued: try again when they have finished"));
+            return CompletableFuture.completedFuture(ActionResult.failed("a job of type \"" + name
+                    + "\" is running, and " + (MAX_RUNS - 1) + " more are queued: try again when they have finished"));
         }
         if (before > 0) {
             phases.accept("waiting for the running job of type \"" + name + "\" to finish");

@@ -61,7 +61,8 @@ record BackupAssignment(NodeId self, ClusterState state, Map<NodeId, SeenStatus>
     private boolean streams(NodeId node) {
         return !state.isInMaintenance(node)
                 && Optional.ofNullable(statuses.get(node))
-                        .filter(seen -> seen.isFresh(ABSENCE_LIMIT) && seen.status().state() == NodeState.STREAMING)
+                        .filter(seen ->
+                                seen.isFresh(ABSENCE_LIMIT) && seen.status().state() == NodeState.STREAMING)
                         .isPresent();
     }
 

@@ -76,10 +76,13 @@ public final class BackupSchedule implements AutoCloseable {
         this.server = server;
         this.repository = new RepositoryMonitor(server, whenEnded);
         this.failures = new FailedVerifications(server);
-        this.backups =
-                new BackgroundJob("backup", new BackgroundJob.Backoff(SOON, Duration.ofMinutes(10), 1), System::nanoTime, whenEnded);
+        this.backups = new BackgroundJob(
+                "backup", new BackgroundJob.Backoff(SOON, Duration.ofMinutes(10), 1), System::nanoTime, whenEnded);
         this.verifications = new BackgroundJob(
-                "proof", new BackgroundJob.Backoff(VERIFICATION_RETRY_DELAY, Duration.ofHours(12), 0), System::nanoTime, whenEnded);
+                "proof",
+                new BackgroundJob.Backoff(VERIFICATION_RETRY_DELAY, Duration.ofHours(12), 0),
+                System::nanoTime,
+                whenEnded);
         this.dumps = new DumpSchedule(server, whenEnded);
     }
 
@@ -170,17 +173,20 @@ public final class BackupSchedule implements AutoCloseable {
         }
         dumps.check(assignment.isPrimary(), dumpPlan, now);
         Optional<Instant> own = server.lastVerification()
-                .filter(verification -> assignment.state().systemIdentifier().equals(Optional.of(verification.system())))
+                .filter(verification ->
+                        assignment.state().systemIdentifier().equals(Optional.of(verification.system())))
                 .filter(proof -> !repository.lacks(proof.label()))
                 .map(KnownBackups.Verification::at)
                 .filter(time -> time.isBefore(now.plus(CLOCK_TOLERANCE)));
         Optional<Duration> peerVerificationAge = assignment.peerVerificationAge();
         if (plan.isEmpty()
-                || peerVerificationAge.filter(age -> !verifications.hasFailedWithin(age)).isPresent()) {
+                || peerVerificationAge
+                        .filter(age -> !verifications.hasFailedWithin(age))
+                        .isPresent()) {
             verifications.clearFailure();
         }
-        Optional<Instant> verifiedAt =
-                Stream.concat(own.stream(), peerVerificationAge.map(now::minus).stream()).max(Instant::compareTo);
+        Optional<Instant> verifiedAt = Stream.concat(own.stream(), peerVerificationAge.map(now::minus).stream())
+                .max(Instant::compareTo);
         failures.update(assignment, plan.isPresent(), now);
         if (assignment.shouldVerifyBackups() && assignment.hasCurrentBackup()) {
             Optional<String> newest = repository.report(assignment, now).newestBackup();
@@ -188,7 +194,9 @@ public final class BackupSchedule implements AutoCloseable {
                 newestBackup = newest;
                 verifications.retrySoon();
             }
-            plan.filter(wanted -> verifications.hasFailed() || failures.any() || wanted.isVerificationDue(verifiedAt, now, zone))
+            plan.filter(wanted -> verifications.hasFailed()
+                            || failures.any()
+                            || wanted.isVerificationDue(verifiedAt, now, zone))
                     .ifPresent(wanted -> verifications.offer(verificationWork(wanted)));
         }
         RepositoryFindings findings =
@@ -214,7 +222,8 @@ public final class BackupSchedule implements AutoCloseable {
     }
 
     private Map<BackupAlarm, String> alarms(
-            BackupAssignment assignment, RepositoryFindings findings, Optional<Instant> verifiedAt, Instant now) throws IOException {
+            BackupAssignment assignment, RepositoryFindings findings, Optional<Instant> verifiedAt, Instant now)
+            throws IOException {
         Map<BackupAlarm, String> all = new EnumMap<>(BackupAlarm.class);
         archive.observe(assignment.isPrimary() ? server.firstUnarchived() : Optional.empty(), System.nanoTime())
                 .ifPresent(why -> all.put(BackupAlarm.ARCHIVE_STUCK, why));
@@ -310,14 +319,17 @@ public final class BackupSchedule implements AutoCloseable {
             Function<BackupPlan, CompletableFuture<ActionResult<T>>> work) {
         return plan(BackupPlan::of)
                 .map(work)
-                .orElseGet(() -> CompletableFuture.completedFuture(ActionResult.failed(
-                        "backups are not configured for this cluster: run 'clusterctl backup setup' to configure a repository")));
+                .orElseGet(
+                        () -> CompletableFuture.completedFuture(
+                                ActionResult.failed(
+                                        "backups are not configured for this cluster: run 'clusterctl backup setup' to configure a repository")));
     }
 
     private BackgroundJob.Work backupWork(BackupAssignment assignment, BackupPlan plan, Optional<String> type) {
         return phases -> {
             try {
-                return server.runBackup(plan, assignment.previousSystemIdentifiers(), type, watcher(plan, phases), STALL_TIMEOUT);
+                return server.runBackup(
+                        plan, assignment.previousSystemIdentifiers(), type, watcher(plan, phases), STALL_TIMEOUT);
             } catch (IOException e) {
                 repository.inspectSoon();
                 throw e;

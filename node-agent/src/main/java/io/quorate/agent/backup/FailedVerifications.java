@@ -73,12 +73,14 @@ final class FailedVerifications {
     private static boolean hasWithdrawn(FailedVerification failure, BackupAssignment assignment) {
         return assignment.reportingPeers().values().stream()
                 .filter(seen -> seen.status().node().toString().equals(failure.node()))
-                .anyMatch(seen -> seen.status().remarks().backups().verificationAge().isPresent());
+                .anyMatch(seen ->
+                        seen.status().remarks().backups().verificationAge().isPresent());
     }
 
     private static boolean isOver(FailedVerification failure, BackupAssignment assignment, Instant now) {
         return !assignment.state().systemIdentifier().equals(Optional.of(failure.system()))
-                || assignment.peerVerificationAge()
+                || assignment
+                        .peerVerificationAge()
                         .filter(age -> now.minus(age).minus(REPORT_DELAY).isAfter(failure.at()))
                         .isPresent();
     }
@@ -115,7 +117,7 @@ final class FailedVerifications {
                 .anyMatch(seen -> seen.status().remarks().backups().alarms().contains(BackupAlarm.PROOF_FAILED));
         return own.map(FailedVerification::reason)
                 .or(() -> ofPeer.filter(failure -> assignment.isPrimary() && !isRaisedElsewhere)
-                        .map(failure ->
-                                "the backup verification failed on " + failure.node() + ": see that node's agent log for the cause"));
+                        .map(failure -> "the backup verification failed on " + failure.node()
+                                + ": see that node's agent log for the cause"));
     }
 }

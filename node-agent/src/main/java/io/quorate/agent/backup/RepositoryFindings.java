@@ -57,7 +57,8 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<Remark> notes) {
                 .filter(host -> health.neededBackup().isPresent())
                 .ifPresent(host -> alarms.put(
                         BackupAlarm.BACKUP_OVERDUE,
-                        "the current data cannot be recovered from the newest backup, and only repository host " + host + " can take a new one"));
+                        "the current data cannot be recovered from the newest backup, and only repository host " + host
+                                + " can take a new one"));
         // A new backup often follows a gap within seconds. Keep the alarm until the next verification, so that an
         // operator sees it.
         Predicate<Detected<ArchiveGap>> isOpen = gap -> gap.fault().until().isEmpty();
@@ -72,7 +73,8 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<Remark> notes) {
                         ProblemCode.ARCHIVE_GAP_ACKNOWLEDGED.remark(BackupAlarm.PAST_ARCHIVE_GAP.problem(gaps))));
         health.lostBackup()
                 .filter(lost -> !isLossAcknowledged(health, verified))
-                .ifPresent(lost -> alarms.put(BackupAlarm.REPOSITORY_OUTDATED, lost.fault() + " is no longer in the repository"));
+                .ifPresent(lost ->
+                        alarms.put(BackupAlarm.REPOSITORY_OUTDATED, lost.fault() + " is no longer in the repository"));
         health.externalHost()
                 .ifPresent(host -> notes.add(
                         ProblemCode.EXTERNAL_BACKUPS.remark("backups are started and expired on repository host " + host

@@ -73,9 +73,10 @@ final class RepositoryMonitor implements AutoCloseable {
      *
      * @param primaryCacheKey a cache key that changes when the primary must inspect the repository again; empty on a standby
      */
-    synchronized void check(BackupAssignment assignment, Optional<BackupPlan> wanted, String primaryCacheKey) throws IOException {
-        String current =
-                primaryCacheKey + " " + assignment.state().systemIdentifier() + " " + wanted.map(BackupPlan::locationOptions);
+    synchronized void check(BackupAssignment assignment, Optional<BackupPlan> wanted, String primaryCacheKey)
+            throws IOException {
+        String current = primaryCacheKey + " " + assignment.state().systemIdentifier() + " "
+                + wanted.map(BackupPlan::locationOptions);
         plan = wanted;
         isPrimary = assignment.isPrimary();
         if (!current.equals(cacheKey)) {
@@ -121,7 +122,8 @@ final class RepositoryMonitor implements AutoCloseable {
         dueNanos = System.nanoTime();
     }
 
-    private synchronized BackgroundJob.Work inspection(BackupAssignment assignment, BackupPlan wanted, Optional<RepositoryReport> primary) {
+    private synchronized BackgroundJob.Work inspection(
+            BackupAssignment assignment, BackupPlan wanted, Optional<RepositoryReport> primary) {
         long startGeneration = generation;
         Consumer<RepositoryHealth> results = receiver(wanted);
         return phases -> {
@@ -165,7 +167,10 @@ final class RepositoryMonitor implements AutoCloseable {
     }
 
     private synchronized void compare(
-            long startGeneration, Optional<RepositoryContents> own, Optional<RepositoryReport> primary, BackupAssignment assignment) {
+            long startGeneration,
+            Optional<RepositoryContents> own,
+            Optional<RepositoryReport> primary,
+            BackupAssignment assignment) {
         if (startGeneration != generation) {
             return;
         }
@@ -208,8 +213,8 @@ final class RepositoryMonitor implements AutoCloseable {
     }
 
     synchronized Optional<RepositorySnapshot> snapshot() {
-        return health().flatMap(known ->
-                plan.map(wanted -> new RepositorySnapshot(wanted, known.contents().current(Instant.now()), freeBytes)));
+        return health().flatMap(known -> plan.map(
+                wanted -> new RepositorySnapshot(wanted, known.contents().current(Instant.now()), freeBytes)));
     }
 
     /**

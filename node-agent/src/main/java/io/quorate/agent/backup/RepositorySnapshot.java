@@ -49,17 +49,22 @@ record RepositorySnapshot(BackupPlan plan, List<StoredBackup> present, Optional<
         plan.due(present, now.minus(grace), zone)
                 .ifPresent(type -> found.put(
                         BackupAlarm.BACKUP_OVERDUE,
-                        "the scheduled " + type + " backup is missing; the newest backup ended at " + present.get(present.size() - 1).end()));
-        if (plan.isVerificationDue(verifiedAt.or(() -> Optional.of(present.get(0).end())), now.minus(VERIFICATION_GRACE), zone)) {
+                        "the scheduled " + type + " backup is missing; the newest backup ended at "
+                                + present.get(present.size() - 1).end()));
+        if (plan.isVerificationDue(
+                verifiedAt.or(() -> Optional.of(present.get(0).end())), now.minus(VERIFICATION_GRACE), zone)) {
             found.put(
                     BackupAlarm.PROOF_OVERDUE,
-                    verifiedAt.map(time -> "the last verification was at " + time.truncatedTo(ChronoUnit.MINUTES))
+                    verifiedAt
+                            .map(time -> "the last verification was at " + time.truncatedTo(ChronoUnit.MINUTES))
                             .orElse("no backup has been verified yet"));
         }
-        freeBytes.filter(bytes -> bytes < full.get().storedBytes())
+        freeBytes
+                .filter(bytes -> bytes < full.get().storedBytes())
                 .ifPresent(bytes -> found.put(
                         BackupAlarm.REPOSITORY_FULL,
-                        (bytes >> 20) + " MB are free, but the last full backup used " + (full.get().storedBytes() >> 20) + " MB"));
+                        (bytes >> 20) + " MB are free, but the last full backup used "
+                                + (full.get().storedBytes() >> 20) + " MB"));
         return found;
     }
 }

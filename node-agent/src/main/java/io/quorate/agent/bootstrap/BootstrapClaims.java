@@ -88,8 +88,8 @@ final class BootstrapClaims {
         List<BootstrapClaim> present = new ArrayList<>();
         sightings.forEach((node, nodeSightings) -> {
             nodeSightings.values().removeIf(each -> now - each.at() > retention.toNanos());
-            nodeSightings.forEach((claimant, each) ->
-                    present.add(new BootstrapClaim(node, claimant, each.address(), claimant.equals(reached.get(node)))));
+            nodeSightings.forEach((claimant, each) -> present.add(
+                    new BootstrapClaim(node, claimant, each.address(), claimant.equals(reached.get(node)))));
         });
         return present;
     }

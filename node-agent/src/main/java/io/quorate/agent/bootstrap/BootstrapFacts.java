@@ -33,6 +33,7 @@ record BootstrapFacts(
     }
 
     boolean isJoining() {
-        return marker.isEmpty() && tokenRecord.filter(BootstrapRecord::isJoining).isPresent();
+        return marker.isEmpty()
+                && tokenRecord.filter(BootstrapRecord::isJoining).isPresent();
     }
 }

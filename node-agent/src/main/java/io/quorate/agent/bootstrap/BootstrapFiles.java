@@ -124,7 +124,9 @@ final class BootstrapFiles {
                         "recovery=" + bootstrapRecord.recovery(),
                         "raft_incarnation=" + bootstrapRecord.raftIncarnation())
                 + "\n"
-                + (bootstrapRecord.bootstrapUntil() == 0 ? "" : "founds_until=" + bootstrapRecord.bootstrapUntil() + "\n");
+                + (bootstrapRecord.bootstrapUntil() == 0
+                        ? ""
+                        : "founds_until=" + bootstrapRecord.bootstrapUntil() + "\n");
     }
 
     private static Optional<BootstrapRecord> read(Path file) throws IOException {

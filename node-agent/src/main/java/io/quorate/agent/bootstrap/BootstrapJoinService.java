@@ -52,22 +52,28 @@ final class BootstrapJoinService extends ClusterServiceGrpc.ClusterServiceImplBa
         String nodes =
                 config.members().stream().map(member -> member.id().name()).collect(Collectors.joining(", "));
         reply.onError(Status.UNAVAILABLE
-                .withDescription("cluster " + config.cluster() + " is being created, which requires the agents of " + nodes + ": each agent's log shows which nodes it is waiting for")
+                .withDescription("cluster " + config.cluster() + " is being created, which requires the agents of "
+                        + nodes + ": each agent's log shows which nodes it is waiting for")
                 .asRuntimeException());
     }
 
     private JoinReply answer(Optional<JoinToken> token) {
-        JoinToken presented = token.orElseThrow(() -> refused("cluster " + config.cluster() + " is being created: until that is complete, a machine needs a join token to join"));
+        JoinToken presented = token.orElseThrow(() -> refused("cluster " + config.cluster()
+                + " is being created: until that is complete, a machine needs a join token to join"));
         NodeId node = presented.node();
         if (!presented.incarnation().equals(MemberIncarnation.INITIAL)) {
-            throw refused("the join token for " + node + " was issued for an existing cluster " + config.cluster() + ", but that cluster is only being created now: repeat the 'quorate-agent init' command to print a new token");
+            throw refused(
+                    "the join token for " + node + " was issued for an existing cluster " + config.cluster()
+                            + ", but that cluster is only being created now: repeat the 'quorate-agent init' command to print a new token");
         }
         Member member = config.members().stream()
                 .filter(each -> each.id().equals(node))
                 .findFirst()
-                .orElseThrow(() -> refused(node + " is not one of the initial members of cluster " + config.cluster() + ": add it after the cluster has been created"));
+                .orElseThrow(() -> refused(node + " is not one of the initial members of cluster " + config.cluster()
+                        + ": add it after the cluster has been created"));
         if (responder.answer(ProbeRequest.getDefaultInstance()).getInitialised()) {
-            throw refused("cluster " + config.cluster() + " has already been created with " + node + " as a member: the join token is no longer valid");
+            throw refused("cluster " + config.cluster() + " has already been created with " + node
+                    + " as a member: the join token is no longer valid");
         }
         return JoinReply.newBuilder()
                 .setMember(MemberCodec.toProto(member))

@@ -39,7 +39,8 @@ public final class BootstrapProcess {
     private final Map<NodeId, Address> others = new TreeMap<>();
     private Optional<RecoveryStart> recovery = Optional.empty();
 
-    public BootstrapProcess(AgentConfig config, BootstrapTiming timing, BootstrapSleeper sleeper, AgentTransport transport) {
+    public BootstrapProcess(
+            AgentConfig config, BootstrapTiming timing, BootstrapSleeper sleeper, AgentTransport transport) {
         this.sleeper = sleeper;
         this.transport = transport;
         this.config = config;
@@ -74,7 +75,9 @@ public final class BootstrapProcess {
         if (hasMarker) {
             return raftDirectory().isLost();
         }
-        return recovery.isPresent() ? raftDirectory().isUnusedAfterRecovery() : raftDirectory().isUnused();
+        return recovery.isPresent()
+                ? raftDirectory().isUnusedAfterRecovery()
+                : raftDirectory().isUnused();
     }
 
     /** Returns the directory of the Raft group to which this node belongs. */
@@ -113,7 +116,9 @@ public final class BootstrapProcess {
                 return new BootstrapResult.Proceed(
                         responder, Member.FIRST_INCARNATION, false, Optional.empty(), recovery);
             }
-            return claims.isPresent() ? bootstrap(facts, responder, claims.get(), isBootstrap) : start(facts, responder);
+            return claims.isPresent()
+                    ? bootstrap(facts, responder, claims.get(), isBootstrap)
+                    : start(facts, responder);
         } catch (LogStartException e) {
             return new BootstrapResult.Refused(
                     String.valueOf(e.getMessage()), AgentExit.PRECONDITION, mayBeLeftBehind());
@@ -211,7 +216,8 @@ public final class BootstrapProcess {
                 tokenRecord);
     }
 
-    private BootstrapResult bootstrap(BootstrapFacts facts, ProbeResponder responder, BootstrapClaims claims, boolean isBootstrap)
+    private BootstrapResult bootstrap(
+            BootstrapFacts facts, ProbeResponder responder, BootstrapClaims claims, boolean isBootstrap)
             throws LogStartException, InterruptedException {
         BootstrapServer server;
         try {
@@ -219,7 +225,8 @@ public final class BootstrapProcess {
                     config.listen().api(), responder, transport, new BootstrapJoinService(config, responder));
         } catch (IOException e) {
             return new BootstrapResult.Refused(
-                    "listen.api: could not listen on " + config.listen().api() + ": " + rootCause(e).getMessage(),
+                    "listen.api: could not listen on " + config.listen().api() + ": "
+                            + rootCause(e).getMessage(),
                     AgentExit.PRECONDITION);
         }
         boolean isBootstrapped = false;
@@ -272,7 +279,8 @@ public final class BootstrapProcess {
             initialise(bootstrapped);
             LOG.atInfo()
                     .addKeyValue("node", config.node())
-                    .log("created cluster " + config.cluster() + " with " + decision.tokens().size() + " voters");
+                    .log("created cluster " + config.cluster() + " with "
+                            + decision.tokens().size() + " voters");
             return new BootstrapResult.Proceed(responder, Member.FIRST_INCARNATION, true, server, Optional.empty());
         }
 

@@ -37,8 +37,8 @@ record BootstrapRecord(
         voterTokens = Collections.unmodifiableSortedSet(new TreeSet<>(voterTokens));
         if (!TOKEN.matcher(token).matches()
                 || !voterTokens.stream().allMatch(each -> TOKEN.matcher(each).matches())) {
-            throw new IllegalArgumentException(
-                    "invalid bootstrap token " + token + " or token list " + voterTokens + ": expected 32 hexadecimal digits per token");
+            throw new IllegalArgumentException("invalid bootstrap token " + token + " or token list " + voterTokens
+                    + ": expected 32 hexadecimal digits per token");
         }
         if (!voterTokens.isEmpty() && !voterTokens.contains(token)) {
             throw new IllegalArgumentException(

@@ -88,7 +88,9 @@ final class BootstrapRounds {
             if (System.nanoTime() - start >= timing.laggardTimeout().toNanos()) {
                 LOG.atWarn()
                         .addKeyValue("node", facts.node())
-                        .log("starting the cluster without " + missing + ", which did not complete the bootstrap in time. If such a node is refused later, add it again with 'clusterctl member replace'");
+                        .log(
+                                "starting the cluster without " + missing
+                                        + ", which did not complete the bootstrap in time. If such a node is refused later, add it again with 'clusterctl member replace'");
                 return;
             }
             responder.setLateNodes(missing);
@@ -141,6 +143,15 @@ final class BootstrapRounds {
     }
 
     private BootstrapDecision timedOut(BootstrapDecision.Await await, boolean isByJoinToken) {
-        return new BootstrapDecision.Refuse("could not create the cluster: every configured voter must respond " + (isByJoinToken ? "before the join tokens expire" : "within " + timing.deadline().orElseThrow().toSeconds() + " s") + ", but these are missing: " + await.voters() + await.duplicates().stream().map(rivals -> "; " + rivals).collect(Collectors.joining()) + ". Start every node with --bootstrap, or run 'quorate-agent init' again and use the new join tokens. Do not list a node in peers before it exists");
+        return new BootstrapDecision.Refuse(
+                "could not create the cluster: every configured voter must respond "
+                        + (isByJoinToken
+                                ? "before the join tokens expire"
+                                : "within " + timing.deadline().orElseThrow().toSeconds() + " s")
+                        + ", but these are missing: " + await.voters()
+                        + await.duplicates().stream()
+                                .map(rivals -> "; " + rivals)
+                                .collect(Collectors.joining())
+                        + ". Start every node with --bootstrap, or run 'quorate-agent init' again and use the new join tokens. Do not list a node in peers before it exists");
     }
 }

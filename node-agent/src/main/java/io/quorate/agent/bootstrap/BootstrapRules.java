@@ -49,14 +49,18 @@ final class BootstrapRules {
         }
         if (!facts.isBootstrap()) {
             return new BootstrapDecision.Refuse(
-                    "this node has never been initialised, and its Raft directory is empty. To create a new cluster, run 'quorate-agent init', or use --bootstrap for the very first start of every node. A node that lost its disks or joins later must be added as a new member instead (clusterctl member add, then quorate-agent join): " + SECOND_CLUSTER_NOTE);
+                    "this node has never been initialised, and its Raft directory is empty. To create a new cluster, run 'quorate-agent init', or use --bootstrap for the very first start of every node. A node that lost its disks or joins later must be added as a new member instead (clusterctl member add, then quorate-agent join): "
+                            + SECOND_CLUSTER_NOTE);
         }
         return withOthers(facts, answers, claimant, claims);
     }
 
     private static BootstrapDecision withMarker(BootstrapFacts facts, BootstrapRecord marker) {
         if (!marker.cluster().equals(facts.cluster()) || !marker.node().equals(facts.node())) {
-            return new BootstrapDecision.Refuse("the state directory belongs to node " + marker.node() + " of cluster " + marker.cluster() + ", but the configuration specifies node " + facts.node() + " of cluster " + facts.cluster() + ": a state directory must not be copied, and node and cluster names cannot be changed");
+            return new BootstrapDecision.Refuse("the state directory belongs to node " + marker.node() + " of cluster "
+                    + marker.cluster() + ", but the configuration specifies node " + facts.node() + " of cluster "
+                    + facts.cluster()
+                    + ": a state directory must not be copied, and node and cluster names cannot be changed");
         }
         if (facts.isRaftDirectoryEmpty()) {
             return new BootstrapDecision.Refuse(
@@ -67,10 +71,13 @@ final class BootstrapRules {
 
     private static BootstrapDecision withOthers(
             BootstrapFacts facts, Map<NodeId, ProbeAnswer> answers, String claimant, List<BootstrapClaim> claims) {
-        BootstrapRecord own =
-                facts.tokenRecord().orElseThrow(() -> new IllegalArgumentException("a node that may bootstrap the cluster must have a bootstrap token"));
+        BootstrapRecord own = facts.tokenRecord()
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "a node that may bootstrap the cluster must have a bootstrap token"));
         if (!own.cluster().equals(facts.cluster()) || !own.node().equals(facts.node())) {
-            return new BootstrapDecision.Refuse("the state directory was used by node " + own.node() + " of cluster " + own.cluster() + ", but the configuration specifies node " + facts.node() + " of cluster " + facts.cluster() + ": give every node its own empty state directory");
+            return new BootstrapDecision.Refuse("the state directory was used by node " + own.node() + " of cluster "
+                    + own.cluster() + ", but the configuration specifies node " + facts.node() + " of cluster "
+                    + facts.cluster() + ": give every node its own empty state directory");
         }
         BootstrapTally tally = new BootstrapTally(own, claimant, claims);
         ProbeAnswer none = new ProbeAnswer.None("has not been probed yet");

@@ -52,7 +52,8 @@ final class BootstrapServer {
         try {
             NettyServerBuilder builder = transport
                     .protect(threads.builder(address.toSocketAddress()))
-                    .addService(ServerInterceptors.intercept(new ProbeService(responder), new RemoteAddressInterceptor()))
+                    .addService(
+                            ServerInterceptors.intercept(new ProbeService(responder), new RemoteAddressInterceptor()))
                     // Responses come from memory, so no separate thread is needed.
                     .directExecutor();
             List.of(joins).forEach(builder::addService);

@@ -74,10 +74,12 @@ final class BootstrapTally {
         }
         Set<String> voterTokens = bootstraps.iterator().next();
         if (voterTokens.size() != voters) {
-            return new BootstrapDecision.Refuse(
-                    "the cluster was created with " + voterTokens.size() + " voters, but peers in this node's configuration lists " + voters + ": peers must be the same on every node");
+            return new BootstrapDecision.Refuse("the cluster was created with " + voterTokens.size()
+                    + " voters, but peers in this node's configuration lists " + voters
+                    + ": peers must be the same on every node");
         }
-        return wasPresentAtBootstrap || (!participation.containsValue(ParticipationState.POSSIBLE) && isVoteImpossible())
+        return wasPresentAtBootstrap
+                        || (!participation.containsValue(ParticipationState.POSSIBLE) && isVoteImpossible())
                 ? new BootstrapDecision.Bootstrap(new TreeSet<>(voterTokens))
                 : joinLate(voterTokens);
     }
@@ -96,7 +98,10 @@ final class BootstrapTally {
      */
     private BootstrapDecision joinLate(Set<String> voterTokens) {
         if (participation.containsValue(ParticipationState.POSSIBLE)) {
-            return new BootstrapDecision.Refuse("cluster " + own.cluster() + " already exists, and " + own.node() + " may have voted in it: this machine's disks predate the bootstrap, or its first start is too late. Run 'clusterctl member replace " + own.node() + "' to add the node again, then 'clusterctl member invite " + own.node() + "' to print its join command");
+            return new BootstrapDecision.Refuse("cluster " + own.cluster() + " already exists, and " + own.node()
+                    + " may have voted in it: this machine's disks predate the bootstrap, or its first start is too late. Run 'clusterctl member replace "
+                    + own.node() + "' to add the node again, then 'clusterctl member invite " + own.node()
+                    + "' to print its join command");
         }
         // Whatever the node's history, a second machine with the same name must wait, because it is not reachable at
         // the node's address.
@@ -104,7 +109,9 @@ final class BootstrapTally {
         boolean isKnown = participation.containsValue(ParticipationState.NEVER) || isCommitImpossible();
         participation.forEach((voter, past) -> {
             if (past != ParticipationState.NOT_TOLD && !isKnown) {
-                unsure.put(voter, "cannot determine yet whether " + own.node() + " has already taken part in the Raft group");
+                unsure.put(
+                        voter,
+                        "cannot determine yet whether " + own.node() + " has already taken part in the Raft group");
             }
         });
         return unsure.isEmpty()
@@ -120,7 +127,9 @@ final class BootstrapTally {
     private boolean isCommitImpossible() {
         return awaited.isEmpty()
                 && 2 * participation.size() <= voters
-                && participation.values().stream().allMatch(past -> past == ParticipationState.NOTHING_STORED || past == ParticipationState.NOT_TOLD);
+                && participation.values().stream()
+                        .allMatch(past ->
+                                past == ParticipationState.NOTHING_STORED || past == ParticipationState.NOT_TOLD);
     }
 
     /** Adds each kind of response to the tally. */
@@ -143,7 +152,8 @@ final class BootstrapTally {
             }
             if (tokens.contains(answer.token())) {
                 return () -> refusals.add(
-                        voter + " has the same bootstrap token as another node, so a state directory was copied: give every node its own empty state directory");
+                        voter
+                                + " has the same bootstrap token as another node, so a state directory was copied: give every node its own empty state directory");
             }
             return () -> {
                 tokens.add(answer.token());
@@ -177,14 +187,18 @@ final class BootstrapTally {
                     waitingForThis += answer.waits() && haveReachedThis(answer.late()) ? 1 : 0;
                 };
             }
-            return () ->
-                    refusals.add(voter + " is already initialised by a bootstrap that did not include this node, so the start is refused; " + BootstrapRules.SECOND_CLUSTER_NOTE + ". If this node lost its disks or is new, add it as a new member instead of starting it with --bootstrap");
+            return () -> refusals.add(
+                    voter
+                            + " is already initialised by a bootstrap that did not include this node, so the start is refused; "
+                            + BootstrapRules.SECOND_CLUSTER_NOTE
+                            + ". If this node lost its disks or is new, add it as a new member instead of starting it with --bootstrap");
         }
 
         @Override
         public Runnable foreign(ProbeAnswer.Foreign answer) {
             return () ->
-                    refusals.add("the address of " + voter + " is used by node '" + answer.node() + "' of cluster '" + answer.cluster() + "': the cluster name and peers must be the same on every node");
+                    refusals.add("the address of " + voter + " is used by node '" + answer.node() + "' of cluster '"
+                            + answer.cluster() + "': the cluster name and peers must be the same on every node");
         }
     }
 }

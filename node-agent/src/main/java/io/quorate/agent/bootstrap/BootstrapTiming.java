@@ -13,7 +13,8 @@ import java.util.Optional;
  * @param laggardTimeout how long a node that has bootstrapped waits for nodes that responded but have not completed the
  *     bootstrap
  */
-public record BootstrapTiming(Optional<Duration> deadline, Duration pause, Duration probeTimeout, Duration laggardTimeout) {
+public record BootstrapTiming(
+        Optional<Duration> deadline, Duration pause, Duration probeTimeout, Duration laggardTimeout) {
     public static final BootstrapTiming DEFAULT =
             new BootstrapTiming(Optional.empty(), Duration.ofMillis(500), Duration.ofSeconds(2), Duration.ofMinutes(5));
 

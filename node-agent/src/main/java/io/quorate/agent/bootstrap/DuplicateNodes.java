@@ -50,6 +50,7 @@ final class DuplicateNodes {
                         .map(address -> address.isEmpty() ? "an unknown address" : address)
                         .sorted()
                         .toList());
-        return addresses.size() + " agents are waiting to become node " + node + ", at " + addressList + ": stop all but one. The cluster is not created until then";
+        return addresses.size() + " agents are waiting to become node " + node + ", at " + addressList
+                + ": stop all but one. The cluster is not created until then";
     }
 }

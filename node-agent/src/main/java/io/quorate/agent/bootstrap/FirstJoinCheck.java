@@ -76,7 +76,9 @@ final class FirstJoinCheck {
 
     private BootstrapResult superseded() {
         return new BootstrapResult.Refused(
-                config.node() + " was added to the cluster again after this machine was set up to join: run 'clusterctl member invite " + config.node() + "' to print a new join command",
+                config.node()
+                        + " was added to the cluster again after this machine was set up to join: run 'clusterctl member invite "
+                        + config.node() + "' to print a new join command",
                 AgentExit.NOT_FOUNDED);
     }
 }

@@ -29,13 +29,16 @@ public final class FirstStart {
         try {
             if (files.readMarker().isPresent()) {
                 throw new JoinRefusal(
-                        config.node() + " is already initialised and cannot create another cluster: start its agent, and use 'clusterctl member add' to add more nodes");
+                        config.node()
+                                + " is already initialised and cannot create another cluster: start its agent, and use 'clusterctl member add' to add more nodes");
             }
             if (!new RaftDirectory(config.directories().raft(), config.cluster(), "").isUnused()) {
-                throw new JoinRefusal("Raft directory " + config.directories().raft() + " already contains a Raft log: a new cluster requires an empty directory");
+                throw new JoinRefusal("Raft directory " + config.directories().raft()
+                        + " already contains a Raft log: a new cluster requires an empty directory");
             }
         } catch (IOException e) {
-            throw new JoinRefusal("could not determine whether this node has been part of a cluster: " + e.getMessage());
+            throw new JoinRefusal(
+                    "could not determine whether this node has been part of a cluster: " + e.getMessage());
         }
     }
 
@@ -55,8 +58,8 @@ public final class FirstStart {
                             && token.cluster().equals(config.cluster())
                             && token.node().equals(config.node()));
             String word = existing.map(BootstrapRecord::token).orElseGet(BootstrapRecord::newToken);
-            files.writeToken(
-                    new BootstrapRecord(config.cluster(), config.node(), word, new TreeSet<>()).withBootstrapUntil(lastDay));
+            files.writeToken(new BootstrapRecord(config.cluster(), config.node(), word, new TreeSet<>())
+                    .withBootstrapUntil(lastDay));
         } catch (IOException e) {
             throw new JoinRefusal("could not write the bootstrap request to the state directory: " + e.getMessage());
         }

@@ -4,8 +4,8 @@ import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.recovery.RecoveryFiles;
 import io.quorate.agent.recovery.RecoveryOrder;
-import io.quorate.agent.recovery.RecoveryRefusal;
 import io.quorate.agent.recovery.RecoveryOrders;
+import io.quorate.agent.recovery.RecoveryRefusal;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.model.Member;
@@ -47,12 +47,15 @@ public final class JoinPreparation {
             Optional<Path> log = isLeftBehind() ? Optional.empty() : findRaftLogFile();
             if (log.isPresent()) {
                 throw new JoinRefusal(
-                        "Raft directory " + config.directories().raft() + " contains a Raft log or other files (" + log.get() + "): if this node has not lost any state, start its agent; otherwise move the directory away first");
+                        "Raft directory " + config.directories().raft() + " contains a Raft log or other files ("
+                                + log.get()
+                                + "): if this node has not lost any state, start its agent; otherwise move the directory away first");
             }
         } catch (RecoveryRefusal e) {
             throw new JoinRefusal("could not determine whether an agent is running on this machine: " + e.getMessage());
         } catch (IOException e) {
-            throw new JoinRefusal("could not determine whether this node has been part of a cluster: " + e.getMessage());
+            throw new JoinRefusal(
+                    "could not determine whether this node has been part of a cluster: " + e.getMessage());
         }
     }
 
@@ -131,7 +134,9 @@ public final class JoinPreparation {
     private void requireNew(Member recorded) throws IOException, JoinRefusal {
         int known = files.readMarker().map(BootstrapRecord::raftIncarnation).orElse(0);
         if (known == recorded.raftIncarnation() && !isLeftBehind()) {
-            throw new JoinRefusal(config.node() + " has already joined the cluster and has lost its Raft log: add it again with 'clusterctl member replace " + config.node() + "'");
+            throw new JoinRefusal(config.node()
+                    + " has already joined the cluster and has lost its Raft log: add it again with 'clusterctl member replace "
+                    + config.node() + "'");
         }
     }
 
@@ -141,7 +146,8 @@ public final class JoinPreparation {
                 || !recorded.raftAddress().equals(configured.raftAddress())
                 || !recorded.apiAddress().equals(configured.apiAddress())
                 || !recorded.postgresAddress().equals(configured.postgresAddress())) {
-            throw new JoinRefusal("the cluster has recorded " + config.node() + " as " + addresses(recorded) + ", but peers in the configuration lists it as " + addresses(configured) + ": the two must match");
+            throw new JoinRefusal("the cluster has recorded " + config.node() + " as " + addresses(recorded)
+                    + ", but peers in the configuration lists it as " + addresses(configured) + ": the two must match");
         }
     }
 

@@ -57,7 +57,12 @@ sealed interface ProbeAnswer {
      * @param waits whether its Raft server has never run
      * @param late the processes that it has since reached at the addresses of the nodes that it is waiting for
      */
-    record Initialised(Set<String> voterTokens, List<BootstrapClaim> claims, ParticipationState participation, boolean waits, List<BootstrapClaim> late)
+    record Initialised(
+            Set<String> voterTokens,
+            List<BootstrapClaim> claims,
+            ParticipationState participation,
+            boolean waits,
+            List<BootstrapClaim> late)
             implements ProbeAnswer {
         public Initialised {
             late = List.copyOf(late);

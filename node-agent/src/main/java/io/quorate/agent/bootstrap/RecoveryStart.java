@@ -46,7 +46,8 @@ final class RecoveryStart {
         private static Lookup leftBehind(int by) {
             return new Lookup(
                     Optional.of(
-                            "the quorum was recovered without this node (recovery " + by + "), so the node stays fenced. If it is one of the surviving nodes, apply their recovery order with 'quorate-agent recover-quorum --order'. If it was declared lost, its data is retained, and it can be added again: run 'clusterctl member add', then 'quorate-agent join' on this machine"),
+                            "the quorum was recovered without this node (recovery " + by
+                                    + "), so the node stays fenced. If it is one of the surviving nodes, apply their recovery order with 'quorate-agent recover-quorum --order'. If it was declared lost, its data is retained, and it can be added again: run 'clusterctl member add', then 'quorate-agent join' on this machine"),
                     Optional.empty(),
                     true);
         }
@@ -72,10 +73,13 @@ final class RecoveryStart {
             return Lookup.leftBehind(leftBehindBy);
         }
         if (order.isPresent() && marker.isEmpty()) {
-            return Lookup.refused("the state directory contains a recovery order, but this node has never been initialised: a surviving node must use its original state directory");
+            return Lookup.refused(
+                    "the state directory contains a recovery order, but this node has never been initialised: a surviving node must use its original state directory");
         }
         if (ordered < present) {
-            return Lookup.refused("this node belongs to the Raft group of recovery " + present + ", but the file recovery-order in the state directory " + (ordered == 0 ? "is missing" : "belongs to recovery " + ordered) + ": restore the correct file");
+            return Lookup.refused("this node belongs to the Raft group of recovery " + present
+                    + ", but the file recovery-order in the state directory "
+                    + (ordered == 0 ? "is missing" : "belongs to recovery " + ordered) + ": restore the correct file");
         }
         Optional<BootstrapRecord> known = marker;
         boolean isThisNodes = known.filter(record ->

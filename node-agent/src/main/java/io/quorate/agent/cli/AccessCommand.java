@@ -4,9 +4,9 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.os.DurableFiles;
-import io.quorate.agent.pki.ClientCertificateFile;
-import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.Caller;
+import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.pki.ClientCertificateFile;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.consensus.model.Member;
 import java.io.IOException;
@@ -44,7 +44,10 @@ final class AccessCommand implements Callable<Integer> {
     @Mixin
     private ConfigOption config = new ConfigOption();
 
-    @Parameters(index = "0", paramLabel = "NAME", description = "Name of the user or program. It is recorded in the cluster's event log.")
+    @Parameters(
+            index = "0",
+            paramLabel = "NAME",
+            description = "Name of the user or program. It is recorded in the cluster's event log.")
     private String name = "";
 
     @Option(names = "--viewer", description = "Grant read-only access.")
@@ -57,7 +60,10 @@ final class AccessCommand implements Callable<Integer> {
             description = "Number of days for which the certificate is valid. Default: ${DEFAULT-VALUE}.")
     private int days;
 
-    @Option(names = "--file", paramLabel = "FILE", description = "Write the certificate to this file. Default: NAME.pem in the current directory.")
+    @Option(
+            names = "--file",
+            paramLabel = "FILE",
+            description = "Write the certificate to this file. Default: NAME.pem in the current directory.")
     private @Nullable Path file;
 
     @Spec
@@ -70,14 +76,16 @@ final class AccessCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (!Caller.isName(name)) {
-            throw new ParameterException(spec.commandLine(), "invalid value \"" + name + "\" for NAME: expected " + Caller.NAME_RULE);
+            throw new ParameterException(
+                    spec.commandLine(), "invalid value \"" + name + "\" for NAME: expected " + Caller.NAME_RULE);
         }
         if (days < 1 || days > MAX_DAYS) {
-            throw new ParameterException(spec.commandLine(), "invalid value \"" + days + "\" for --days: expected an integer from 1 to " + MAX_DAYS);
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "invalid value \"" + days + "\" for --days: expected an integer from 1 to " + MAX_DAYS);
         }
         PrintWriter err = spec.commandLine().getErr();
-        Optional<AgentConfig> loaded =
-                config.read(context.environment(), err).map(LoadedConfig::config);
+        Optional<AgentConfig> loaded = config.read(context.environment(), err).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
@@ -94,7 +102,9 @@ final class AccessCommand implements Callable<Integer> {
 
     private int write(AgentConfig agent, Path to) throws IdentityException, IOException {
         if (Files.exists(to)) {
-            spec.commandLine().getErr().println("file \"" + to + "\" already exists: remove it, or specify another file with --file");
+            spec.commandLine()
+                    .getErr()
+                    .println("file \"" + to + "\" already exists: remove it, or specify another file with --file");
             return AgentExit.PRECONDITION.code();
         }
         Caller caller = new Caller(agent.cluster(), isViewer ? Caller.Role.VIEWER : Caller.Role.OPERATOR, name);

@@ -19,7 +19,8 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = AdoptCheckCommand.NAME,
-        description = "Show what adopting the data directory postgres.data would change, or why it cannot be adopted. This command changes nothing, and the server may keep running. Run it as the server's user or as root.",
+        description =
+                "Show what adopting the data directory postgres.data would change, or why it cannot be adopted. This command changes nothing, and the server may keep running. Run it as the server's user or as root.",
         mixinStandardHelpOptions = true,
         footer = "  quorate-agent adopt-check")
 final class AdoptCheckCommand implements Callable<Integer> {
@@ -40,8 +41,7 @@ final class AdoptCheckCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         PrintWriter err = spec.commandLine().getErr();
-        Optional<AgentConfig> loaded =
-                config.read(context.environment(), err).map(LoadedConfig::config);
+        Optional<AgentConfig> loaded = config.read(context.environment(), err).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }

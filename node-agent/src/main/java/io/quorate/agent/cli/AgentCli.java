@@ -153,7 +153,8 @@ public final class AgentCli {
     private static int internalError(Exception failure, CommandLine command) {
         LOG.atError().setCause(failure).log("the command failed with an internal error");
         command.getErr()
-                .println(command.getCommandSpec().qualifiedName() + ": internal error (this is a bug in Quorate, not a problem with your input): " + failure);
+                .println(command.getCommandSpec().qualifiedName()
+                        + ": internal error (this is a bug in Quorate, not a problem with your input): " + failure);
         return AgentExit.DEFECT.code();
     }
 

@@ -21,7 +21,8 @@ final class ConfigOption {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "Path of the agent configuration file (YAML). Default: $" + VARIABLE + " if set, otherwise " + DEFAULT + ".")
+            description = "Path of the agent configuration file (YAML). Default: $" + VARIABLE + " if set, otherwise "
+                    + DEFAULT + ".")
     private @Nullable Path file;
 
     /**
@@ -52,7 +53,8 @@ final class ConfigOption {
         if (used.equals(named)) {
             return loaded;
         }
-        String warning = "lease_directory: " + named + " is not in effect yet: the running guards were started with " + used + ", which stays in use until this node is stopped with 'quorate-agent stop'";
+        String warning = "lease_directory: " + named + " is not in effect yet: the running guards were started with "
+                + used + ", which stays in use until this node is stopped with 'quorate-agent stop'";
         return new LoadedConfig(
                 config.withLeaseDirectory(used),
                 loaded.values(),

@@ -60,7 +60,8 @@ public interface DataDirectoryOperations {
      * @param progress receives progress messages for the operator, one line at a time
      * @return true if no process of the node is running any more
      */
-    boolean stop(AgentConfig config, StopLimit limit, Consumer<String> progress) throws IOException, InterruptedException;
+    boolean stop(AgentConfig config, StopLimit limit, Consumer<String> progress)
+            throws IOException, InterruptedException;
 
     /**
      * The outcome of an operation on a data directory.

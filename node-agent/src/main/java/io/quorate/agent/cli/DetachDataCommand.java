@@ -33,7 +33,8 @@ final class DetachDataCommand implements Callable<Integer> {
 
     @Option(
             names = "--undo",
-            description = "Return a detached data directory to the cluster. The agent manages it again from its next start.")
+            description =
+                    "Return a detached data directory to the cluster. The agent manages it again from its next start.")
     private boolean undo;
 
     @Spec
@@ -46,8 +47,7 @@ final class DetachDataCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         PrintWriter err = spec.commandLine().getErr();
-        Optional<AgentConfig> loaded =
-                config.read(context.environment(), err).map(LoadedConfig::config);
+        Optional<AgentConfig> loaded = config.read(context.environment(), err).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }

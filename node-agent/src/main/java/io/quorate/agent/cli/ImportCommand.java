@@ -73,13 +73,15 @@ final class ImportCommand implements Callable<Integer> {
     @Option(
             names = "--cluster",
             paramLabel = "NAME",
-            description = "Name of the cluster. It cannot be changed later. Default: Patroni's scope, or main for repmgr.")
+            description =
+                    "Name of the cluster. It cannot be changed later. Default: Patroni's scope, or main for repmgr.")
     private @Nullable String cluster;
 
     @Option(
             names = "--output",
             paramLabel = "FILE",
-            description = "Write the agent configuration to this file instead of printing it. The file must not exist yet.")
+            description =
+                    "Write the agent configuration to this file instead of printing it. The file must not exist yet.")
     private @Nullable Path output;
 
     @Spec
@@ -131,7 +133,9 @@ final class ImportCommand implements Callable<Integer> {
             }
         } else if (output != null) {
             throw new ParameterException(
-                    spec.commandLine(), "--output requires the configuration file of a node, but \"" + file + "\" does not describe a node");
+                    spec.commandLine(),
+                    "--output requires the configuration file of a node, but \"" + file
+                            + "\" does not describe a node");
         }
         text.settings();
         text.remarks();
@@ -211,7 +215,8 @@ final class ImportCommand implements Callable<Integer> {
         if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
             spec.commandLine()
                     .getErr()
-                    .println("file \"" + target + "\" already exists: remove it, or specify another file with --output");
+                    .println(
+                            "file \"" + target + "\" already exists: remove it, or specify another file with --output");
             return false;
         }
         Path directory = Objects.requireNonNull(target.getParent(), "the file has no parent directory");

@@ -46,9 +46,12 @@ final class ImportText {
                 .map(member -> member.id().name())
                 .collect(Collectors.joining(","));
         int port = node.postgres().port();
-        section(
-                "Stop PostgreSQL and its current cluster manager on all hosts, then run this on the primary's host:");
-        out.println("quorate-agent init " + node.cluster() + " " + named + (witnesses.isEmpty() ? "" : " --witness " + witnesses) + (port == DEFAULT_PORT ? "" : " --postgres-port " + port) + file.map(path -> " --config " + SettingsCommands.shellQuote(path.toString())).orElse(""));
+        section("Stop PostgreSQL and its current cluster manager on all hosts, then run this on the primary's host:");
+        out.println("quorate-agent init " + node.cluster() + " " + named
+                + (witnesses.isEmpty() ? "" : " --witness " + witnesses)
+                + (port == DEFAULT_PORT ? "" : " --postgres-port " + port)
+                + file.map(path -> " --config " + SettingsCommands.shellQuote(path.toString()))
+                        .orElse(""));
         if (!node.mayAcknowledge()) {
             afterwards.add("clusterctl member set " + node.id() + " --no-sync");
         }

@@ -75,7 +75,8 @@ final class InitCommand implements Callable<Integer> {
 
     @Option(
             names = "--adopt",
-            description = "Create the cluster from the existing data directory given by --data. Run 'adopt-check' to see what would change.")
+            description =
+                    "Create the cluster from the existing data directory given by --data. Run 'adopt-check' to see what would change.")
     private boolean adopts;
 
     @Option(
@@ -92,7 +93,11 @@ final class InitCommand implements Callable<Integer> {
             description = "API port of each agent. Default: 7401.")
     private int apiPort;
 
-    @Option(names = "--postgres-port", paramLabel = "PORT", defaultValue = "5432", description = "PostgreSQL port of each node. Default: 5432.")
+    @Option(
+            names = "--postgres-port",
+            paramLabel = "PORT",
+            defaultValue = "5432",
+            description = "PostgreSQL port of each node. Default: 5432.")
     private int postgresPort;
 
     @Spec
@@ -106,14 +111,17 @@ final class InitCommand implements Callable<Integer> {
     public Integer call() {
         List<Member> members = nodes.stream().map(this::member).toList();
         if (!NodeId.isValid(cluster)) {
-            throw new ParameterException(spec.commandLine(), "invalid value \"" + cluster + "\" for CLUSTER: expected " + NodeId.RULE);
+            throw new ParameterException(
+                    spec.commandLine(), "invalid value \"" + cluster + "\" for CLUSTER: expected " + NodeId.RULE);
         }
         PrintWriter err = spec.commandLine().getErr();
         Path file = config.path(context.environment()).toAbsolutePath();
         try {
             Optional<Integer> exitCodeAsOwner = RunAsOwner.runNew(
                     file, spec.root().commandLine().getParseResult().originalArgs(), err);
-            return exitCodeAsOwner.isPresent() ? exitCodeAsOwner.get() : checkAndInitialize(file, members).code();
+            return exitCodeAsOwner.isPresent()
+                    ? exitCodeAsOwner.get()
+                    : checkAndInitialize(file, members).code();
         } catch (ConfigException e) {
             e.problems().forEach(err::println);
             return AgentExit.CONFIGURATION.code();
@@ -179,8 +187,8 @@ final class InitCommand implements Callable<Integer> {
             out.println("Start the agent on " + self.id() + ".");
             return;
         }
-        out.println(
-                "Start the agent on " + self.id() + ". Then, on each of the other nodes, run its command below and start its agent:");
+        out.println("Start the agent on " + self.id()
+                + ". Then, on each of the other nodes, run its command below and start its agent:");
         for (int i = 1; i < members.size(); i++) {
             Address host = Address.parse(members.get(i).apiAddress());
             out.println();
@@ -190,7 +198,8 @@ final class InitCommand implements Callable<Integer> {
         }
         out.println();
         out.println(
-                "Keep these commands secret: until the cluster has been created, anyone who has one can obtain the cluster's passwords and keys. The join tokens expire at the end of " + LocalDate.ofEpochDay(joinTokens.get(0).lastDay()) + ".");
+                "Keep these commands secret: until the cluster has been created, anyone who has one can obtain the cluster's passwords and keys. The join tokens expire at the end of "
+                        + LocalDate.ofEpochDay(joinTokens.get(0).lastDay()) + ".");
     }
 
     private Member member(String text) {

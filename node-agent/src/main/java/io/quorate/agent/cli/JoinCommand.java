@@ -1,8 +1,8 @@
 package io.quorate.agent.cli;
 
 import io.quorate.agent.bootstrap.JoinClient;
-import io.quorate.agent.bootstrap.JoinRefusal;
 import io.quorate.agent.bootstrap.JoinPreparation;
+import io.quorate.agent.bootstrap.JoinRefusal;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
@@ -48,7 +48,11 @@ final class JoinCommand implements Callable<Integer> {
     @Mixin
     private PathOptions paths = new PathOptions();
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "HOST:PORT", description = "Address of the agent that issued the join token.")
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "HOST:PORT",
+            description = "Address of the agent that issued the join token.")
     private @Nullable String host;
 
     @Parameters(
@@ -110,8 +114,7 @@ final class JoinCommand implements Callable<Integer> {
     private AgentExit joinWithToken(String member)
             throws JoinRefusal, IdentityException, IOException, InterruptedException {
         if (!endpoints.isEmpty()) {
-            throw new ParameterException(
-                    spec.commandLine(), "--endpoints cannot be combined with a join token");
+            throw new ParameterException(spec.commandLine(), "--endpoints cannot be combined with a join token");
         }
         if (member.startsWith("-")) {
             throw new ParameterException(spec.commandLine(), "Unknown option: '" + member + "'");
@@ -159,13 +162,13 @@ final class JoinCommand implements Callable<Integer> {
         }
         if (!paths.isEmpty()) {
             throw new ParameterException(
-                    spec.commandLine(), "--endpoints cannot be combined with path or listen options: these settings come from the agent configuration file (see --config)");
+                    spec.commandLine(),
+                    "--endpoints cannot be combined with path or listen options: these settings come from the agent configuration file (see --config)");
         }
         List<Address> members =
                 endpoints.stream().map(text -> address("--endpoints", text)).toList();
-        Optional<AgentConfig> loaded = config.read(
-                        context.environment(), spec.commandLine().getErr())
-                .map(LoadedConfig::config);
+        Optional<AgentConfig> loaded =
+                config.read(context.environment(), spec.commandLine().getErr()).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION;
         }
@@ -176,7 +179,9 @@ final class JoinCommand implements Callable<Integer> {
         Member member = joining.store(
                 new JoinClient(agent.cluster(), agent.node().name(), members, transport.connections()).request(),
                 members);
-        spec.commandLine().getOut().println(member.id() + " is ready to join cluster " + agent.cluster() + ": start its agent");
+        spec.commandLine()
+                .getOut()
+                .println(member.id() + " is ready to join cluster " + agent.cluster() + ": start its agent");
         return AgentExit.OK;
     }
 

@@ -18,7 +18,10 @@ record NamedHost(NodeId node, String host) {
         String host = equals < 0 ? "" : text.substring(equals + 1);
         if (!NodeId.isValid(name) || host.isEmpty()) {
             throw new ParameterException(
-                    command, "invalid value \"" + text + "\" for NODE=HOST: expected a node name and a host, such as n1=db1, where the name is " + NodeId.RULE);
+                    command,
+                    "invalid value \"" + text
+                            + "\" for NODE=HOST: expected a node name and a host, such as n1=db1, where the name is "
+                            + NodeId.RULE);
         }
         try {
             String unused = address(host, API_PORT);

@@ -56,13 +56,16 @@ final class NewSecrets {
         if (!Files.exists(directory)) {
             Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(DIRECTORY_MODE));
         } else if (!Files.isDirectory(directory)) {
-            throw new RefusedException("invalid value \"" + directory + "\" for " + option + ": expected a directory, but this is a file");
+            throw new RefusedException(
+                    "invalid value \"" + directory + "\" for " + option + ": expected a directory, but this is a file");
         }
         Set<PosixFilePermission> mode = Files.getPosixFilePermissions(directory);
         if (!DIRECTORY_MODE.containsAll(mode)) {
             if (!isEmpty(directory)) {
                 // Do not change the mode of a directory that is in use. It could be a home directory or /etc.
-                throw new RefusedException(option + ": directory \"" + directory + "\" has mode " + PosixFilePermissions.toString(mode) + ", expected 0700. Run 'chmod 700 " + directory + "', or specify a new or empty directory");
+                throw new RefusedException(option + ": directory \"" + directory + "\" has mode "
+                        + PosixFilePermissions.toString(mode) + ", expected 0700. Run 'chmod 700 " + directory
+                        + "', or specify a new or empty directory");
             }
             Files.setPosixFilePermissions(directory, DIRECTORY_MODE);
         }
@@ -80,7 +83,8 @@ final class NewSecrets {
         Path file = directory.resolve(name);
         if (Files.exists(file)) {
             if (RawText.read(file).isBlank()) {
-                throw new RefusedException("password file \"" + file + "\" is empty: remove it and run this command again to create a new one");
+                throw new RefusedException("password file \"" + file
+                        + "\" is empty: remove it and run this command again to create a new one");
             }
             return "kept existing file " + file;
         }
@@ -119,7 +123,8 @@ final class NewSecrets {
      */
     static void requireSame(Path file, byte[] content) throws IOException, RefusedException {
         if (Files.exists(file) && !Arrays.equals(Files.readAllBytes(file), content)) {
-            throw new RefusedException("file \"" + file + "\" already exists and differs from the cluster's secret: move it to another directory");
+            throw new RefusedException("file \"" + file
+                    + "\" already exists and differs from the cluster's secret: move it to another directory");
         }
     }
 
@@ -132,9 +137,13 @@ final class NewSecrets {
         }
         Path key = directory.resolve(CertificateAuthority.KEY);
         if (Files.exists(key)) {
-            throw new RefusedException("CA key \"" + key + "\" exists, but " + CertificateAuthority.CERTIFICATES + " is missing: copy that file from another node, or remove the key and run this command again to create a new certificate authority");
+            throw new RefusedException(
+                    "CA key \"" + key + "\" exists, but " + CertificateAuthority.CERTIFICATES
+                            + " is missing: copy that file from another node, or remove the key and run this command again to create a new certificate authority");
         }
-        return CertificateAuthority.create(directory).stream().map(file -> "created " + file).toList();
+        return CertificateAuthority.create(directory).stream()
+                .map(file -> "created " + file)
+                .toList();
     }
 
     private String password() {

@@ -45,7 +45,9 @@ final class NodeFilePlan {
         LoadedConfig loaded = ConfigFile.readForNewNode(file, text, environment);
         AgentConfig config = loaded.config();
         if (!config.cluster().equals(wanted.cluster()) || !config.node().equals(wanted.node())) {
-            throw new NewSecrets.RefusedException("configuration file \"" + file + "\" already exists for node " + config.node() + " of cluster " + config.cluster() + ", and will not be replaced by one for node " + wanted.node() + " of cluster " + wanted.cluster() + ". Nothing was changed");
+            throw new NewSecrets.RefusedException("configuration file \"" + file + "\" already exists for node "
+                    + config.node() + " of cluster " + config.cluster() + ", and will not be replaced by one for node "
+                    + wanted.node() + " of cluster " + wanted.cluster() + ". Nothing was changed");
         }
         return new NodeFilePlan(file, text, loaded);
     }
@@ -59,7 +61,10 @@ final class NodeFilePlan {
         List<Member> present = config().members();
         for (Member member : members) {
             if (present.stream().noneMatch(known -> isSame(known, member)) || members.size() != present.size()) {
-                throw new NewSecrets.RefusedException("configuration file \"" + file + "\" already exists, and its peers do not match the nodes " + members.stream().map(Member::id).map(NodeId::name).toList() + " at the given addresses. Nothing was changed");
+                throw new NewSecrets.RefusedException("configuration file \"" + file
+                        + "\" already exists, and its peers do not match the nodes "
+                        + members.stream().map(Member::id).map(NodeId::name).toList()
+                        + " at the given addresses. Nothing was changed");
             }
         }
     }
@@ -89,7 +94,8 @@ final class NodeFilePlan {
             return "kept existing file " + file;
         }
         DurableFiles files = DurableFiles.ofAgent();
-        files.makeDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory"));
+        files.makeDirectory(
+                Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory"));
         files.write(file, text.get());
         return "created " + file;
     }

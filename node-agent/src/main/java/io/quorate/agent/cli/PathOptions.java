@@ -35,7 +35,8 @@ final class PathOptions {
             names = "--directory",
             paramLabel = "DIR",
             description =
-                    "Base directory for the agent's state and Raft log, and for the PostgreSQL data directory unless --data is given. Default: " + DIRECTORY + ".")
+                    "Base directory for the agent's state and Raft log, and for the PostgreSQL data directory unless --data is given. Default: "
+                            + DIRECTORY + ".")
     private @Nullable Path directory;
 
     @Option(

@@ -4,9 +4,9 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.recovery.RecoveryOrder;
+import io.quorate.agent.recovery.RecoveryOrders;
 import io.quorate.agent.recovery.RecoveryPlan;
 import io.quorate.agent.recovery.RecoveryRefusal;
-import io.quorate.agent.recovery.RecoveryOrders;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -74,15 +74,17 @@ final class RecoverQuorumCommand implements Callable<Integer> {
                 description = "Comma-separated list of the lost nodes. All other nodes are treated as survivors.")
         private Set<String> lost = new TreeSet<>();
 
-        @Option(names = "--order", paramLabel = "FILE", description = "Use the recovery plan file that was created on another surviving node.")
+        @Option(
+                names = "--order",
+                paramLabel = "FILE",
+                description = "Use the recovery plan file that was created on another surviving node.")
         private @Nullable Path order;
     }
 
     @Override
     public Integer call() {
         PrintWriter err = spec.commandLine().getErr();
-        Optional<AgentConfig> loaded =
-                config.read(context.environment(), err).map(LoadedConfig::config);
+        Optional<AgentConfig> loaded = config.read(context.environment(), err).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
@@ -90,7 +92,8 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         if (confirmed != null && !confirmed.equals(agent.cluster())) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "invalid value \"" + confirmed + "\" for --confirm: expected the cluster name \"" + agent.cluster() + "\"");
+                    "invalid value \"" + confirmed + "\" for --confirm: expected the cluster name \"" + agent.cluster()
+                            + "\"");
         }
         try {
             RecoveryOrders work = new RecoveryOrders(agent);
@@ -115,11 +118,15 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         }
         work.check(order);
         if (!context.dataDirectories().killServer(agent)) {
-            spec.commandLine().getErr().println("could not kill PostgreSQL on " + agent.node() + ": stop the server manually first");
+            spec.commandLine()
+                    .getErr()
+                    .println("could not kill PostgreSQL on " + agent.node() + ": stop the server manually first");
             return AgentExit.PRECONDITION.code();
         }
         Path taken = work.accept(order);
-        out.println("The recovery plan was accepted. " + (source.order == null ? instructionsForOthers(order, agent, taken) : "") + "Start the agent on " + agent.node() + ".");
+        out.println("The recovery plan was accepted. "
+                + (source.order == null ? instructionsForOthers(order, agent, taken) : "") + "Start the agent on "
+                + agent.node() + ".");
         return AgentExit.OK.code();
     }
 
@@ -128,7 +135,9 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         others.remove(agent.node());
         return others.isEmpty()
                 ? ""
-                : "Copy " + taken + " to " + others + ", and run this command there: quorate-agent recover-quorum --order FILE --confirm " + agent.cluster() + ". ";
+                : "Copy " + taken + " to " + others
+                        + ", and run this command there: quorate-agent recover-quorum --order FILE --confirm "
+                        + agent.cluster() + ". ";
     }
 
     private RecoveryOrder order(RecoveryOrders work) throws RecoveryRefusal {

@@ -47,7 +47,8 @@ final class RestoreCommand implements Callable<Integer> {
     @Option(
             names = "--repository",
             paramLabel = "DIRECTORY",
-            description = "Directory of the backup repository. Default: the repository in the pgBackRest configuration file.")
+            description =
+                    "Directory of the backup repository. Default: the repository in the pgBackRest configuration file.")
     private @Nullable Path repository;
 
     @Option(
@@ -69,13 +70,16 @@ final class RestoreCommand implements Callable<Integer> {
             })
     private String state = "";
 
-    @Option(names = "--inclusive", description = "Also replay the transaction given by xid:ID, or the WAL record at lsn:LSN.")
+    @Option(
+            names = "--inclusive",
+            description = "Also replay the transaction given by xid:ID, or the WAL record at lsn:LSN.")
     private boolean isInclusive;
 
     @Option(
             names = "--timeline",
             paramLabel = "NUMBER",
-            description = "Recover along this timeline. Default: the timeline that the cluster was on at the recovery target.")
+            description =
+                    "Recover along this timeline. Default: the timeline that the cluster was on at the recovery target.")
     private @Nullable String timeline;
 
     @Option(
@@ -95,8 +99,7 @@ final class RestoreCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         PrintWriter err = spec.commandLine().getErr();
-        Optional<AgentConfig> loaded =
-                config.read(context.environment(), err).map(LoadedConfig::config);
+        Optional<AgentConfig> loaded = config.read(context.environment(), err).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
@@ -105,8 +108,7 @@ final class RestoreCommand implements Callable<Integer> {
             Optional<Integer> exitCodeAsOwner = RunAsOwner.runNew(config.path(context.environment()), arguments(), err);
             return exitCodeAsOwner.isPresent()
                     ? exitCodeAsOwner.get()
-                    : context
-                            .dataDirectories()
+                    : context.dataDirectories()
                             .restore(loaded.get(), point, err::println)
                             .print(spec);
         } catch (IOException e) {
@@ -159,7 +161,8 @@ final class RestoreCommand implements Callable<Integer> {
             arguments.addAll(List.of("--repository", repository.toAbsolutePath().toString()));
         }
         if (pgBackRestConfig != null) {
-            arguments.addAll(List.of("--pgbackrest-config", pgBackRestConfig.toAbsolutePath().toString()));
+            arguments.addAll(List.of(
+                    "--pgbackrest-config", pgBackRestConfig.toAbsolutePath().toString()));
         }
         return arguments;
     }

@@ -78,7 +78,9 @@ final class RunCommand implements Callable<Integer> {
     private Duration seconds(String text) {
         if (!SECONDS.matcher(text).matches()) {
             throw new ParameterException(
-                    spec.commandLine(), "invalid value \"" + text + "\" for " + TIMEOUT + ": expected a number of seconds from 1 to 9999999");
+                    spec.commandLine(),
+                    "invalid value \"" + text + "\" for " + TIMEOUT
+                            + ": expected a number of seconds from 1 to 9999999");
         }
         return Duration.ofSeconds(Long.parseLong(text));
     }

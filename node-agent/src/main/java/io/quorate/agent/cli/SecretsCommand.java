@@ -24,7 +24,11 @@ import picocli.CommandLine.Spec;
         footer = "  quorate-agent secrets --directory /etc/quorate/secrets")
 final class SecretsCommand implements Callable<Integer> {
 
-    @Option(names = "--directory", paramLabel = "DIR", required = true, description = "Directory for the files. It is created with mode 0700.")
+    @Option(
+            names = "--directory",
+            paramLabel = "DIR",
+            required = true,
+            description = "Directory for the files. It is created with mode 0700.")
     private Path directory = Path.of("");
 
     @Spec
@@ -38,7 +42,9 @@ final class SecretsCommand implements Callable<Integer> {
         try {
             // Run as the directory's owner, because secret files owned by root would prevent the agent from starting.
             Optional<Integer> exitCodeAsOwner = RunAsOwner.runFor(directory, arguments, err);
-            return exitCodeAsOwner.isPresent() ? exitCodeAsOwner.get() : createSecrets().code();
+            return exitCodeAsOwner.isPresent()
+                    ? exitCodeAsOwner.get()
+                    : createSecrets().code();
         } catch (NewSecrets.RefusedException e) {
             err.println(e.getMessage());
         } catch (IOException e) {

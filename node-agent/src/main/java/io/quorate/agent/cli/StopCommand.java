@@ -53,14 +53,15 @@ final class StopCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
-        if (timeout.filter(seconds -> seconds < MIN_TIMEOUT_SECONDS || seconds > MAX_TIMEOUT_SECONDS).isPresent()) {
+        if (timeout.filter(seconds -> seconds < MIN_TIMEOUT_SECONDS || seconds > MAX_TIMEOUT_SECONDS)
+                .isPresent()) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "invalid value \"" + timeout.get() + "\" for --timeout: expected a number of seconds from " + MIN_TIMEOUT_SECONDS + " to " + MAX_TIMEOUT_SECONDS);
+                    "invalid value \"" + timeout.get() + "\" for --timeout: expected a number of seconds from "
+                            + MIN_TIMEOUT_SECONDS + " to " + MAX_TIMEOUT_SECONDS);
         }
         PrintWriter err = spec.commandLine().getErr();
-        Optional<AgentConfig> loaded =
-                config.read(context.environment(), err).map(LoadedConfig::config);
+        Optional<AgentConfig> loaded = config.read(context.environment(), err).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
@@ -73,7 +74,8 @@ final class StopCommand implements Callable<Integer> {
             Optional<Integer> exitCodeAsOwner = new RunAsOwner(loaded.get()).run(arguments, "nothing to stop", err);
             return exitCodeAsOwner.isPresent() ? exitCodeAsOwner.get() : stop(loaded.get());
         } catch (IOException e) {
-            err.println("could not stop this node as user " + System.getProperty("user.name") + ": run this command as the agent's user or as root (" + e + ")");
+            err.println("could not stop this node as user " + System.getProperty("user.name")
+                    + ": run this command as the agent's user or as root (" + e + ")");
             return AgentExit.PRECONDITION.code();
         }
     }

@@ -1,7 +1,7 @@
 package io.quorate.agent.cli;
 
-import io.quorate.agent.bootstrap.JoinOffer;
 import io.quorate.agent.bootstrap.JoinClient;
+import io.quorate.agent.bootstrap.JoinOffer;
 import io.quorate.agent.bootstrap.JoinRefusal;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
@@ -64,7 +64,8 @@ final class TokenJoin {
             List<String> obstacles = plan.isNew() ? context.newNodeChecks().apply(node, file) : List.of();
             if (!obstacles.isEmpty()) {
                 obstacles.forEach(err::println);
-                err.println("cannot join: this machine failed the checks above for node " + node.node() + " (" + member(offer) + "). Nothing was changed");
+                err.println("cannot join: this machine failed the checks above for node " + node.node() + " ("
+                        + member(offer) + "). Nothing was changed");
                 return AgentExit.PRECONDITION;
             }
             NewSecrets directory = NewSecrets.in(node.directories().secrets(), "--secrets");
@@ -95,7 +96,9 @@ final class TokenJoin {
     private static Map<String, byte[]> secrets(JoinOffer offer, Path directory)
             throws JoinRefusal, IOException, NewSecrets.RefusedException {
         Map<String, byte[]> secrets = new LinkedHashMap<>();
-        for (String name : Stream.concat(SecretFiles.NAMES.stream(), Stream.of(CertificateAuthority.KEY, CertificateAuthority.CERTIFICATES))
+        for (String name : Stream.concat(
+                        SecretFiles.NAMES.stream(),
+                        Stream.of(CertificateAuthority.KEY, CertificateAuthority.CERTIFICATES))
                 .toList()) {
             byte[] content = offer.secret(name);
             NewSecrets.requireSame(directory.resolve(name), content);

@@ -26,7 +26,8 @@ public record Address(String host, int port) {
 
     public Address {
         if (port < 1 || port > MAX_PORT) {
-            throw new IllegalArgumentException("invalid value \"" + port + "\" for port: expected an integer from 1 to " + MAX_PORT);
+            throw new IllegalArgumentException(
+                    "invalid value \"" + port + "\" for port: expected an integer from 1 to " + MAX_PORT);
         }
     }
 

@@ -97,12 +97,13 @@ public record AgentConfig(
      *     {@link StartChecks} reports earlier
      */
     public ServerConfig toServerSettings() {
-        PostgresConfig server =
-                postgres.orElseThrow(() -> new IllegalStateException(node + " is a witness and does not run PostgreSQL"));
+        PostgresConfig server = postgres.orElseThrow(
+                () -> new IllegalStateException(node + " is a witness and does not run PostgreSQL"));
         return new ServerConfig(
                 cluster,
                 node,
-                server.binaries().orElseThrow(() -> new IllegalStateException("could not find the PostgreSQL programs")),
+                server.binaries()
+                        .orElseThrow(() -> new IllegalStateException("could not find the PostgreSQL programs")),
                 server.data(),
                 directories.postgres(),
                 server.listen().host(),

@@ -167,7 +167,8 @@ final class ConfigAssembly {
     private List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         if (peers.size() % 2 == 0) {
-            warnings.add("peers: " + peers.size() + " voters tolerate no more node failures than " + (peers.size() - 1) + " voters: an odd number is recommended");
+            warnings.add("peers: " + peers.size() + " voters tolerate no more node failures than " + (peers.size() - 1)
+                    + " voters: an odd number is recommended");
         }
         if (peers.size() == 1) {
             warnings.add("peers: the cluster has only one voter, so failover is not possible");
@@ -175,7 +176,8 @@ final class ConfigAssembly {
         // This is only a warning, because a running agent matters more to the cluster than the hook does.
         values.find(Schema.HOOKS_ON_ROLE_CHANGE)
                 .filter(program -> !Files.isRegularFile(program) || !Files.isExecutable(program))
-                .ifPresent(program -> warnings.add(Schema.HOOKS_ON_ROLE_CHANGE.path() + ": \"" + program + "\" is not executable: expected the path of one program, without arguments"));
+                .ifPresent(program -> warnings.add(Schema.HOOKS_ON_ROLE_CHANGE.path() + ": \"" + program
+                        + "\" is not executable: expected the path of one program, without arguments"));
         return warnings;
     }
 }

@@ -63,11 +63,13 @@ public final class ConfigFile {
         YamlNode.Section root = document();
         EnvironmentOverrides overrides = new EnvironmentOverrides(environment, problems);
         Map<String, RawValue> texts = new LinkedHashMap<>(
-                new SectionReader(file.toString(), Schema.NODE_SETTINGS, "", Set.of(Schema.PEERS), problems).read(root));
+                new SectionReader(file.toString(), Schema.NODE_SETTINGS, "", Set.of(Schema.PEERS), problems)
+                        .read(root));
         texts.putAll(overrides.read(Schema.NODE_SETTINGS));
         SettingValues values = new SettingValues(file.toString(), "", problems);
         values.readAll(Schema.NODE_SETTINGS, texts);
-        return new ConfigAssembly(values, peers(root, overrides), problems, binaries, expectsCertificateAuthority).assemble();
+        return new ConfigAssembly(values, peers(root, overrides), problems, binaries, expectsCertificateAuthority)
+                .assemble();
     }
 
     private YamlNode.Section document() throws ConfigException {
@@ -81,7 +83,8 @@ public final class ConfigFile {
         problems.add(
                 file.toString(),
                 "",
-                "the file content is " + found + ": expected a YAML mapping of settings (see quorate-agent.example.yaml)");
+                "the file content is " + found
+                        + ": expected a YAML mapping of settings (see quorate-agent.example.yaml)");
         problems.throwIfAny();
         throw new IllegalStateException("unreachable: the problem added above should have caused an exception");
     }
@@ -90,7 +93,10 @@ public final class ConfigFile {
         try {
             return draft.isPresent() ? draft.get() : YamlText.read(file);
         } catch (NoSuchFileException e) {
-            throw new ConfigException(List.of("configuration file \"" + file + "\" does not exist: specify the file with --config, or create it with 'quorate-agent init' or 'quorate-agent join'"));
+            throw new ConfigException(
+                    List.of(
+                            "configuration file \"" + file
+                                    + "\" does not exist: specify the file with --config, or create it with 'quorate-agent init' or 'quorate-agent join'"));
         } catch (IOException e) {
             throw new ConfigException(List.of("could not read configuration file \"" + file + "\": " + e));
         }
@@ -115,7 +121,8 @@ public final class ConfigFile {
             problems.add(
                     source,
                     Schema.PEERS,
-                    "the value is " + list.map(YamlNode::description).orElse("missing") + ": expected a list of all voters, including this node, such as [{name: node-a, raft: host:port, api: host:port, postgres: host:port}]");
+                    "the value is " + list.map(YamlNode::description).orElse("missing")
+                            + ": expected a list of all voters, including this node, such as [{name: node-a, raft: host:port, api: host:port, postgres: host:port}]");
         }
         return peers;
     }
@@ -127,7 +134,8 @@ public final class ConfigFile {
             problems.add(
                     location,
                     path,
-                    "the value is " + item.description() + ": expected a section with the keys " + PeerSettings.ALL.stream().map(Setting::path).collect(Collectors.joining(", ")));
+                    "the value is " + item.description() + ": expected a section with the keys "
+                            + PeerSettings.ALL.stream().map(Setting::path).collect(Collectors.joining(", ")));
             return Optional.empty();
         }
         SettingValues values = new SettingValues(location, path + ".", problems);

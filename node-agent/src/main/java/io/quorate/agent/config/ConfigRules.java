@@ -87,7 +87,9 @@ final class ConfigRules {
         if (duration.compareTo(minimum) < 0) {
             values.reportError(
                     Schema.LEASE_GUARD_STOP_TIME_FLOOR,
-                    "invalid value \"" + Quantities.of(floor) + "\": it requires a lease of at least " + Quantities.of(minimum) + ", but the lease is " + Quantities.of(duration) + ". Reduce this setting or increase lease.duration");
+                    "invalid value \"" + Quantities.of(floor) + "\": it requires a lease of at least "
+                            + Quantities.of(minimum) + ", but the lease is " + Quantities.of(duration)
+                            + ". Reduce this setting or increase lease.duration");
         }
     }
 
@@ -97,7 +99,9 @@ final class ConfigRules {
         if (min.isPresent() && max.isPresent() && min.get().compareTo(max.get()) >= 0) {
             values.reportError(
                     Schema.RAFT_ELECTION_TIMEOUT_MAX,
-                    "invalid value \"" + Quantities.of(max.get()) + "\": expected more than raft.election_timeout_min, which is " + Quantities.of(min.get()) + " (equal timeouts cause split votes)");
+                    "invalid value \"" + Quantities.of(max.get())
+                            + "\": expected more than raft.election_timeout_min, which is " + Quantities.of(min.get())
+                            + " (equal timeouts cause split votes)");
         }
     }
 
@@ -113,7 +117,8 @@ final class ConfigRules {
         if (isStrict && dataPeers > 0 && configured.isPresent() && configured.get() > standbys) {
             values.reportError(
                     Schema.ACKNOWLEDGEMENTS,
-                    "invalid value \"" + configured.get() + "\" with durability strict: expected at most " + standbys + ", the number of standbys in peers. Reduce this setting or use durability quorum");
+                    "invalid value \"" + configured.get() + "\" with durability strict: expected at most " + standbys
+                            + ", the number of standbys in peers. Reduce this setting or use durability quorum");
         }
         if (values.find(Schema.EAGER_FAILOVER).orElse(false)
                 && values.find(Schema.DURABILITY).equals(Optional.of(Durability.ASYNC))) {
@@ -130,13 +135,15 @@ final class ConfigRules {
         if (isWitness) {
             Schema.within(Schema.NODE_SETTINGS, "postgres.").values().stream()
                     .filter(values::isSpecified)
-                    .forEach(setting -> values.reportError(setting, "a witness does not run PostgreSQL: remove this setting"));
+                    .forEach(setting ->
+                            values.reportError(setting, "a witness does not run PostgreSQL: remove this setting"));
             return;
         }
         if (values.isMissing(Schema.POSTGRES_DATA) && values.find(Schema.KIND).isPresent()) {
             values.reportError(
                     Schema.POSTGRES_DATA,
-                    "the setting is missing: expected " + Format.PATH.expected() + " (or set kind: witness for a node without PostgreSQL)");
+                    "the setting is missing: expected " + Format.PATH.expected()
+                            + " (or set kind: witness for a node without PostgreSQL)");
         }
         if (values.find(Schema.POSTGRES_SUPERUSER).equals(values.find(Schema.POSTGRES_APPLICATION_ROLE))) {
             values.find(Schema.POSTGRES_SUPERUSER)
@@ -154,7 +161,8 @@ final class ConfigRules {
         if (data.isPresent() && file.isPresent() && file.get().startsWith(data.get())) {
             values.reportError(
                     setting,
-                    "invalid value \"" + file.get() + "\": expected a file outside postgres.data (" + data.get() + "), because a clone or a rewind replaces the contents of that directory");
+                    "invalid value \"" + file.get() + "\": expected a file outside postgres.data (" + data.get()
+                            + "), because a clone or a rewind replaces the contents of that directory");
         }
     }
 
@@ -172,7 +180,8 @@ final class ConfigRules {
                 && values.find(Schema.TRANSPORT).isEmpty()) {
             values.reportError(
                     setting,
-                    "address " + address.get() + " is reachable from other machines without encryption or authentication, and anyone who can reach this port can promote a node. Use a loopback address; or enable TLS (create a certificate authority once with 'quorate-agent secrets --directory DIR', and copy DIR to the secrets_directory of every node); or set 'transport: plaintext' if only the nodes can reach this network");
+                    "address " + address.get()
+                            + " is reachable from other machines without encryption or authentication, and anyone who can reach this port can promote a node. Use a loopback address; or enable TLS (create a certificate authority once with 'quorate-agent secrets --directory DIR', and copy DIR to the secrets_directory of every node); or set 'transport: plaintext' if only the nodes can reach this network");
         }
     }
 
@@ -192,7 +201,8 @@ final class ConfigRules {
         if (first.isPresent() && second.isPresent() && first.get().collidesWith(second.get())) {
             values.reportError(
                     other,
-                    "address " + second.get() + " conflicts with " + one.path() + " (" + first.get() + "): use a different port");
+                    "address " + second.get() + " conflicts with " + one.path() + " (" + first.get()
+                            + "): use a different port");
         }
     }
 
@@ -216,15 +226,19 @@ final class ConfigRules {
         if (bytes > MAX_STATE_DIRECTORY_BYTES) {
             values.reportError(
                     Schema.STATE_DIRECTORY,
-                    "the path \"" + state + "\" is " + bytes + " bytes long: expected at most " + MAX_STATE_DIRECTORY_BYTES + ", because the directory contains a Unix socket, whose path is limited to 107 bytes");
+                    "the path \"" + state + "\" is " + bytes + " bytes long: expected at most "
+                            + MAX_STATE_DIRECTORY_BYTES
+                            + ", because the directory contains a Unix socket, whose path is limited to 107 bytes");
         }
         Path reserved = new Directories(state, state, state, state).postgres();
         Stream.of(Schema.RAFT_DIRECTORY, Schema.SECRETS_DIRECTORY, Schema.LEASE_DIRECTORY, Schema.POSTGRES_DATA)
                 .filter(setting -> values.find(setting)
                         .filter(path -> path.startsWith(reserved))
                         .isPresent())
-                .forEach(setting -> values.reportError(
-                        setting,
-                        "the directory is inside " + reserved + ", which is reserved for the PostgreSQL files that the agent manages: choose another directory"));
+                .forEach(
+                        setting -> values.reportError(
+                                setting,
+                                "the directory is inside " + reserved
+                                        + ", which is reserved for the PostgreSQL files that the agent manages: choose another directory"));
     }
 }

@@ -55,7 +55,9 @@ final class DataDirectoryChecks {
     private void parent() {
         Path parent = data.getParent();
         if (parent != null && !machine.isWritable(parent)) {
-            fail("parent directory \"" + parent + "\" is not writable by the agent's user: change its owner (chown), because a clone is created next to the data directory and then replaces it");
+            fail(
+                    "parent directory \"" + parent
+                            + "\" is not writable by the agent's user: change its owner (chown), because a clone is created next to the data directory and then replaces it");
         }
     }
 
@@ -63,14 +65,17 @@ final class DataDirectoryChecks {
         int owner = machine.ownerOf(data);
         int process = machine.processUid();
         if (owner != process) {
-            fail("directory \"" + data + "\" is owned by " + Files.getOwner(data).getName() + " (uid " + owner + "), but the agent runs with uid " + process + ": they must be the same, because PostgreSQL rejects a data directory that another user owns");
+            fail("directory \"" + data + "\" is owned by "
+                    + Files.getOwner(data).getName() + " (uid " + owner + "), but the agent runs with uid " + process
+                    + ": they must be the same, because PostgreSQL rejects a data directory that another user owns");
         }
     }
 
     private void mode() throws IOException {
         Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(data);
         if (permissions.stream().anyMatch(TOO_OPEN::contains)) {
-            fail("directory \"" + data + "\" has mode " + PosixFilePermissions.toString(permissions) + ", expected 0700 or 0750: run 'chmod 700 " + data + "'");
+            fail("directory \"" + data + "\" has mode " + PosixFilePermissions.toString(permissions)
+                    + ", expected 0700 or 0750: run 'chmod 700 " + data + "'");
         }
     }
 

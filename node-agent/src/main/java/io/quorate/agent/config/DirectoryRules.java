@@ -33,7 +33,8 @@ final class DirectoryRules {
                 if (!one.equals(other) && isForbidden(one, other, resolved)) {
                     found.add(new Overlap(
                             one.setting(),
-                            "directory \"" + one.path() + "\" is the same as or inside " + other.setting().path() + " (" + other.path() + "): use a separate directory"));
+                            "directory \"" + one.path() + "\" is the same as or inside "
+                                    + other.setting().path() + " (" + other.path() + "): use a separate directory"));
                 }
             }
         }

@@ -77,6 +77,7 @@ final class EnvironmentOverrides {
         return NearMiss.of(variable, known)
                 .filter(near -> NearMiss.editDistance(variable, near) <= MAX_EDIT_DISTANCE)
                 .map(near -> ": did you mean " + near + "?")
-                .orElse(": expected " + Setting.VARIABLE_PREFIX + " followed by the path of a setting in upper case, such as QUORATE_POSTGRES_LISTEN");
+                .orElse(": expected " + Setting.VARIABLE_PREFIX
+                        + " followed by the path of a setting in upper case, such as QUORATE_POSTGRES_LISTEN");
     }
 }

@@ -34,7 +34,8 @@ public record NodeFile(
         own = Map.copyOf(own);
     }
 
-    public NodeFile(String cluster, NodeId node, List<Member> members, Map<String, String> shared, Locations locations) {
+    public NodeFile(
+            String cluster, NodeId node, List<Member> members, Map<String, String> shared, Locations locations) {
         this(cluster, node, members, shared, locations, Map.of());
     }
 
@@ -52,7 +53,9 @@ public record NodeFile(
             return EffectiveValue.text(setting.format().read(text));
         } catch (IllegalArgumentException | ArithmeticException e) {
             throw new IllegalArgumentException(
-                    "invalid value \"" + text + "\": expected " + setting.format().expected(), e);
+                    "invalid value \"" + text + "\": expected "
+                            + setting.format().expected(),
+                    e);
         }
     }
 
@@ -62,7 +65,8 @@ public record NodeFile(
      * @param lease the lease directory; empty for the default
      * @param host the host to listen on; empty to use the host at which the other nodes reach this node
      */
-    public record Locations(Path state, Path raft, Path secrets, Optional<Path> lease, Path data, Optional<String> host) {}
+    public record Locations(
+            Path state, Path raft, Path secrets, Optional<Path> lease, Path data, Optional<String> host) {}
 
     /** Returns the content of the file as YAML. */
     public String text() {
@@ -113,8 +117,10 @@ public record NodeFile(
         });
         if (self.isData()) {
             settings.put(Schema.POSTGRES_DATA.path(), locations.data().toString());
-            locations.host()
-                    .ifPresent(host -> settings.put(Schema.POSTGRES_LISTEN.path(), withHost(host, self.postgresAddress())));
+            locations
+                    .host()
+                    .ifPresent(host ->
+                            settings.put(Schema.POSTGRES_LISTEN.path(), withHost(host, self.postgresAddress())));
         } else {
             settings.put(Schema.KIND.path(), "witness");
         }

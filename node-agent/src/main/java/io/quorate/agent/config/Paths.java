@@ -22,8 +22,10 @@ final class Paths {
         }
         return Optional.of(
                 existing.equals(directory)
-                        ? "directory \"" + directory + "\" is not writable by the agent's user: change its owner (chown)"
-                        : "directory \"" + directory + "\" does not exist, and \"" + existing + "\" is not writable by the agent's user: create the directory and make that user its owner (chown)");
+                        ? "directory \"" + directory
+                                + "\" is not writable by the agent's user: change its owner (chown)"
+                        : "directory \"" + directory + "\" does not exist, and \"" + existing
+                                + "\" is not writable by the agent's user: create the directory and make that user its owner (chown)");
     }
 
     /** Returns the path with the symbolic links in its existing part resolved. */

@@ -68,7 +68,9 @@ final class PeerRules {
     private static void address(
             SettingValues peer, Setting<Address> setting, Address address, Map<Address, NodeId> seen) {
         if (address.isWildcard()) {
-            peer.reportError(setting, "invalid value \"" + address + "\": expected an address that the other nodes can connect to");
+            peer.reportError(
+                    setting,
+                    "invalid value \"" + address + "\": expected an address that the other nodes can connect to");
             return;
         }
         Optional<NodeId> name = peer.find(PeerSettings.NAME);
@@ -87,7 +89,9 @@ final class PeerRules {
                     PeerSettings.POSTGRES,
                     "the setting is missing: expected the host:port of this node's PostgreSQL, because its kind is data");
         } else if (kind.isPresent() && kind.get() == MemberKind.WITNESS && hasAddress) {
-            own.reportError(PeerSettings.POSTGRES, "a witness does not run PostgreSQL: remove this setting, or change the node's kind");
+            own.reportError(
+                    PeerSettings.POSTGRES,
+                    "a witness does not run PostgreSQL: remove this setting, or change the node's kind");
         }
     }
 
@@ -95,6 +99,12 @@ final class PeerRules {
         node.find(Schema.NODE)
                 .ifPresent(name -> node.reportError(
                         Schema.NODE,
-                        "invalid value \"" + name + "\": expected one of the names in peers: " + String.join(", ", peers.stream().flatMap(peer -> peer.find(PeerSettings.NAME).stream()).map(NodeId::toString).toList())));
+                        "invalid value \"" + name + "\": expected one of the names in peers: "
+                                + String.join(
+                                        ", ",
+                                        peers.stream()
+                                                .flatMap(peer -> peer.find(PeerSettings.NAME).stream())
+                                                .map(NodeId::toString)
+                                                .toList())));
     }
 }

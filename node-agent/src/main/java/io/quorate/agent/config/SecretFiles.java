@@ -36,18 +36,23 @@ public final class SecretFiles {
 
     private static List<String> failure(Path file) {
         if (!Files.exists(file)) {
-            return List.of("password file \"" + file + "\" does not exist: create it once with 'quorate-agent secrets --directory " + file.getParent() + "', and copy the files to every node");
+            return List.of("password file \"" + file
+                    + "\" does not exist: create it once with 'quorate-agent secrets --directory " + file.getParent()
+                    + "', and copy the files to every node");
         }
         if (!Files.isReadable(file)) {
-            return List.of("password file \"" + file + "\" is not readable by the agent's user: change its owner (chown)");
+            return List.of(
+                    "password file \"" + file + "\" is not readable by the agent's user: change its owner (chown)");
         }
         try {
             Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(file);
             if (!OWNER_ONLY.containsAll(permissions)) {
-                return List.of("password file \"" + file + "\" has mode " + PosixFilePermissions.toString(permissions) + ", expected 0600: run 'chmod 600 " + file + "'");
+                return List.of("password file \"" + file + "\" has mode " + PosixFilePermissions.toString(permissions)
+                        + ", expected 0600: run 'chmod 600 " + file + "'");
             }
             return RawText.read(file).isBlank()
-                    ? List.of("password file \"" + file + "\" is empty: remove it, and create it again with 'quorate-agent secrets'")
+                    ? List.of("password file \"" + file
+                            + "\" is empty: remove it, and create it again with 'quorate-agent secrets'")
                     : List.of();
         } catch (IOException e) {
             return List.of("could not check password file \"" + file + "\": " + e);

@@ -67,7 +67,8 @@ final class SectionReader {
         reportError(
                 node,
                 setting.path(),
-                "the value is " + node.description() + ": expected " + setting.format().expected() + hint);
+                "the value is " + node.description() + ": expected "
+                        + setting.format().expected() + hint);
         return null;
     }
 
@@ -78,7 +79,9 @@ final class SectionReader {
             reportError(
                     node,
                     path,
-                    "the value is " + node.description() + ": expected a section with the keys " + String.join(", ", Schema.within(settings, path + ".").keySet()));
+                    "the value is " + node.description() + ": expected a section with the keys "
+                            + String.join(
+                                    ", ", Schema.within(settings, path + ".").keySet()));
         }
     }
 

@@ -65,7 +65,8 @@ final class SettingValues {
             problems.add(
                     found.location(),
                     displayPrefix + setting.path(),
-                    "invalid value \"" + text + "\": expected " + setting.format().expected());
+                    "invalid value \"" + text + "\": expected "
+                            + setting.format().expected());
         }
     }
 
@@ -87,8 +88,8 @@ final class SettingValues {
      */
     <T> T get(Setting<T> setting) {
         return find(setting)
-                .orElseThrow(
-                        () -> new IllegalStateException("setting " + setting.path() + " has no value, but no error was recorded"));
+                .orElseThrow(() -> new IllegalStateException(
+                        "setting " + setting.path() + " has no value, but no error was recorded"));
     }
 
     boolean isSpecified(Setting<?> setting) {

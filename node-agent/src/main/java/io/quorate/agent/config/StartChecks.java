@@ -46,7 +46,9 @@ public final class StartChecks {
         if (config.postgres().isPresent() && checks.machine.processUid() == 0) {
             // Files written by root would be owned by root.
             return List.of(
-                    "user: this command is running as root, but PostgreSQL cannot run as root. Run it as the PostgreSQL user (usually postgres), which needs write access to " + file.toAbsolutePath().getParent() + " and " + config.directories().state().getParent() + " (install -d -o postgres -g postgres DIR)");
+                    "user: this command is running as root, but PostgreSQL cannot run as root. Run it as the PostgreSQL user (usually postgres), which needs write access to "
+                            + file.toAbsolutePath().getParent() + " and "
+                            + config.directories().state().getParent() + " (install -d -o postgres -g postgres DIR)");
         }
         checks.writable(
                 "--config",
@@ -91,7 +93,9 @@ public final class StartChecks {
 
     private void server(PostgresConfig postgres) {
         if (machine.processUid() == 0) {
-            failures.add("user: the agent runs as root, but PostgreSQL cannot run as root. Start the agent as the user that owns " + postgres.data() + " (usually postgres)");
+            failures.add(
+                    "user: the agent runs as root, but PostgreSQL cannot run as root. Start the agent as the user that owns "
+                            + postgres.data() + " (usually postgres)");
         }
         failures.addAll(new DataDirectoryChecks(postgres, machine).run());
         binaries(postgres);
@@ -107,12 +111,16 @@ public final class StartChecks {
     private void binaries(PostgresConfig postgres) {
         Optional<Path> directory = postgres.binaries();
         if (directory.isEmpty()) {
-            failures.add("postgres.binaries: could not find the PostgreSQL programs (" + String.join(", ", PostgresBinaries.PROGRAMS) + ") in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin: " + howToInstall());
+            failures.add("postgres.binaries: could not find the PostgreSQL programs ("
+                    + String.join(", ", PostgresBinaries.PROGRAMS)
+                    + ") in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin: " + howToInstall());
             return;
         }
         List<String> missing = PostgresBinaries.missing(directory.get());
         if (!missing.isEmpty()) {
-            failures.add("postgres.binaries: directory \"" + directory.get() + "\" does not contain " + String.join(", ", missing) + ": " + howToInstall() + ", or specify the directory that contains these programs");
+            failures.add("postgres.binaries: directory \"" + directory.get() + "\" does not contain "
+                    + String.join(", ", missing) + ": " + howToInstall()
+                    + ", or specify the directory that contains these programs");
         }
     }
 

@@ -57,7 +57,9 @@ final class YamlReader {
         int line = line(parser);
         if (parser.isCurrentAlias()) {
             problems.add(
-                    source + ":" + line, "", "YAML aliases (*" + parser.getText() + ") are not supported: specify the value directly");
+                    source + ":" + line,
+                    "",
+                    "YAML aliases (*" + parser.getText() + ") are not supported: specify the value directly");
             return new YamlNode.Empty(line);
         }
         return switch (parser.currentToken()) {
@@ -77,10 +79,7 @@ final class YamlReader {
             YamlNode value = node(parser);
             YamlNode earlier = entries.putIfAbsent(key, value);
             if (earlier != null) {
-                problems.add(
-                        source + ":" + keyLine,
-                        key,
-                        "duplicate key, first specified at line " + earlier.line());
+                problems.add(source + ":" + keyLine, key, "duplicate key, first specified at line " + earlier.line());
             }
         }
         return new YamlNode.Section(line, entries);

@@ -34,7 +34,10 @@ public final class YamlText {
                 throw problem(file, number, "the line is not valid UTF-8 text: save the file as UTF-8");
             }
             if (RawText.readable(content).contains(NO_BREAK_SPACE)) {
-                throw problem(file, number, "the line contains a no-break space (U+00A0), which YAML does not treat as white space: replace it with a normal space");
+                throw problem(
+                        file,
+                        number,
+                        "the line contains a no-break space (U+00A0), which YAML does not treat as white space: replace it with a normal space");
             }
         }
         return RawText.readable(raw);

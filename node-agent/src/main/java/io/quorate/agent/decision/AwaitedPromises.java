@@ -43,7 +43,9 @@ final class AwaitedPromises {
             return view.leadingFor().compareTo(FIRST_STATUS_WAIT) < 0;
         }
         boolean isReporting = seen.isFresh() && couldReport(view, seen.status());
-        return isReporting && view.withoutHolderFor().compareTo(MAX_WAIT) < 0 && !isFailedLastHolder(view, seen.status());
+        return isReporting
+                && view.withoutHolderFor().compareTo(MAX_WAIT) < 0
+                && !isFailedLastHolder(view, seen.status());
     }
 
     /**

@@ -147,7 +147,8 @@ public record Candidacy(
         Optional<Promise> promise = promise(to);
         if (obstacle.isPresent() || promise.isEmpty()) {
             return Choice.none(Obstacle.blocking(
-                    "the operator requested a failover to " + to + ", which " + obstacle.map(Obstacle::what).orElse("is not a candidate"),
+                    "the operator requested a failover to " + to + ", which "
+                            + obstacle.map(Obstacle::what).orElse("is not a candidate"),
                     obstacle.map(Obstacle::message).orElse(to + " is not a candidate")));
         }
         Optional<NodeId> last = state.vacancy()
@@ -157,7 +158,8 @@ public record Candidacy(
                         && promise(holder).isEmpty());
         return last.map(
                         holder -> Choice.nobody(
-                                holder + " held the lease when the quorum was lost: that node must make a promise first, or be declared lost as well"))
+                                holder
+                                        + " held the lease when the quorum was lost: that node must make a promise first, or be declared lost as well"))
                 .orElseGet(() -> new Choice(promise, Optional.empty()));
     }
 

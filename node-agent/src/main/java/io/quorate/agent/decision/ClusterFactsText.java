@@ -28,10 +28,13 @@ public final class ClusterFactsText {
             return "granted the lease of epoch " + grant.epoch() + " to " + grant.holder() + ": " + grant.reason();
         }
         if (command instanceof ExpireLease expiry) {
-            return "expired the lease of epoch " + expiry.epoch() + state.lease().map(lease -> ", held by " + lease.holder()).orElse("");
+            return "expired the lease of epoch " + expiry.epoch()
+                    + state.lease().map(lease -> ", held by " + lease.holder()).orElse("");
         }
         if (command instanceof DoubtLease suspicion) {
-            return "started an eager failover election: suspecting a failure of the primary of epoch " + suspicion.epoch() + state.lease().map(lease -> ", node " + lease.holder()).orElse("");
+            return "started an eager failover election: suspecting a failure of the primary of epoch "
+                    + suspicion.epoch()
+                    + state.lease().map(lease -> ", node " + lease.holder()).orElse("");
         }
         if (command instanceof UseEagerFailover) {
             return "enabled eager failover";
@@ -40,7 +43,8 @@ public final class ClusterFactsText {
             return "cancelled switchover " + end.id() + " because it " + end.detail();
         }
         return command instanceof FoundCluster bootstrap
-                ? "created cluster " + bootstrap.cluster() + " with " + bootstrap.members().size() + " nodes"
+                ? "created cluster " + bootstrap.cluster() + " with "
+                        + bootstrap.members().size() + " nodes"
                 : command.toString();
     }
 
@@ -74,7 +78,9 @@ public final class ClusterFactsText {
     }
 
     private static String lease(CoordinatorView view, Lease lease) {
-        return "no lease renewal from " + lease.holder() + " was applied for " + view.leaseSilence().toMillis() + " ms; the lease duration is " + lease.duration().toMillis() + " ms";
+        return "no lease renewal from " + lease.holder() + " was applied for "
+                + view.leaseSilence().toMillis() + " ms; the lease duration is "
+                + lease.duration().toMillis() + " ms";
     }
 
     private static List<String> election(CoordinatorView view) {
@@ -82,14 +88,19 @@ public final class ClusterFactsText {
         List<String> facts = new ArrayList<>();
         candidacy.candidates().forEach(candidate -> {
             Member member = Objects.requireNonNull(view.state().members().get(candidate.node()));
-            facts.add(candidate.node() + " made a promise, with WAL up to " + candidate.position() + " and priority " + member.priority());
+            facts.add(candidate.node() + " made a promise, with WAL up to " + candidate.position() + " and priority "
+                    + member.priority());
         });
         candidacy
                 .obstacles()
                 .forEach((node, all) -> facts.add(node + " " + all.get(0).what()));
         view.state()
                 .sync()
-                .ifPresent(sync -> facts.add("every acknowledged write is on " + sync.holder() + (sync.isAlone() ? ", but not necessarily on any standby" : ", and on at least one of any " + sync.promises() + " of " + sync.members().keySet())));
+                .ifPresent(sync -> facts.add("every acknowledged write is on " + sync.holder()
+                        + (sync.isAlone()
+                                ? ", but not necessarily on any standby"
+                                : ", and on at least one of any " + sync.promises() + " of "
+                                        + sync.members().keySet())));
         return facts;
     }
 }

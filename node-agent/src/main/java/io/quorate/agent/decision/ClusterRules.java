@@ -42,7 +42,10 @@ public final class ClusterRules {
                     "C02",
                     "a newly granted lease was not renewed within the maximum Raft election time: expire the lease",
                     ClusterRules::expireUnused),
-            new ClusterRule("C03", "the lease was not renewed within the lease duration: expire the lease", ClusterRules::expire),
+            new ClusterRule(
+                    "C03",
+                    "the lease was not renewed within the lease duration: expire the lease",
+                    ClusterRules::expire),
             new ClusterRule(
                     "C04",
                     "a switchover has made no progress for too long: cancel the switchover",
@@ -63,26 +66,31 @@ public final class ClusterRules {
                     "C07",
                     "the previous primary handed over to a standby that has all its WAL: grant the lease to that standby",
                     GrantRules::toSuccessor),
-            new ClusterRule("C08", "some nodes have not made their election promise yet: wait for a limited time", GrantRules::awaitPositions),
+            new ClusterRule(
+                    "C08",
+                    "some nodes have not made their election promise yet: wait for a limited time",
+                    GrantRules::awaitPositions),
             new ClusterRule(
                     "C09",
                     "no node holds the lease: grant it to the candidate with the most advanced WAL, using priority to break ties",
                     GrantRules::toMostAdvanced),
             new ClusterRule(
-                    "C13", "the lease holder is not renewing, and enough standbys cannot reach it either: suspect a failure and start an election", SuspicionRules::suspect),
+                    "C13",
+                    "the lease holder is not renewing, and enough standbys cannot reach it either: suspect a failure and start an election",
+                    SuspicionRules::suspect),
             new ClusterRule(
                     "C14",
                     "the lease holder is suspected of having failed: grant the next lease as soon as there are enough promises",
                     SuspicionRules::grant),
-            new ClusterRule("C15", "eager failover is disabled, but would start an election now: record this", SuspicionRules::reportIfDisabled),
+            new ClusterRule(
+                    "C15",
+                    "eager failover is disabled, but would start an election now: record this",
+                    SuspicionRules::reportIfDisabled),
             new ClusterRule(
                     "C10",
                     "the coordinator runs on the node of an established primary, and the others are a majority: hand Raft leadership to another voter",
                     ClusterRules::moveLeadership),
-            new ClusterRule(
-                    "C99",
-                    "no action is needed",
-                    view -> Optional.of(new Wait("no action is needed"))));
+            new ClusterRule("C99", "no action is needed", view -> Optional.of(new Wait("no action is needed"))));
 
     private ClusterRules() {}
 

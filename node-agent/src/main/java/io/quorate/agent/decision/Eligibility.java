@@ -79,7 +79,9 @@ public final class Eligibility {
      */
     public static Optional<Remark> localObstacle(ServerObservation server, ClusterState state) {
         Optional<Long> systemIdentifier = state.systemIdentifier();
-        if (server.systemIdentifier().filter(state.previousSystemIdentifiers()::contains).isPresent()) {
+        if (server.systemIdentifier()
+                .filter(state.previousSystemIdentifiers()::contains)
+                .isPresent()) {
             return Optional.of(ProblemCode.DATA_REPLACED.remark(REPLACED));
         }
         if (server.process() == ServerProcess.FOREIGN) {
@@ -138,8 +140,8 @@ public final class Eligibility {
 
     private static Obstacle unreachable(ClusterView view, NodeId node) {
         return view.seen(node)
-                .map(seen ->
-                        Obstacle.blocking("is unreachable", node + " has not reported its status for " + Wording.seconds(seen.age())))
+                .map(seen -> Obstacle.blocking(
+                        "is unreachable", node + " has not reported its status for " + Wording.seconds(seen.age())))
                 .orElse(Obstacle.blocking("has never reported its status", node + " has not reported its status yet"));
     }
 
@@ -166,18 +168,21 @@ public final class Eligibility {
         if (status.dataDirectory() != DataDirectory.PRESENT) {
             found.add(Obstacle.blocking(
                     status.dataDirectory() == DataDirectory.UNFINISHED ? UNFINISHED : NOT_PROMISED,
-                    node + " does not have a complete data directory: the directory is " + Wording.word(status.dataDirectory())));
+                    node + " does not have a complete data directory: the directory is "
+                            + Wording.word(status.dataDirectory())));
         } else if (isOther(status.systemIdentifier(), view.systemIdentifier())) {
             boolean isFormer = status.systemIdentifier()
                     .filter(view.state().previousSystemIdentifiers()::contains)
                     .isPresent();
             found.add(Obstacle.blocking(
                     isFormer ? REPLACED : FOREIGN,
-                    node + " has system identifier " + unsigned(status.systemIdentifier()) + ", but the cluster has " + unsigned(view.systemIdentifier())));
+                    node + " has system identifier " + unsigned(status.systemIdentifier()) + ", but the cluster has "
+                            + unsigned(view.systemIdentifier())));
         }
         if (status.replayPaused()) {
             found.add(Obstacle.blocking(
-                    REPLAY_PAUSED, "WAL replay is paused on " + node + ": run SELECT pg_wal_replay_resume() on that node"));
+                    REPLAY_PAUSED,
+                    "WAL replay is paused on " + node + ": run SELECT pg_wal_replay_resume() on that node"));
         }
         return found;
     }

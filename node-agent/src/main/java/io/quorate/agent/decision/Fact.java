@@ -71,7 +71,9 @@ public enum Fact {
             "this node failed as the primary of this epoch, or its data directory is not the one that it was elected with",
             (view, sync) -> FactEvaluation.hasFailed(view)),
     HANDOVER_ASKED(
-            Scope.HOLDER, "an operator requested a switchover", (view, sync) -> FactEvaluation.isHandoverRequested(view)),
+            Scope.HOLDER,
+            "an operator requested a switchover",
+            (view, sync) -> FactEvaluation.isHandoverRequested(view)),
     /**
      * The server was stopped and will restart on this node, because a switchover was cancelled or an operator requested
      * a restart.

@@ -68,7 +68,10 @@ final class FactEvaluation {
     }
 
     static boolean hasElectionPosition(NodeView view) {
-        return view.memory().promise().filter(cut -> cut.belongsTo(view.state())).isPresent();
+        return view.memory()
+                .promise()
+                .filter(cut -> cut.belongsTo(view.state()))
+                .isPresent();
     }
 
     static boolean isPromiseVoid(NodeView view) {

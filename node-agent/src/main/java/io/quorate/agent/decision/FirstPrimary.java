@@ -34,7 +34,8 @@ public final class FirstPrimary {
         List<NodeId> unreported = unreported(view);
         if (!unreported.isEmpty()) {
             return Optional.of(new Wait(
-                    "waiting for every data member to report before choosing the first primary; no report from " + unreported));
+                    "waiting for every data member to report before choosing the first primary; no report from "
+                            + unreported));
         }
         List<NodeStatus> nodesWithData = nodesWithData(view);
         if (nodesWithData.size() > 1) {
@@ -92,8 +93,10 @@ public final class FirstPrimary {
 
     private static String severalHaveData(List<NodeStatus> nodesWithData) {
         List<String> found = nodesWithData.stream()
-                .map(status -> status.node() + " has system identifier " + status.systemIdentifier().map(Long::toUnsignedString).orElse("(unknown)"))
+                .map(status -> status.node() + " has system identifier "
+                        + status.systemIdentifier().map(Long::toUnsignedString).orElse("(unknown)"))
                 .toList();
-        return "more than one node has existing data: " + String.join(", ", found) + "; keep exactly one data directory in place and move the others elsewhere";
+        return "more than one node has existing data: " + String.join(", ", found)
+                + "; keep exactly one data directory in place and move the others elsewhere";
     }
 }

@@ -21,14 +21,16 @@ import java.util.function.ToIntFunction;
 public record FormatPlan(int storable, int usable) {
 
     public static FormatPlan of(ClusterState state, Map<NodeId, SeenStatus> statuses) {
-        return new FormatPlan(commonVersion(state, statuses, LogFormats::known), commonVersion(state, statuses, LogFormats::stored));
+        return new FormatPlan(
+                commonVersion(state, statuses, LogFormats::known), commonVersion(state, statuses, LogFormats::stored));
     }
 
     /**
      * Returns the latest format version that all members have reached, but never one earlier than the cluster's current
      * version.
      */
-    private static int commonVersion(ClusterState state, Map<NodeId, SeenStatus> statuses, ToIntFunction<LogFormats> format) {
+    private static int commonVersion(
+            ClusterState state, Map<NodeId, SeenStatus> statuses, ToIntFunction<LogFormats> format) {
         int minimum = ClusterState.FORMAT_VERSION;
         for (NodeId member : state.members().keySet()) {
             SeenStatus seen = statuses.get(member);

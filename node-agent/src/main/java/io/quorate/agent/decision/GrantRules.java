@@ -37,7 +37,10 @@ final class GrantRules {
                     String reason =
                             LegacyText.forcedFailoverReason(chosen.node().name(), request.requestedBy());
                     return grant(
-                            view, chosen.node(), new Evidence.OperatorChoice(request.id(), candidacy.promises()), reason);
+                            view,
+                            chosen.node(),
+                            new Evidence.OperatorChoice(request.id(), candidacy.promises()),
+                            reason);
                 }));
     }
 
@@ -64,7 +67,8 @@ final class GrantRules {
         boolean isGivenUp = view.withoutHolderFor().compareTo(SUCCESSOR_TIMEOUT) > 0;
         return isGivenUp
                 ? Optional.empty()
-                : Optional.of(new Wait("waiting for the switchover target " + successor + " to report its WAL position"));
+                : Optional.of(
+                        new Wait("waiting for the switchover target " + successor + " to report its WAL position"));
     }
 
     static Optional<ClusterAction> awaitPositions(CoordinatorView view) {
@@ -72,7 +76,9 @@ final class GrantRules {
             return Optional.empty();
         }
         List<NodeId> awaited = AwaitedPromises.of(view);
-        return awaited.isEmpty() ? Optional.empty() : Optional.of(new Wait("waiting for the election promises of " + awaited));
+        return awaited.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Wait("waiting for the election promises of " + awaited));
     }
 
     static Optional<ClusterAction> toMostAdvanced(CoordinatorView view) {

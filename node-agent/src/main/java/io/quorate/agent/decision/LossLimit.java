@@ -59,7 +59,9 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
         return missingBytes <= allowed
                 ? Optional.empty()
                 : Optional.of(Obstacle.waivable(
-                        "the most advanced candidate " + candidate.node() + " lacks at least " + missingBytes + " bytes of the last primary's WAL, but the limit is " + allowed + " bytes" + failoverHint(),
+                        "the most advanced candidate " + candidate.node() + " lacks at least " + missingBytes
+                                + " bytes of the last primary's WAL, but the limit is " + allowed + " bytes"
+                                + failoverHint(),
                         isFinal() && missingBytes != UNKNOWN_BYTES
                                 ? candidate.node() + " lacks " + missingBytes + " bytes of the last primary's WAL"
                                 : lagging(candidate.node(), missingBytes, allowed)));
@@ -72,7 +74,8 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
     public static String lagging(NodeId node, long lag, long allowed) {
         return lag == UNKNOWN_BYTES
                 ? "the replication lag of " + node + " is unknown"
-                : node + " has a replication lag of " + lag + " bytes, but max_lag_on_failover is " + allowed + " bytes";
+                : node + " has a replication lag of " + lag + " bytes, but max_lag_on_failover is " + allowed
+                        + " bytes";
     }
 
     /**
@@ -86,7 +89,9 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
         if (state.isSyncRecordLost()) {
             Set<NodeId> missing = state.survivors();
             missing.removeAll(promised);
-            String why = "after a quorum recovery, the election needs a promise from every surviving data node; missing: " + missing;
+            String why =
+                    "after a quorum recovery, the election needs a promise from every surviving data node; missing: "
+                            + missing;
             return missing.isEmpty()
                     ? Optional.empty()
                     : Optional.of(Obstacle.waivable(why + failoverHint() + reasonsInBrackets(), why));
@@ -111,23 +116,29 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
         String members = recorded.isAlone()
                 ? ""
                 : recorded.promises() + " of " + recorded.members().keySet() + ", or from ";
-        String what = candidate.node() + " may lack acknowledged writes: the election has promises from " + promised + ", but needs them from " + members + recorded.holder() + orLastHolder(recorded) + failoverHint() + reasonsInBrackets();
+        String what = candidate.node() + " may lack acknowledged writes: the election has promises from " + promised
+                + ", but needs them from " + members + recorded.holder() + orLastHolder(recorded) + failoverHint()
+                + reasonsInBrackets();
         List<NodeId> copies = nodesWithOtherIncarnation(recorded);
         if (copies.isEmpty()) {
             return Obstacle.waivable(what, tooFew(recorded, promised));
         }
         boolean isEach = promised.equals(Set.copyOf(copies));
-        String why = "the data directory of " + Wording.list(copies) + " was copied or replaced, so it may not contain every acknowledged write";
+        String why = "the data directory of " + Wording.list(copies)
+                + " was copied or replaced, so it may not contain every acknowledged write";
         return Obstacle.waivable(what, isEach ? why : tooFew(recorded, promised) + "; " + why)
                 .withHint(Hint.of(
-                        "if all nodes were moved by copying their data, run 'clusterctl failover --to " + candidate.node() + "' to make the cluster writable",
+                        "if all nodes were moved by copying their data, run 'clusterctl failover --to "
+                                + candidate.node() + "' to make the cluster writable",
                         "clusterctl failover --to " + candidate.node()));
     }
 
     private String tooFew(SyncReplication recorded, Set<NodeId> promised) {
         return recorded.isAlone()
                 ? "only " + recorded.holder() + " has every acknowledged write, because it has no synchronous standbys"
-                : "a safe election needs promises from " + recorded.promises() + " of " + Wording.list(recorded.members().keySet()) + ", and " + candidacy.introduction() + Wording.list(promised);
+                : "a safe election needs promises from " + recorded.promises() + " of "
+                        + Wording.list(recorded.members().keySet()) + ", and " + candidacy.introduction()
+                        + Wording.list(promised);
     }
 
     /**

@@ -102,7 +102,10 @@ public record NodeFacts(
 
     /** Returns true if this node cannot be primary in this epoch. */
     boolean cannotBePrimary() {
-        return is(Fact.FAILED) || isForeign() || hasOtherSystemIdentifier() || (hasNoUsableData() && identity != Identity.NONE_RECORDED);
+        return is(Fact.FAILED)
+                || isForeign()
+                || hasOtherSystemIdentifier()
+                || (hasNoUsableData() && identity != Identity.NONE_RECORDED);
     }
 
     /**

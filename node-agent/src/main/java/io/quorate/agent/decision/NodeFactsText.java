@@ -24,7 +24,10 @@ public final class NodeFactsText {
         addIf(descriptions, facts.guard() == Guard.DEAD, "no guard is running");
         addIf(descriptions, facts.work() == Work.BACKING_OFF, "the last operation failed recently");
         addIf(descriptions, facts.identity() == Identity.FOREIGN, "the data directory belongs to another cluster");
-        addIf(descriptions, facts.identity() == Identity.FORMER, "this node's data was replaced by an upgrade or restore");
+        addIf(
+                descriptions,
+                facts.identity() == Identity.FORMER,
+                "this node's data was replaced by an upgrade or restore");
         addIf(descriptions, facts.server() == Server.STANDBY, receiver(facts));
         for (Fact fact : EnumSet.complementOf(EnumSet.of(Fact.LOG_DEAD))) {
             addIf(descriptions, facts.is(fact), fact.description());

@@ -42,7 +42,10 @@ public final class NodeRules {
             NodeAction.FOLLOW);
 
     private static final NodeRule PAUSED = new NodeRule(
-            "N21", "the cluster is paused: leave PostgreSQL unchanged", facts -> facts.is(Fact.PAUSED), NodeAction.WAIT);
+            "N21",
+            "the cluster is paused: leave PostgreSQL unchanged",
+            facts -> facts.is(Fact.PAUSED),
+            NodeAction.WAIT);
 
     private static final NodeRule DETACHED = new NodeRule(
             "N61",
@@ -102,8 +105,7 @@ public final class NodeRules {
                     facts -> facts.is(Fact.IN_MAINTENANCE),
                     NodeAction.WAIT));
 
-    private static final NodeRule LAST =
-            new NodeRule("N99", "no action is needed", facts -> true, NodeAction.WAIT);
+    private static final NodeRule LAST = new NodeRule("N99", "no action is needed", facts -> true, NodeAction.WAIT);
 
     private static final List<NodeRule> RULES = Stream.of(
                     SafetyRules.RULES,

@@ -59,8 +59,8 @@ record PredictedPromises(ClusterView now) implements PromiseSource {
     }
 
     private Optional<WalPosition> position(NodeStatus status) {
-        long close =
-                Math.min(StandbySelection.CAUGHT_UP_LAG_BYTES, now.state().settings().maxLagOnFailoverBytes());
+        long close = Math.min(
+                StandbySelection.CAUGHT_UP_LAG_BYTES, now.state().settings().maxLagOnFailoverBytes());
         boolean isClose = now.streamsFromPrimary(status.node())
                 && now.lagOf(status.node()).filter(lag -> lag <= close).isPresent();
         return isClose ? now.primary().flatMap(now::positionOf) : now.positionOf(status.node());
@@ -76,7 +76,8 @@ record PredictedPromises(ClusterView now) implements PromiseSource {
         return now.positionOf(node)
                 .map(WalPosition::timeline)
                 .filter(timeline -> !Eligibility.mayPromise(now.state(), node, timeline))
-                .map(timeline -> predicted("the WAL of " + node + " is on timeline " + timeline + ", which no promotion of this cluster created, so the node does not count in an election"))
+                .map(timeline -> predicted("the WAL of " + node + " is on timeline " + timeline
+                        + ", which no promotion of this cluster created, so the node does not count in an election"))
                 .orElseGet(() -> predicted("the WAL position of " + node + " is unknown"));
     }
 

@@ -51,7 +51,8 @@ final class SuspicionRules {
         return Optional.of(
                 state.formatVersion() >= EagerFormat.VERSION
                         ? new Propose(new UseEagerFailover())
-                        : new Wait("eager_failover requires Raft log format " + EagerFormat.VERSION + ", which every member must support"));
+                        : new Wait("eager_failover requires Raft log format " + EagerFormat.VERSION
+                                + ", which every member must support"));
     }
 
     static Optional<ClusterAction> suspect(CoordinatorView view) {
@@ -66,8 +67,8 @@ final class SuspicionRules {
      */
     static Optional<ClusterAction> reportIfDisabled(CoordinatorView view) {
         return due(view)
-                .map(lease ->
-                        new Wait("would suspect a failure of " + lease.holder() + " and start an election now, if eager_failover were enabled"));
+                .map(lease -> new Wait("would suspect a failure of " + lease.holder()
+                        + " and start an election now, if eager_failover were enabled"));
     }
 
     private static Optional<Lease> due(CoordinatorView view) {
@@ -102,7 +103,8 @@ final class SuspicionRules {
 
     private static Map<NodeId, SeenStatus> nodesMissingPrimary(CoordinatorView view) {
         Map<NodeId, SeenStatus> nodesMissingPrimary = new TreeMap<>(view.statuses());
-        nodesMissingPrimary.values()
+        nodesMissingPrimary
+                .values()
                 .removeIf(seen -> !seen.isFresh()
                         || !seen.status()
                                 .unreachableEpoch()
@@ -137,11 +139,13 @@ final class SuspicionRules {
         List<String> facts = new ArrayList<>();
         nodesMissingPrimary(view)
                 .keySet()
-                .forEach(node -> facts.add(node + " receives neither a response from the primary's postmaster nor any WAL"));
+                .forEach(node ->
+                        facts.add(node + " receives neither a response from the primary's postmaster nor any WAL"));
         if (view.state().suspectedAtRenewal().isPresent()) {
             Candidacy.duringSuspicion(view.cluster())
                     .promises()
-                    .forEach(promise -> facts.add(promise.node() + " made a promise, with WAL up to " + promise.position()));
+                    .forEach(promise ->
+                            facts.add(promise.node() + " made a promise, with WAL up to " + promise.position()));
         }
         return facts;
     }

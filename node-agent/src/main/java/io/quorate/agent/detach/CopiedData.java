@@ -70,7 +70,9 @@ public final class CopiedData {
                     copy + " is a node's own data directory, not a copy; use 'quorate-agent detach-data' to detach it");
         }
         if (belongsToNode()) {
-            throw new OperationFailed(copy + " is not a copy, but the data directory of the node whose state directory is " + state().orElseThrow() + "; use 'quorate-agent detach-data' to detach it");
+            throw new OperationFailed(
+                    copy + " is not a copy, but the data directory of the node whose state directory is "
+                            + state().orElseThrow() + "; use 'quorate-agent detach-data' to detach it");
         }
         requireOwnLinks();
         if (!new DataDirectoryProcesses(copy).all().isEmpty()) {
@@ -89,7 +91,8 @@ public final class CopiedData {
         Set<Path> shared = new TreeSet<>(linkTargets(copy));
         shared.retainAll(linkTargets(own.get()));
         if (!shared.isEmpty()) {
-            throw new OperationFailed(copy + " is not a complete copy: its symbolic links point to " + shared + ", which the node itself uses; copy those directories too, and update the links");
+            throw new OperationFailed(copy + " is not a complete copy: its symbolic links point to " + shared
+                    + ", which the node itself uses; copy those directories too, and update the links");
         }
     }
 
@@ -137,7 +140,8 @@ public final class CopiedData {
         List<String> done = new ArrayList<>();
         List<String> slots = new SlotFiles(copy, DurableFiles.ownedBy(FileOwner.of(copy))).dropNodeSlots();
         if (!slots.isEmpty()) {
-            done.add("dropped the replication slots that retained WAL for the cluster's nodes: " + String.join(", ", slots));
+            done.add("dropped the replication slots that retained WAL for the cluster's nodes: "
+                    + String.join(", ", slots));
         }
         List<Timeline> unused = new HistoryFiles(copy).removeOrphans(new Timeline(1));
         if (!unused.isEmpty()) {
@@ -148,7 +152,10 @@ public final class CopiedData {
         Files.deleteIfExists(copy.resolve(START_OPTIONS));
         fence.removePermanently();
         done.add("removed the standing fence from " + copy + "; the next start accepts writes");
-        done.add("for point-in-time recovery, or recovery to the latest state, set restore_command, the recovery target, archive_mode = off and" + " hot_standby = off in the copy's postgresql.conf, and create " + copy.resolve("recovery.signal") + " before starting it");
+        done.add(
+                "for point-in-time recovery, or recovery to the latest state, set restore_command, the recovery target, archive_mode = off and"
+                        + " hot_standby = off in the copy's postgresql.conf, and create "
+                        + copy.resolve("recovery.signal") + " before starting it");
         return done;
     }
 }

@@ -12,8 +12,8 @@ import io.quorate.agent.postgres.config.ServerExitCheck;
 import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.DetachRecord;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.Staging;
 import io.quorate.agent.postgres.slots.SlotFiles;
 import io.quorate.consensus.model.Timeline;
@@ -92,11 +92,14 @@ public final class DataDetach {
         requireData();
         if (Files.notExists(context.files().config())) {
             throw new OperationFailed(
-                    "this node has never held the cluster's data; 'quorate-agent adopt-check' shows how " + context.files().data() + " can be adopted");
+                    "this node has never held the cluster's data; 'quorate-agent adopt-check' shows how "
+                            + context.files().data() + " can be adopted");
         }
         Optional<Long> clusterSystem = DataDirectoryProbe.clusterSystemIdentifier(context.files());
         if (clusterSystem.isPresent() && !clusterSystem.equals(DataDirectoryProbe.systemIdentifier(context.files()))) {
-            throw new OperationFailed(context.files().data() + " does not contain the cluster's database system, whose system identifier is " + Long.toUnsignedString(clusterSystem.get()));
+            throw new OperationFailed(context.files().data()
+                    + " does not contain the cluster's database system, whose system identifier is "
+                    + Long.toUnsignedString(clusterSystem.get()));
         }
         // Go by the fence, even if agents still treat the data as the cluster's. Earlier Quorate versions left the
         // incarnation record in place, and so does removing the fence manually.
@@ -120,12 +123,18 @@ public final class DataDetach {
             return;
         }
         Optional<String> then = record.checkpoint();
-        String what = "could not determine what was written to " + context.files().data() + " outside the cluster";
+        String what =
+                "could not determine what was written to " + context.files().data() + " outside the cluster";
         if (then.isPresent()) {
             ControlData now = context.programs().controlData(context.files().data(), deadline);
-            what = "a server was started on " + context.files().data() + " after it was detached (last checkpoint then: " + then.get() + "; now: " + now.checkpoint() + ")";
+            what = "a server was started on " + context.files().data()
+                    + " after it was detached (last checkpoint then: " + then.get() + "; now: " + now.checkpoint()
+                    + ")";
         }
-        throw new OperationFailed(what + ". No node could distinguish those writes from the cluster's own. To make this node a standby of the primary," + " move the directory away and start the agent. To keep those writes, create the cluster again from this" + " directory, with postgres.adopt set to true");
+        throw new OperationFailed(what
+                + ". No node could distinguish those writes from the cluster's own. To make this node a standby of the primary,"
+                + " move the directory away and start the agent. To keep those writes, create the cluster again from this"
+                + " directory, with postgres.adopt set to true");
     }
 
     private List<String> detachData(Deadline deadline, boolean mayRun)
@@ -153,7 +162,8 @@ public final class DataDetach {
             dropSlots(done);
         }
         reportSlots(done);
-        List<Timeline> orphans = context.history().removeOrphans(control.checkpoint().timeline());
+        List<Timeline> orphans =
+                context.history().removeOrphans(control.checkpoint().timeline());
         if (!orphans.isEmpty()) {
             done.add("removed the empty history files of timelines " + orphans);
         }
@@ -193,7 +203,10 @@ public final class DataDetach {
             }
             context.incarnation().remove();
         } catch (IOException e) {
-            throw new OperationFailed("could not record that agents must no longer use the data (" + e + "); make " + context.files().state() + " writable. Alternatively, copy the data to another directory, and remove standby.signal and" + " recovery.signal from the copy");
+            throw new OperationFailed("could not record that agents must no longer use the data (" + e + "); make "
+                    + context.files().state()
+                    + " writable. Alternatively, copy the data to another directory, and remove standby.signal and"
+                    + " recovery.signal from the copy");
         }
     }
 
@@ -207,7 +220,8 @@ public final class DataDetach {
     private void requireData() throws OperationFailed {
         if (DataDirectoryProbe.majorVersion(context.files().data()).isEmpty()) {
             throw new OperationFailed(Staging.displaced(context.files())
-                    .map(directory -> "a data replacement was interrupted, and left the data in " + directory + "; start the agent once to move it back")
+                    .map(directory -> "a data replacement was interrupted, and left the data in " + directory
+                            + "; start the agent once to move it back")
                     .orElse(context.files().data() + " is not a PostgreSQL data directory: it has no PG_VERSION"));
         }
     }
@@ -215,7 +229,11 @@ public final class DataDetach {
     private void requireCompleteData() throws IOException, OperationFailed {
         DataDirectory state = DataDirectoryProbe.state(context.files(), context.rejoin());
         if (state != DataDirectory.PRESENT) {
-            throw new OperationFailed("the data directory " + context.files().data() + " is " + state + context.rejoin().operation().map(name -> " (" + name + ")").orElse("") + ", so no server can be started on it; detach another node's data instead");
+            throw new OperationFailed("the data directory " + context.files().data() + " is " + state
+                    + context.rejoin()
+                            .operation()
+                            .map(name -> " (" + name + ")")
+                            .orElse("") + ", so no server can be started on it; detach another node's data instead");
         }
     }
 
@@ -223,13 +241,16 @@ public final class DataDetach {
         SlotFiles slots = new SlotFiles(context.files().data(), context.writer());
         List<String> dropped = slots.dropNodeSlots();
         if (!dropped.isEmpty()) {
-            done.add("dropped the replication slots that retained WAL for the other nodes: " + String.join(", ", dropped));
+            done.add("dropped the replication slots that retained WAL for the other nodes: "
+                    + String.join(", ", dropped));
         }
     }
 
     private void reportSlots(List<String> done) throws IOException {
         for (String slot : new SlotFiles(context.files().data(), context.writer()).names()) {
-            done.add("replication slot " + slot + " is kept, and retains WAL until its consumer has read it; if it has no consumer, run" + " SELECT pg_drop_replication_slot('" + slot + "')");
+            done.add("replication slot " + slot
+                    + " is kept, and retains WAL until its consumer has read it; if it has no consumer, run"
+                    + " SELECT pg_drop_replication_slot('" + slot + "')");
         }
     }
 
@@ -242,20 +263,24 @@ public final class DataDetach {
         if (Files.exists(copy)) {
             Path retained = Files.move(
                     copy, copy.resolveSibling(copy.getFileName() + ".released"), StandardCopyOption.REPLACE_EXISTING);
-            done.add("the cluster-wide settings from 'clusterctl settings' are saved in " + retained + " and no longer in effect; copy any that the server still needs into its own configuration");
+            done.add("the cluster-wide settings from 'clusterctl settings' are saved in " + retained
+                    + " and no longer in effect; copy any that the server still needs into its own configuration");
         }
     }
 
     private void reportResult(ControlData control, List<String> done) {
-        done.add("removed the standing fence from " + context.files().data() + "; the next start accepts writes, on the same timeline");
-        done.add("the server now uses postgresql.conf and pg_hba.conf in the data directory (or wherever your service" + " keeps them); changes made under Quorate are in " + context.settings().userConfig() + " and " + context.settings().userHba());
+        done.add("removed the standing fence from " + context.files().data()
+                + "; the next start accepts writes, on the same timeline");
+        done.add("the server now uses postgresql.conf and pg_hba.conf in the data directory (or wherever your service"
+                + " keeps them); changes made under Quorate are in "
+                + context.settings().userConfig() + " and " + context.settings().userHba());
         boolean isDown = context.processes().all().isEmpty();
         if (isDown && !control.isShutDownAsPrimary()) {
-            done.add("the server was not shut down as a primary (its state is '" + control.state() + "'), so it lacks any writes that only the last primary has");
+            done.add("the server was not shut down as a primary (its state is '" + control.state()
+                    + "'), so it lacks any writes that only the last primary has");
         }
         if (!isDown) {
-            done.add(
-                    "a server was started while the fence was still in place; it is read-only until it is restarted");
+            done.add("a server was started while the fence was still in place; it is read-only until it is restarted");
         }
     }
 }

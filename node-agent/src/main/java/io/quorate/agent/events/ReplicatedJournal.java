@@ -167,7 +167,8 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
             LOG.atWarn()
                     .addKeyValue("node", self)
                     .addKeyValue("count", dropped)
-                    .log("events were dropped from the cluster's event log because the queue was full; they remain in this agent log");
+                    .log(
+                            "events were dropped from the cluster's event log because the queue was full; they remain in this agent log");
             dropped = 0;
         }
     }

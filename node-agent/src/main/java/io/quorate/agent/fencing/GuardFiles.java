@@ -71,7 +71,8 @@ final class GuardFiles {
                     StandardCopyOption.ATOMIC_MOVE,
                     StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
-            throw new UncheckedIOException("could not write guard instruction \"" + value + "\" in directory " + directory, e);
+            throw new UncheckedIOException(
+                    "could not write guard instruction \"" + value + "\" in directory " + directory, e);
         }
     }
 
@@ -130,7 +131,8 @@ final class GuardFiles {
         try {
             Files.deleteIfExists(directory.resolve(aliveFile(slot)));
         } catch (IOException e) {
-            throw new UncheckedIOException("could not remove file " + aliveFile(slot) + " in directory " + directory, e);
+            throw new UncheckedIOException(
+                    "could not remove file " + aliveFile(slot) + " in directory " + directory, e);
         }
     }
 

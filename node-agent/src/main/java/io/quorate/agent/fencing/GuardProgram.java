@@ -63,7 +63,8 @@ final class GuardProgram {
                     .redirectError(ProcessBuilder.Redirect.appendTo(guardLog))
                     .start();
         } catch (IOException e) {
-            throw new UncheckedIOException("could not start guard " + script + ": check that setsid and sh are installed", e);
+            throw new UncheckedIOException(
+                    "could not start guard " + script + ": check that setsid and sh are installed", e);
         }
     }
 

@@ -166,7 +166,8 @@ final class GuardSlot {
         if (present.isEmpty() || present.get().equals(recognised)) {
             return living;
         }
-        if (!GuardProgram.matchesArguments(ProcessStatus.settledArgumentsOf(pid), dataDirectory, leaseDirectory, name)) {
+        if (!GuardProgram.matchesArguments(
+                ProcessStatus.settledArgumentsOf(pid), dataDirectory, leaseDirectory, name)) {
             return Optional.empty();
         }
         recognised = present.get();

@@ -37,7 +37,8 @@ public final class LeaseClock {
     public void startEpoch(Epoch epoch) {
         Epoch known = newest.accumulateAndGet(epoch, (a, b) -> a.compareTo(b) >= 0 ? a : b);
         if (epoch.compareTo(known) < 0) {
-            throw new IllegalArgumentException("cannot start epoch " + epoch + ": epoch " + known + " has already started");
+            throw new IllegalArgumentException(
+                    "cannot start epoch " + epoch + ": epoch " + known + " has already started");
         }
         current.updateAndGet(held -> held == null ? new Tenure(epoch) : held.continuedAs(epoch));
     }

@@ -35,7 +35,8 @@ public final class LeaseMargin {
     private record CachedReport(
             ClusterSettings settings, GuardStopTime stopTime, List<Duration> roundTrips, LeaseReport report) {
         @SuppressWarnings(
-                "ReferenceEquality") // The compared values are immutable, and comparing their contents would cost as much as the cache saves.
+                "ReferenceEquality") // The compared values are immutable, and comparing their contents would cost as
+        // much as the cache saves.
         boolean matches(ClusterSettings otherSettings, GuardStopTime otherTime, List<Duration> otherTrips) {
             return roundTrips == otherTrips && stopTime.equals(otherTime) && settings.equals(otherSettings);
         }
@@ -102,7 +103,9 @@ public final class LeaseMargin {
         if (settings.leaseDuration().compareTo(least) >= 0) {
             return Optional.empty();
         }
-        return Optional.of("the guard needs up to " + known.assumed().toMillis() + " ms to kill PostgreSQL, which requires a lease duration of " + least.toMillis() + " ms instead of " + settings.leaseDuration().toMillis() + " ms");
+        return Optional.of("the guard needs up to " + known.assumed().toMillis()
+                + " ms to kill PostgreSQL, which requires a lease duration of " + least.toMillis() + " ms instead of "
+                + settings.leaseDuration().toMillis() + " ms");
     }
 
     /** Records the time from sending a renewal until it was applied. Only one thread may call this method. */

@@ -93,8 +93,9 @@ public final class HealthMonitor implements AutoCloseable {
                 .forEach(issue -> LOG.atWarn().addKeyValue("node", self).log(issue.text()));
         logged.stream()
                 .filter(condition -> !present.contains(condition))
-                .forEach(condition ->
-                        LOG.atInfo().addKeyValue("node", self).log("health condition cleared: {}", condition.summary()));
+                .forEach(condition -> LOG.atInfo()
+                        .addKeyValue("node", self)
+                        .log("health condition cleared: {}", condition.summary()));
         logged = present;
     }
 

@@ -123,7 +123,9 @@ public final class RaftSpace implements AutoCloseable {
         if (found.isExhausted()) {
             loop.fence(noSpace(found));
         } else if (hasStoppedServer && found.allowsServerStart()) {
-            loop.fence("disk space is available again, so the agent is exiting and will start PostgreSQL after its restart: " + found.describe());
+            loop.fence(
+                    "disk space is available again, so the agent is exiting and will start PostgreSQL after its restart: "
+                            + found.describe());
         } else if (!hasStoppedServer
                 && found.isDownToAgentShare()
                 && config.postgres().isPresent()) {

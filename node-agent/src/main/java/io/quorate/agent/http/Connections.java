@@ -63,7 +63,11 @@ final class Connections extends ChannelInitializer<SocketChannel> {
     }
 
     private Connections(HttpRouter answers, HeldChecks checks, int maxConnections, Duration maxAge) {
-        this((pipeline, renew) -> installHttp(pipeline, answers, checks, renew), checks::changed, maxConnections, maxAge);
+        this(
+                (pipeline, renew) -> installHttp(pipeline, answers, checks, renew),
+                checks::changed,
+                maxConnections,
+                maxAge);
     }
 
     private Connections(Protocol protocol, Runnable onChange, int maxConnections, Duration maxAge) {
@@ -75,7 +79,11 @@ final class Connections extends ChannelInitializer<SocketChannel> {
 
     /** Creates the tracker for the role port, whose clients receive the node's role without sending a request. */
     static Connections forRole(Supplier<NodeSnapshot> snapshots) {
-        return new Connections((pipeline, renew) -> pipeline.addLast(new RolePortHandler(snapshots)), () -> {}, MAX_CONNECTIONS, MAX_AGE);
+        return new Connections(
+                (pipeline, renew) -> pipeline.addLast(new RolePortHandler(snapshots)),
+                () -> {},
+                MAX_CONNECTIONS,
+                MAX_AGE);
     }
 
     void changed() {

@@ -11,7 +11,11 @@ import java.util.function.Function;
  */
 record Document(String path, String description, String type, Function<NodeSnapshot, String> writer) {
     static final List<Document> ALL = List.of(
-            new Document("/patroni", "The server state, role and WAL positions of this node.", HttpAnswer.JSON, StatusDocument::of),
+            new Document(
+                    "/patroni",
+                    "The server state, role and WAL positions of this node.",
+                    HttpAnswer.JSON,
+                    StatusDocument::of),
             new Document("/cluster", "All nodes that run PostgreSQL.", HttpAnswer.JSON, ClusterDocument::of),
             new Document("/history", "All promotions, oldest first.", HttpAnswer.JSON, HistoryDocument::of),
             new Document("/metrics", "Metrics for Prometheus.", Gauges.TYPE, Metrics::of),

@@ -12,7 +12,8 @@ import java.util.function.BiPredicate;
  *     ignores tags in the primary checks and in the checks for process supervisors
  * @param paths all paths that run this check
  */
-record HealthCheck(String description, BiPredicate<NodeSnapshot, Query> condition, boolean failsOnTags, List<String> paths) {
+record HealthCheck(
+        String description, BiPredicate<NodeSnapshot, Query> condition, boolean failsOnTags, List<String> paths) {
     static HealthCheck of(String description, BiPredicate<NodeSnapshot, Query> condition, String... paths) {
         return new HealthCheck(description, condition, true, List.of(paths));
     }

@@ -26,8 +26,12 @@ final class HealthChecks {
                     (snapshot, query) -> false,
                     "/standby-leader",
                     "/standby_leader"),
-            HealthCheck.of("This node is a standby that accepts read-only connections.", HealthChecks::isReplica, "/replica"),
-            HealthCheck.of("Either /replica or /primary passes.", HealthCheck.orPrimary(HealthChecks::isReplica), "/read-only"),
+            HealthCheck.of(
+                    "This node is a standby that accepts read-only connections.", HealthChecks::isReplica, "/replica"),
+            HealthCheck.of(
+                    "Either /replica or /primary passes.",
+                    HealthCheck.orPrimary(HealthChecks::isReplica),
+                    "/read-only"),
             HealthCheck.of(
                     "/replica passes, and every acknowledged write has reached this standby.",
                     HealthChecks::isSynchronous,
@@ -43,13 +47,16 @@ final class HealthChecks {
                     HealthChecks::isInQuorum,
                     "/quorum"),
             HealthCheck.of(
-                    "Either /quorum or /primary passes.", HealthCheck.orPrimary(HealthChecks::isInQuorum), "/read-only-quorum"),
+                    "Either /quorum or /primary passes.",
+                    HealthCheck.orPrimary(HealthChecks::isInQuorum),
+                    "/read-only-quorum"),
             HealthCheck.of(
                     "/replica passes, and commits do not wait for this standby.",
                     HealthChecks::isAsynchronous,
                     "/asynchronous",
                     "/async"),
-            HealthCheck.of("PostgreSQL responds on this node, in any role.", HealthChecks::isServerResponding, "/health"),
+            HealthCheck.of(
+                    "PostgreSQL responds on this node, in any role.", HealthChecks::isServerResponding, "/health"),
             HealthCheck.of(
                             "The agent's control loop has run recently, or the cluster is paused.",
                             HealthChecks::isAlive,
@@ -102,7 +109,8 @@ final class HealthChecks {
         Duration lease = snapshot.state().settings().leaseDuration();
         return snapshot.own()
                 .filter(reported -> snapshot.isPaused()
-                        || reported.isFresh(reported.status().role() == NodeRole.PRIMARY ? lease : lease.multipliedBy(2)))
+                        || reported.isFresh(
+                                reported.status().role() == NodeRole.PRIMARY ? lease : lease.multipliedBy(2)))
                 .isPresent();
     }
 

@@ -45,7 +45,8 @@ final class HeldChecks {
                 ? null
                 : new QueryStringDecoder(target).parameters().get(WAIT);
         if (wait != null && !wait.get(0).matches("[1-" + MAX_WAIT_SECONDS + "]s")) {
-            reply.accept("fail #invalid value '" + wait.get(0).replaceAll("\\p{Cntrl}", " ") + "' for parameter wait: expected 1s to " + MAX_WAIT_SECONDS + "s");
+            reply.accept("fail #invalid value '" + wait.get(0).replaceAll("\\p{Cntrl}", " ")
+                    + "' for parameter wait: expected 1s to " + MAX_WAIT_SECONDS + "s");
         } else if (wait == null || System.nanoTime() - changedAt < FRESH.toNanos()) {
             reply.accept(response);
         } else {

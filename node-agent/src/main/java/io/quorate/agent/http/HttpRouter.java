@@ -55,7 +55,8 @@ public final class HttpRouter {
         if (!METHODS.contains(method)) {
             return HttpAnswer.plainText(
                     HttpAnswer.METHOD_NOT_ALLOWED,
-                    "method " + method + " is not allowed: this interface is read-only. Use clusterctl for switchover, failover, pause and resume.");
+                    "method " + method
+                            + " is not allowed: this interface is read-only. Use clusterctl for switchover, failover, pause and resume.");
         }
         HttpAnswer answer = read(target, method.equals(GET), snapshots);
         return method.equals(GET) ? answer : answer.withoutText();
@@ -101,7 +102,8 @@ public final class HttpRouter {
         }
         return HttpAnswer.plainText(
                 HttpAnswer.UNKNOWN_PATH,
-                "unknown path '" + path + "': expected one of " + String.join(" ", checks.keySet()) + " " + String.join(" ", documents.keySet()) + " " + Site.PATH);
+                "unknown path '" + path + "': expected one of " + String.join(" ", checks.keySet()) + " "
+                        + String.join(" ", documents.keySet()) + " " + Site.PATH);
     }
 
     private static HttpAnswer check(

@@ -50,7 +50,8 @@ public final class HttpServer implements AutoCloseable {
      * @param setting the name of the setting that specifies the address, for the error message
      * @throws ListenException if the address cannot be bound
      */
-    public static HttpServer start(InetSocketAddress address, String setting, HttpRouter router) throws ListenException {
+    public static HttpServer start(InetSocketAddress address, String setting, HttpRouter router)
+            throws ListenException {
         return start(address, setting, new Connections(router));
     }
 

@@ -72,10 +72,7 @@ final class Metrics {
                 snapshot.state().members().keySet().stream()
                         .filter(member -> snapshot.statusOf(member).isPresent())
                         .count());
-        add(
-                "quorate_raft_term",
-                "Current Raft term.",
-                snapshot.leadership().term());
+        add("quorate_raft_term", "Current Raft term.", snapshot.leadership().term());
         add("quorate_has_leader", "1 if this node knows the current Raft leader.", snapshot.knowsLeader());
         add(
                 "quorate_is_coordinator",
@@ -130,7 +127,10 @@ final class Metrics {
     }
 
     private void server() {
-        add("quorate_is_primary", "1 if this node accepts writes from clients, as reported by /primary.", snapshot.isPrimary());
+        add(
+                "quorate_is_primary",
+                "1 if this node accepts writes from clients, as reported by /primary.",
+                snapshot.isPrimary());
         add(
                 "quorate_timeline",
                 "Timeline of this node's WAL.",
@@ -232,7 +232,10 @@ final class Metrics {
                 "quorate_dump_age_seconds",
                 "Time since the latest dump started.",
                 report.dumpAge().map(Metrics::seconds));
-        add("quorate_backup_repository_free_bytes", "Free disk space in the backup repository directory.", report.repositoryFree());
+        add(
+                "quorate_backup_repository_free_bytes",
+                "Free disk space in the backup repository directory.",
+                report.repositoryFree());
         for (BackupAlarm alarm : BackupAlarm.values()) {
             add(
                     "quorate_alarm_" + alarm.word(),

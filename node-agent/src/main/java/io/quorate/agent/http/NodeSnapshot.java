@@ -113,7 +113,8 @@ public record NodeSnapshot(
     }
 
     boolean isStreaming() {
-        return status().filter(reported -> reported.state() == NodeState.STREAMING).isPresent();
+        return status().filter(reported -> reported.state() == NodeState.STREAMING)
+                .isPresent();
     }
 
     /** Returns true if a Raft leader is known, which means that this node's cluster state is not stale. */

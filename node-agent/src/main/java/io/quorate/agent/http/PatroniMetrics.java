@@ -41,18 +41,21 @@ final class PatroniMetrics {
         add("patroni_standby_leader", "Always 0.", false);
         add("patroni_replica", "1 if this node is a standby.", role == NodeRole.STANDBY);
         add("patroni_sync_standby", "1 if this standby has every acknowledged write.", isSynchronous);
-        add(
-                "patroni_quorum_standby",
-                "1 if this standby takes part in quorum commit.",
-                isInSyncSet && !isSynchronous);
+        add("patroni_quorum_standby", "1 if this standby takes part in quorum commit.", isInSyncSet && !isSynchronous);
     }
 
     private void wal() {
         boolean isStandby = role == NodeRole.STANDBY;
         Optional<Lsn> end = snapshot.status().flatMap(NodeStatus::lsn);
         Optional<Lsn> replayed = snapshot.status().flatMap(NodeStatus::replayLsn);
-        add("patroni_xlog_location", "Current WAL position of the primary.", value(end.filter(lsn -> role == NodeRole.PRIMARY)));
-        add("patroni_xlog_received_location", "WAL position up to which this standby has received.", value(end.filter(lsn -> isStandby)));
+        add(
+                "patroni_xlog_location",
+                "Current WAL position of the primary.",
+                value(end.filter(lsn -> role == NodeRole.PRIMARY)));
+        add(
+                "patroni_xlog_received_location",
+                "WAL position up to which this standby has received.",
+                value(end.filter(lsn -> isStandby)));
         add(
                 "patroni_xlog_replayed_location",
                 "WAL position up to which this standby has replayed.",
@@ -81,7 +84,10 @@ final class PatroniMetrics {
                         .map(Timeline::number)
                         .orElse(0L));
         add("patroni_postgres_streaming", "1 if this standby is streaming.", snapshot.isStreaming());
-        add("patroni_postgres_in_archive_recovery", "Always 0, because standbys do not restore WAL from an archive.", false);
+        add(
+                "patroni_postgres_in_archive_recovery",
+                "Always 0, because standbys do not restore WAL from an archive.",
+                false);
         add(
                 "patroni_postgres_server_version",
                 "PostgreSQL version number, such as 150013 for 15.13.",
@@ -91,7 +97,9 @@ final class PatroniMetrics {
         add(
                 "patroni_pending_restart",
                 "1 if PostgreSQL parameter changes are pending a restart.",
-                snapshot.status().filter(reported -> reported.remarks().isRestartPending()).isPresent());
+                snapshot.status()
+                        .filter(reported -> reported.remarks().isRestartPending())
+                        .isPresent());
     }
 
     private void cluster() {

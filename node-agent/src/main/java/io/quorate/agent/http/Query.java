@@ -43,8 +43,8 @@ final class Query {
                     .filter(parameter -> parameter.key.equals(given.getKey()))
                     .findFirst();
             if (known.filter(parameter -> !parameter.allows(value)).isPresent()) {
-                return Optional.of(
-                        "invalid value \"" + value + "\" for parameter " + given.getKey() + ": expected " + known.get().allowed);
+                return Optional.of("invalid value \"" + value + "\" for parameter " + given.getKey() + ": expected "
+                        + known.get().allowed);
             }
         }
         return Optional.empty();

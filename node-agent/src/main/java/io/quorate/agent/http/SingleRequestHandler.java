@@ -55,7 +55,8 @@ final class SingleRequestHandler extends SimpleChannelInboundHandler<HttpObject>
             return router.answer(request.method().name(), request.uri());
         } catch (RuntimeException bug) {
             LOG.atError().setCause(bug).addKeyValue("path", request.uri()).log("could not process an HTTP request");
-            return HttpAnswer.plainText(HttpAnswer.INTERNAL_ERROR, "internal error in Quorate: see the agent log for details");
+            return HttpAnswer.plainText(
+                    HttpAnswer.INTERNAL_ERROR, "internal error in Quorate: see the agent log for details");
         }
     }
 

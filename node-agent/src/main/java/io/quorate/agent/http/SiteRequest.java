@@ -112,7 +112,8 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
 
     private static Site.Response internalError(Throwable bug) {
         LOG.atError().setCause(bug).addKeyValue("path", Site.PATH).log("could not process an HTTP request");
-        HttpAnswer answer = HttpAnswer.plainText(HttpAnswer.INTERNAL_ERROR, "internal error in Quorate: see the agent log for details");
+        HttpAnswer answer = HttpAnswer.plainText(
+                HttpAnswer.INTERNAL_ERROR, "internal error in Quorate: see the agent log for details");
         return new Site.Response(answer.code(), Map.of("content-type", answer.type()), answer.text());
     }
 

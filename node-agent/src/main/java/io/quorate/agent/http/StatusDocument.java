@@ -34,7 +34,9 @@ final class StatusDocument {
         if (snapshot.isStandby() && snapshot.isInSyncSet(snapshot.node())) {
             json.put(snapshot.isSynchronous(snapshot.node()) ? "sync_standby" : "quorum_standby", true);
         }
-        if (snapshot.status().filter(reported -> reported.remarks().isRestartPending()).isPresent()) {
+        if (snapshot.status()
+                .filter(reported -> reported.remarks().isRestartPending())
+                .isPresent()) {
             json.put("pending_restart", true);
         }
         if (snapshot.isPaused()) {

@@ -81,7 +81,10 @@ public final class AgentLoop implements AutoCloseable {
                 parts.proposals(), parts.clock(), parts.guard(), parts.margin(), this::post, parts.nanoTime());
         ownEpoch = new OwnEpoch(parts.self(), parts.clock());
         watch = new ServerWatch(
-                parts.server(), parts.processes(), this::generation, (observation, generation) -> post(() -> onObservation(observation, generation)));
+                parts.server(),
+                parts.processes(),
+                this::generation,
+                (observation, generation) -> post(() -> onObservation(observation, generation)));
         pollingRate = new PollingRate(parts.self(), parts.nanoTime());
         emergencyStop = new EmergencyStop(parts.server(), () -> watch.requestPoll(), parts.threads());
         operations = new Operations(parts.server(), this::post, parts.threads());
@@ -191,7 +194,8 @@ public final class AgentLoop implements AutoCloseable {
         CompletableFuture<Void> answer = new CompletableFuture<>();
         post(() -> {
             boolean isServing = memory.view().leavesServerRunning()
-                    && server.filter(observation -> observation.process().isPrimary()).isPresent();
+                    && server.filter(observation -> observation.process().isPrimary())
+                            .isPresent();
             renewals.extendForRestart(parts.log().applied().state(), isServing, answer);
         });
         return answer;
@@ -295,7 +299,8 @@ public final class AgentLoop implements AutoCloseable {
             requests.update(server.get(), state.lastEpoch());
             ownStatus.publish(view(state, server.get()));
         }
-        watch.setFastPolling(pollingRate.needsFastPolling(state, server, memory.view()) || suspicionMonitor.isSuspicious());
+        watch.setFastPolling(
+                pollingRate.needsFastPolling(state, server, memory.view()) || suspicionMonitor.isSuspicious());
         coordinator.update(applied, ownStatus.withOthers(), memory.detectorResult());
     }
 

@@ -49,7 +49,9 @@ final class BlockingProposals {
             } else if (outcome instanceof ProposalOutcome.Rejected refused) {
                 isAppliedLocally = awaitIndex(refused.index());
             }
-            return isAppliedLocally ? outcome : new ProposalOutcome.Unknown("this node has not applied the command to its local state in time");
+            return isAppliedLocally
+                    ? outcome
+                    : new ProposalOutcome.Unknown("this node has not applied the command to its local state in time");
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
             return new ProposalOutcome.Unknown("interrupted");

@@ -72,8 +72,8 @@ public final class Coordinator {
             LoopExecutor wake,
             LongSupplier nanoTime) {
         this.self = self;
-        this.isEagerFailoverConfigured =
-                bootstrapCommand instanceof FoundCluster first && first.settings().eagerFailover();
+        this.isEagerFailoverConfigured = bootstrapCommand instanceof FoundCluster first
+                && first.settings().eagerFailover();
         // The first Raft log format does not have this setting, so rule C12 records it later.
         this.bootstrapCommand = bootstrapCommand instanceof FoundCluster first
                 ? new FoundCluster(

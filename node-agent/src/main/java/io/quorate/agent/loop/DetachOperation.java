@@ -82,10 +82,13 @@ public final class DetachOperation {
         // For a server that is already down, this returns the end of its WAL if it was shut down cleanly.
         ActionResult<WalPosition> stop = isRunning ? shutDown() : server.shutDown(STOP);
         if (!processes.all().isEmpty()) {
-            return ActionResult.failed("could not stop PostgreSQL: processes " + processes.all() + " are still running");
+            return ActionResult.failed(
+                    "could not stop PostgreSQL: processes " + processes.all() + " are still running");
         }
         if (stop instanceof ActionResult.Failed<WalPosition> failed && !wasKilled) {
-            return ActionResult.failed("PostgreSQL on " + release.holder() + " crashed before it could be stopped: run 'clusterctl detach --cancel' to let the cluster recover, then detach it again (" + failed.reason() + ")");
+            return ActionResult.failed("PostgreSQL on " + release.holder()
+                    + " crashed before it could be stopped: run 'clusterctl detach --cancel' to let the cluster recover, then detach it again ("
+                    + failed.reason() + ")");
         }
         Optional<WalPosition> end =
                 stop instanceof ActionResult.Done<WalPosition> done ? Optional.of(done.value()) : Optional.empty();
@@ -103,7 +106,8 @@ public final class DetachOperation {
                 ? ActionResult.done(false)
                 : outcome.isApplied()
                         ? ActionResult.done(true)
-                        : ActionResult.failed("the proposal to finish detaching the cluster was not applied: " + outcome);
+                        : ActionResult.failed(
+                                "the proposal to finish detaching the cluster was not applied: " + outcome);
     }
 
     private static boolean isCancelled(ProposalOutcome outcome) {

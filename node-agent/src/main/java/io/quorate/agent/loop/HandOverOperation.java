@@ -126,7 +126,8 @@ final class HandOverOperation {
         if (before.isPresent()) {
             return before.get();
         }
-        Optional<ActionResult<Outcome>> since = checkpoint().or(this::checkPreconditions).or(this::pausePoolsAndCheck);
+        Optional<ActionResult<Outcome>> since =
+                checkpoint().or(this::checkPreconditions).or(this::pausePoolsAndCheck);
         return since.isPresent() ? since.get() : stopAndRelease();
     }
 
@@ -207,7 +208,9 @@ final class HandOverOperation {
         List<String> sessions = ((ActionResult.Done<List<String>>) uninterruptible).value();
         return sessions.isEmpty()
                 ? Optional.empty()
-                : Optional.of("PostgreSQL would not shut down, because it cannot interrupt " + String.join("; ", sessions) + " (run 'clusterctl restart " + parts.self() + " --in-place' to force a restart of the server)");
+                : Optional.of("PostgreSQL would not shut down, because it cannot interrupt "
+                        + String.join("; ", sessions) + " (run 'clusterctl restart " + parts.self()
+                        + " --in-place' to force a restart of the server)");
     }
 
     /**
@@ -231,7 +234,8 @@ final class HandOverOperation {
     }
 
     private Optional<NodeStatus> target() {
-        return Optional.ofNullable(parts.statuses().others().get(switchover.to())).map(SeenStatus::status);
+        return Optional.ofNullable(parts.statuses().others().get(switchover.to()))
+                .map(SeenStatus::status);
     }
 
     private ActionResult<Outcome> stopAndRelease() {
@@ -250,8 +254,8 @@ final class HandOverOperation {
         WalPosition end = ((ActionResult.Done<WalPosition>) stop).value();
         describe("switchover: waiting for " + switchover.to() + " to receive WAL up to " + end.lsn());
         if (!targetHasReceived(end.lsn())) {
-            return cancelAfterShutdown(
-                    switchover.to() + " did not confirm WAL position " + end.lsn() + " within " + CONFIRMATION_TIMEOUT.toSeconds() + " s");
+            return cancelAfterShutdown(switchover.to() + " did not confirm WAL position " + end.lsn() + " within "
+                    + CONFIRMATION_TIMEOUT.toSeconds() + " s");
         }
         if (!isStillPending()) {
             return cancelAfterShutdown(CANCELLED_MEANWHILE);
@@ -311,7 +315,10 @@ final class HandOverOperation {
     private boolean targetHasReceived(Lsn end) {
         Optional<Lsn> before = received();
         while (!parts.threads()
-                .await(() -> received().filter(lsn -> lsn.isAfter(end)).isPresent(), POLL_INTERVAL, CONFIRMATION_TIMEOUT)) {
+                .await(
+                        () -> received().filter(lsn -> lsn.isAfter(end)).isPresent(),
+                        POLL_INTERVAL,
+                        CONFIRMATION_TIMEOUT)) {
             Optional<Lsn> now = received();
             if (now.isEmpty() || before.isEmpty() || !now.get().isAfter(before.get())) {
                 return false;

@@ -5,8 +5,8 @@ import io.quorate.agent.decision.NodeAction;
 import io.quorate.agent.decision.NodeFacts;
 import io.quorate.agent.observation.CrashHistory;
 import io.quorate.agent.observation.CrashPolicy;
-import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.DetectorResult;
+import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.NodeMemory;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.OrphanTracker;
@@ -199,7 +199,8 @@ final class LoopMemory {
 
     private void trackStream(ServerObservation observation, boolean isExpected) {
         boolean isStreaming = observation.receiver().isStreaming();
-        boolean isAdvancing = !observation.position().equals(position) || !observation.replayLsn().equals(replayed);
+        boolean isAdvancing = !observation.position().equals(position)
+                || !observation.replayLsn().equals(replayed);
         position = observation.position();
         replayed = observation.replayLsn();
         if (isAdvancing) {

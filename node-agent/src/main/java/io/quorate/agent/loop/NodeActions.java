@@ -11,9 +11,9 @@ import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.ServerError;
 import io.quorate.agent.postgres.SuspicionSteps;
-import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.common.EventCode;
 import io.quorate.common.LegacyText;
 import io.quorate.common.Operation;
@@ -254,9 +254,11 @@ final class NodeActions {
     private ActionResult<WalPosition> recordPromise(
             Epoch after, Optional<Long> suspicion, ActionResult.Done<WalPosition> done, ServerObservation observation) {
         if (observation.incarnation().isEmpty()) {
-            return ActionResult.failed("the incarnation of the data directory is unknown, so this node cannot give a promise for the election");
+            return ActionResult.failed(
+                    "the incarnation of the data directory is unknown, so this node cannot give a promise for the election");
         }
-        memory.recordReceiverStop(new ElectionPromise(after, done.value(), observation.incarnation().get(), suspicion));
+        memory.recordReceiverStop(new ElectionPromise(
+                after, done.value(), observation.incarnation().get(), suspicion));
         return done;
     }
 
@@ -353,7 +355,8 @@ final class NodeActions {
             memory.markRestartInPlace();
         }
         requests.markStarted();
-        return run(OperationCode.RESTART.named("restarting"), false, requests.stopping(parts.server()), requests::stopped);
+        return run(
+                OperationCode.RESTART.named("restarting"), false, requests.stopping(parts.server()), requests::stopped);
     }
 
     private boolean reconcileSlots(NodeView view) {

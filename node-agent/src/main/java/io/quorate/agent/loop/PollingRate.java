@@ -48,8 +48,8 @@ final class PollingRate {
      * @param server the latest observation of the server; empty before the first one
      */
     boolean needsFastPolling(ClusterState state, Optional<ServerObservation> server, NodeMemory memory) {
-        awaitsAdmission.track(
-                server.filter(observation -> awaitsAdmission(state, observation)).isPresent());
+        awaitsAdmission.track(server.filter(observation -> awaitsAdmission(state, observation))
+                .isPresent());
         boolean isAdmissionNear =
                 awaitsAdmission.isRunning() && awaitsAdmission.elapsed().compareTo(MAX_FOR_ADMISSION) < 0;
         boolean isExitNear = memory.orphaned()

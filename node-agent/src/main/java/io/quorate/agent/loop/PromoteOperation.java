@@ -66,7 +66,8 @@ final class PromoteOperation {
 
     ActionResult<Promoted> run() {
         if (!isIncarnationKnown()) {
-            return ActionResult.failed("could not verify that the data directory is the one with which this node was elected");
+            return ActionResult.failed(
+                    "could not verify that the data directory is the one with which this node was elected");
         }
         // Record the system identifier before reserving a timeline. Once one is reserved, only the last lease holder
         // may become the first primary.

@@ -96,7 +96,8 @@ final class Renewals {
     }
 
     RenewalView view(ClusterSettings settings) {
-        if (isReleasing(settings) || restartExtension.filter(CompletableFuture::isDone).isPresent()) {
+        if (isReleasing(settings)
+                || restartExtension.filter(CompletableFuture::isDone).isPresent()) {
             return RenewalView.IN_FLIGHT;
         }
         if (!sinceSent.isRunning()) {
@@ -189,7 +190,9 @@ final class Renewals {
         ClusterSettings settings = state.settings();
         if (mayChooseDuration(state)) {
             Duration usual = settings.leaseDuration();
-            Duration base = restartExtension.isPresent() && RESTART_LEASE_DURATION.compareTo(usual) > 0 ? RESTART_LEASE_DURATION : usual;
+            Duration base = restartExtension.isPresent() && RESTART_LEASE_DURATION.compareTo(usual) > 0
+                    ? RESTART_LEASE_DURATION
+                    : usual;
             sendFor(base.plus(margin.extension(settings)), lease, settings, position);
         } else {
             send(lease, settings, position);
@@ -230,7 +233,9 @@ final class Renewals {
             Duration kept = margin.forRenewal(duration, settings);
             sentAt = clock.beginBoundRenewal(duration, kept);
             if (!limitGuardDeadline(sentAt.deadline(duration, kept))) {
-                LOG.atWarn().addKeyValue("epoch", lease.epoch()).log("could not shorten the guard's deadline; postponing the lease renewal");
+                LOG.atWarn()
+                        .addKeyValue("epoch", lease.epoch())
+                        .log("could not shorten the guard's deadline; postponing the lease renewal");
                 notSent();
                 return;
             }
@@ -362,7 +367,9 @@ final class Renewals {
                 restartExtension.ifPresent(answer -> answer.complete(null));
             }
         } else {
-            LOG.atWarn().addKeyValue("epoch", epoch).log("could not arm the guard, so the lease renewal does not extend the deadline");
+            LOG.atWarn()
+                    .addKeyValue("epoch", epoch)
+                    .log("could not arm the guard, so the lease renewal does not extend the deadline");
         }
     }
 

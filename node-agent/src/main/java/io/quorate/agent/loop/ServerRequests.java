@@ -119,13 +119,18 @@ final class ServerRequests {
      * no longer needed.
      */
     Supplier<ActionResult<Void>> cloning(
-            PostgresServer server, Upstream upstream, ServerObservation observation, LoopExecutor wake, Duration limit) {
+            PostgresServer server,
+            Upstream upstream,
+            ServerObservation observation,
+            LoopExecutor wake,
+            Duration limit) {
         if (memory.view().request() != ServerRequest.REINIT) {
             return () -> server.cloneFrom(upstream, limit);
         }
         markStarted();
         isToBeCloned = true;
-        boolean isResponsive = observation.process() == ServerProcess.IN_RECOVERY || observation.process() == ServerProcess.DOWN;
+        boolean isResponsive =
+                observation.process() == ServerProcess.IN_RECOVERY || observation.process() == ServerProcess.DOWN;
         Runnable begins = () -> {
             boolean unused = isResponsive || server.kill(KILL_TIMEOUT);
             wake.post(() -> cloned(ActionResult.done()));
@@ -173,14 +178,16 @@ final class ServerRequests {
         trackReturn(observation);
         Duration limit = memory.view().request() == ServerRequest.REINIT ? REINIT_START_TIMEOUT : START_TIMEOUT;
         if (waiting.elapsed().compareTo(limit) > 0) {
-            complete(ActionResult.failed("the request could not start within " + limit.toSeconds() + " s" + currentOperationSuffix()));
+            complete(ActionResult.failed(
+                    "the request could not start within " + limit.toSeconds() + " s" + currentOperationSuffix()));
         } else if (isComingBack && isBack(observation)) {
             complete(ActionResult.done(List.of()));
         } else if (isComingBack && memory.failure().isPresent()) {
             complete(ActionResult.failed("it was stopped, and has not come back: "
                     + memory.failure().orElseThrow().text()));
         } else if (returning.elapsed().compareTo(RETURN_TIMEOUT) > 0) {
-            complete(ActionResult.failed(describeNotReady(observation) + " after " + RETURN_TIMEOUT.toSeconds() + " s" + currentOperationSuffix()));
+            complete(ActionResult.failed(describeNotReady(observation) + " after " + RETURN_TIMEOUT.toSeconds() + " s"
+                    + currentOperationSuffix()));
         }
     }
 
@@ -214,8 +221,8 @@ final class ServerRequests {
     }
 
     private static boolean isBack(ServerObservation observation) {
-        boolean serves =
-                observation.process() == ServerProcess.PRIMARY || observation.receiver().isStreaming();
+        boolean serves = observation.process() == ServerProcess.PRIMARY
+                || observation.receiver().isStreaming();
         return serves && observation.admitsClients();
     }
 

@@ -114,7 +114,9 @@ final class ServerWatch implements AutoCloseable {
      */
     boolean isDue(Duration sinceLast, Optional<Long> postmaster) {
         boolean isAsked = pollRequests.drainPermits() > 0;
-        return isAsked || isIntervalOver(sinceLast) || postmaster.filter(this::isGone).isPresent();
+        return isAsked
+                || isIntervalOver(sinceLast)
+                || postmaster.filter(this::isGone).isPresent();
     }
 
     private boolean isIntervalOver(Duration sinceLast) {

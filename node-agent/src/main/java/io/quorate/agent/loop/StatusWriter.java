@@ -111,7 +111,8 @@ final class StatusWriter {
                 remarks(view, releasedEpoch, failure, serverRemarks));
     }
 
-    private Remarks remarks(NodeView view, Optional<Epoch> releasedEpoch, Optional<Remark> failure, Remarks serverRemarks) {
+    private Remarks remarks(
+            NodeView view, Optional<Epoch> releasedEpoch, Optional<Remark> failure, Remarks serverRemarks) {
         return new Remarks(
                 cause(view, failure, serverRemarks),
                 problems(view, releasedEpoch, serverRemarks.problems()),
@@ -128,7 +129,9 @@ final class StatusWriter {
     }
 
     private static Optional<Operation> operation(NodeView view) {
-        return view.memory().operation().or(() -> view.memory().postponedHandOver().map(SwitchoverActivity::postponed));
+        return view.memory()
+                .operation()
+                .or(() -> view.memory().postponedHandOver().map(SwitchoverActivity::postponed));
     }
 
     /**
@@ -254,7 +257,10 @@ final class StatusWriter {
         view.memory()
                 .promise()
                 .filter(cut -> isPresent(cut, view) && !mayPromise(cut, view))
-                .ifPresent(cut -> problems.add(ProblemCode.TIMELINE_UNKNOWN.remark("the node's WAL is on timeline " + cut.position().timeline() + ", which no promotion in this cluster created: automatic elections ignore the node, and only 'clusterctl failover --to " + view.self() + "' can promote it")));
+                .ifPresent(cut -> problems.add(ProblemCode.TIMELINE_UNKNOWN.remark(
+                        "the node's WAL is on timeline " + cut.position().timeline()
+                                + ", which no promotion in this cluster created: automatic elections ignore the node, and only 'clusterctl failover --to "
+                                + view.self() + "' can promote it")));
         if (!view.isCaughtUp()) {
             problems.add(ProblemCode.RAFT_LOG_BEHIND.remark(
                     "the Raft log has not caught up since the agent started: a majority of the voters is unreachable"));

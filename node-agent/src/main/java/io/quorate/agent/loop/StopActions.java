@@ -76,7 +76,10 @@ final class StopActions {
         }
         operations.abortIfAbortable();
         Optional<Operation> currentOperation = memory.view().operation();
-        if (currentOperation.map(Operation::code).filter(ABORTED_OPERATIONS::contains).isPresent()) {
+        if (currentOperation
+                .map(Operation::code)
+                .filter(ABORTED_OPERATIONS::contains)
+                .isPresent()) {
             operations.abort();
         }
         currentOperation.ifPresent(name -> stopRequest.report("under way: " + name.text()));

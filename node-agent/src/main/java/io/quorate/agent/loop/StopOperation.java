@@ -3,8 +3,8 @@ package io.quorate.agent.loop;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.Preflight;
 import io.quorate.agent.decision.operator.SwitchoverPreflight;
-import io.quorate.agent.loop.HandOverOperation.Outcome;
 import io.quorate.agent.loop.HandOverOperation.Limits;
+import io.quorate.agent.loop.HandOverOperation.Outcome;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
@@ -120,7 +120,8 @@ final class StopOperation {
         }
         request.report(wasRunning ? "PostgreSQL has stopped" : "PostgreSQL was not running");
         if (state().pause().kind() == PauseState.Kind.PAUSED) {
-            request.report("the cluster is paused: PostgreSQL will not start on this node again until you run 'clusterctl resume'");
+            request.report(
+                    "the cluster is paused: PostgreSQL will not start on this node again until you run 'clusterctl resume'");
         }
         return parts.server().restoreFence(SHORT);
     }
@@ -200,11 +201,13 @@ final class StopOperation {
                 Optional.of(parts.self()),
                 ((Preflight.Ready) checked).to(),
                 "quorate-agent stop");
-        BlockingProposals quickProposals = new BlockingProposals(parts.proposals(), parts.log(), parts.threads(), PROPOSAL_TIMEOUT);
+        BlockingProposals quickProposals =
+                new BlockingProposals(parts.proposals(), parts.log(), parts.threads(), PROPOSAL_TIMEOUT);
         ProposalOutcome outcome = quickProposals.propose(
                 new BeginSwitchover(next.id(), next.kind(), next.from(), next.to(), next.requestedBy()));
         if (!outcome.isApplied()) {
-            request.report("could not switch over to " + next.to() + ": the request was not applied to the Raft log: " + outcome);
+            request.report("could not switch over to " + next.to() + ": the request was not applied to the Raft log: "
+                    + outcome);
             return Optional.empty();
         }
         return Optional.of(next);
@@ -245,7 +248,8 @@ final class StopOperation {
                             POLL_INTERVAL,
                             SYNC_REMOVAL_TIMEOUT);
             if (!isRemoved) {
-                request.report("this node is still a synchronous standby of the primary: commits may block until it is back");
+                request.report(
+                        "this node is still a synchronous standby of the primary: commits may block until it is back");
             }
         }
     }
@@ -288,7 +292,9 @@ final class StopOperation {
         if (!isGone) {
             return ActionResult.failed("could not kill PostgreSQL: " + reason);
         }
-        request.report("PostgreSQL did not shut down cleanly and was killed, so its next start will perform crash recovery: " + reason);
+        request.report(
+                "PostgreSQL did not shut down cleanly and was killed, so its next start will perform crash recovery: "
+                        + reason);
         return ActionResult.done();
     }
 

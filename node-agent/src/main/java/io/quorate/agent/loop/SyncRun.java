@@ -83,7 +83,8 @@ final class SyncRun {
     }
 
     boolean isVerified(SyncSet configured, Map<NodeId, SeenStatus> others) {
-        return verification.filter(verified -> verified.set().equals(configured))
+        return verification
+                .filter(verified -> verified.set().equals(configured))
                 .filter(proven -> proven.hasSameIncarnations(others))
                 .isPresent();
     }

@@ -122,7 +122,9 @@ final class SynchronousStandbys {
             sinceSlow.restart();
         }
         Optional<Lsn> end = observation.position().map(WalPosition::lsn);
-        if (observation.process() != ServerProcess.PRIMARY || observation.postmaster().isEmpty() || end.isEmpty()) {
+        if (observation.process() != ServerProcess.PRIMARY
+                || observation.postmaster().isEmpty()
+                || end.isEmpty()) {
             if (observation.process() == ServerProcess.DOWN || observation.process() == ServerProcess.IN_RECOVERY) {
                 current = Optional.empty();
             }
@@ -143,15 +145,19 @@ final class SynchronousStandbys {
             servedEpoch = Optional.of(observation.epoch());
             // No record can be pending in an epoch in which this agent has just promoted the server and that is not
             // established yet.
-            boolean isFirstOfEpoch = verification.isPresent() && state.established().isEmpty();
-            current = Optional.of(new SyncRun(postmaster, observation.epoch(), end.get(), verification, !isFirstOfEpoch, nanoTime));
+            boolean isFirstOfEpoch =
+                    verification.isPresent() && state.established().isEmpty();
+            current = Optional.of(
+                    new SyncRun(postmaster, observation.epoch(), end.get(), verification, !isFirstOfEpoch, nanoTime));
         }
         promoted = Optional.empty();
         if (observation.admitsClients() && state.settings().eagerFailover()) {
             // Standbys that disconnect during a suspicion get their usual grace period, even while clients are refused.
             current.get().opened();
         }
-        current.get().tracks().update(observation.replication(), observation.epoch(), StandbyStatuses.of(state, self), end.get());
+        current.get()
+                .tracks()
+                .update(observation.replication(), observation.epoch(), StandbyStatuses.of(state, self), end.get());
     }
 
     /**
@@ -177,7 +183,8 @@ final class SynchronousStandbys {
         SyncRun run = current.get();
         StandbyStatuses statuses = new StandbyStatuses(self, state, node.others());
         List<ObservedStandby> standbys = standbys(run, observation, configured.get(), statuses);
-        Optional<Map<NodeId, Incarnation>> desiredStandbys = desiredStandbys(run, observation, configured.get(), standbys, statuses);
+        Optional<Map<NodeId, Incarnation>> desiredStandbys =
+                desiredStandbys(run, observation, configured.get(), standbys, statuses);
         if (desiredStandbys.isEmpty()) {
             return new SyncWork(new SyncStep.AwaitConfirmation(), unsettled.isPresent(), false);
         }
@@ -227,7 +234,10 @@ final class SynchronousStandbys {
             statuses.incarnation(node).ifPresent(incarnation -> confirmed.put(node, incarnation));
         }
         Set<NodeId> leaving = new TreeSet<>();
-        standbys.stream().filter(ObservedStandby::mustLeave).map(ObservedStandby::node).forEach(leaving::add);
+        standbys.stream()
+                .filter(ObservedStandby::mustLeave)
+                .map(ObservedStandby::node)
+                .forEach(leaving::add);
         return new SyncView(
                 run.epoch(),
                 self,
@@ -246,22 +256,27 @@ final class SynchronousStandbys {
      * for expected standbys.
      */
     private Optional<Map<NodeId, Incarnation>> desiredStandbys(
-            SyncRun run, ServerObservation observation, SyncSet configured, List<ObservedStandby> standbys, StandbyStatuses statuses) {
+            SyncRun run,
+            ServerObservation observation,
+            SyncSet configured,
+            List<ObservedStandby> standbys,
+            StandbyStatuses statuses) {
         ClusterState state = statuses.state();
         if (state.settings().durability() == Durability.ASYNC) {
             return Optional.of(Map.of());
         }
-        if ((observation.admitsClients() || run.wasOpen()) && state.established().isPresent()) {
-            return Optional.of(
-                    StandbySelection.selectForEstablishedEpoch(standbys, state.settings().acknowledgements()));
+        if ((observation.admitsClients() || run.wasOpen())
+                && state.established().isPresent()) {
+            return Optional.of(StandbySelection.selectForEstablishedEpoch(
+                    standbys, state.settings().acknowledgements()));
         }
         Set<NodeId> expected = statuses.expected();
         int acknowledgements = state.settings().acknowledgements();
         Optional<Map<NodeId, Incarnation>> gathered =
                 StandbySelection.selectAtStartup(standbys, expected, acknowledgements, run.age());
         // Include the expected standbys from the start, so that the set need not change when they connect.
-        return gathered.map(
-                present -> present.size() >= acknowledgements ? withExpected(present, configured, expected, statuses) : present);
+        return gathered.map(present ->
+                present.size() >= acknowledgements ? withExpected(present, configured, expected, statuses) : present);
     }
 
     private static Map<NodeId, Incarnation> withExpected(
@@ -275,11 +290,13 @@ final class SynchronousStandbys {
         }
         configured.standbys().stream()
                 .filter(expected::contains)
-                .forEach(node -> statuses.incarnation(node).ifPresent(incarnation -> all.putIfAbsent(node, incarnation)));
+                .forEach(node ->
+                        statuses.incarnation(node).ifPresent(incarnation -> all.putIfAbsent(node, incarnation)));
         return all;
     }
 
-    private List<ObservedStandby> standbys(SyncRun run, ServerObservation observation, SyncSet configured, StandbyStatuses statuses) {
+    private List<ObservedStandby> standbys(
+            SyncRun run, ServerObservation observation, SyncSet configured, StandbyStatuses statuses) {
         Set<NodeId> confirmed = observation.replication().confirmed(run.epoch(), run.recovered());
         Map<NodeId, Incarnation> recorded =
                 statuses.state().established().map(SyncReplication::members).orElse(Map.of());
@@ -288,7 +305,8 @@ final class SynchronousStandbys {
         for (NodeId node : statuses.all()) {
             // A standby whose agent is silent keeps its recorded incarnation. Its WAL sender shows whether it is
             // connected.
-            Optional<Incarnation> incarnation = statuses.incarnation(node).or(() -> Optional.ofNullable(recorded.get(node)));
+            Optional<Incarnation> incarnation =
+                    statuses.incarnation(node).or(() -> Optional.ofNullable(recorded.get(node)));
             if (incarnation.isEmpty()) {
                 continue;
             }
@@ -325,7 +343,9 @@ final class SynchronousStandbys {
         return switch (state.settings().durability()) {
             case ASYNC -> SyncSet.BLOCKED;
             case QUORUM ->
-                expected.isEmpty() ? SyncSet.BLOCKED : new SyncSet(expected, Math.min(acknowledgements, expected.size()));
+                expected.isEmpty()
+                        ? SyncSet.BLOCKED
+                        : new SyncSet(expected, Math.min(acknowledgements, expected.size()));
             case STRICT -> new SyncSet(expected, acknowledgements);
         };
     }

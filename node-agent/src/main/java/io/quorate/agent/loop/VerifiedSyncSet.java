@@ -28,7 +28,8 @@ record VerifiedSyncSet(SyncSet set, Lsn from, Map<NodeId, Incarnation> incarnati
     static VerifiedSyncSet of(SyncSet set, Lsn from, Map<NodeId, SeenStatus> before) {
         Map<NodeId, Incarnation> incarnations = new TreeMap<>();
         set.standbys()
-                .forEach(node -> StandbyStatuses.incarnation(node, before).ifPresent(incarnation -> incarnations.put(node, incarnation)));
+                .forEach(node -> StandbyStatuses.incarnation(node, before)
+                        .ifPresent(incarnation -> incarnations.put(node, incarnation)));
         return new VerifiedSyncSet(set, from, incarnations);
     }
 

@@ -48,7 +48,10 @@ public final class DetachedNode {
             return Optional.empty();
         }
         if (note.get().isDone()) {
-            messages.accept(describe(note.get()) + ". This node no longer needs an agent: disable its service. To create a new cluster, first remove " + config.directories().state() + " and " + config.directories().raft());
+            messages.accept(describe(note.get())
+                    + ". This node no longer needs an agent: disable its service. To create a new cluster, first remove "
+                    + config.directories().state() + " and "
+                    + config.directories().raft());
             return Optional.of(AgentExit.NOT_FOUNDED);
         }
         Optional<String> failure = note.get().isHere()
@@ -83,9 +86,14 @@ public final class DetachedNode {
         String prefix = "cluster " + config.cluster() + " was detached by " + note.requestedBy() + ": ";
         String data = config.postgres().map(each -> each.data().toString()).orElse("");
         if (note.isHere()) {
-            return prefix + data + " is now an ordinary PostgreSQL data directory. Start the server as you would without Quorate, for example with '" + program() + " -D " + data + " start' as user " + System.getProperty("user.name");
+            return prefix + data
+                    + " is now an ordinary PostgreSQL data directory. Start the server as you would without Quorate, for example with '"
+                    + program() + " -D " + data + " start' as user " + System.getProperty("user.name");
         }
-        return prefix + "the current data is on " + note.holder() + (data.isEmpty() ? "" : ". The copy in " + data + " stays read-only; remove it when you no longer need it");
+        return prefix + "the current data is on " + note.holder()
+                + (data.isEmpty()
+                        ? ""
+                        : ". The copy in " + data + " stays read-only; remove it when you no longer need it");
     }
 
     /**

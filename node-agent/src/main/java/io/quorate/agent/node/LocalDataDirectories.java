@@ -18,8 +18,8 @@ import io.quorate.agent.os.LastServer;
 import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerAccount;
-import io.quorate.agent.recovery.RecoveryRefusal;
 import io.quorate.agent.recovery.RecoveryOrders;
+import io.quorate.agent.recovery.RecoveryRefusal;
 import io.quorate.agent.service.AgentLock;
 import io.quorate.agent.service.ShippedLibraries;
 import java.io.IOException;
@@ -69,7 +69,8 @@ public final class LocalDataDirectories implements DataDirectoryOperations {
     }
 
     @Override
-    public Report restore(AgentConfig config, RestorePoint point, Consumer<String> progress) throws InterruptedException {
+    public Report restore(AgentConfig config, RestorePoint point, Consumer<String> progress)
+            throws InterruptedException {
         if (config.postgres().isEmpty()) {
             return refused(config.node() + " is a witness and has no data directory");
         }
@@ -92,7 +93,8 @@ public final class LocalDataDirectories implements DataDirectoryOperations {
     /** Runs the operation if no agent is running, and holds the agent lock so that no agent can start meanwhile. */
     private static Report withoutAgent(AgentConfig config, Function<DataDetach, ActionResult<List<String>>> work) {
         try {
-            Optional<AgentLock> agentLock = AgentLock.tryAcquireShared(config.directories().state());
+            Optional<AgentLock> agentLock =
+                    AgentLock.tryAcquireShared(config.directories().state());
             if (agentLock.isEmpty()) {
                 return refused("an agent is running for node " + config.node() + ": stop the agent first");
             }

@@ -6,8 +6,8 @@ import io.quorate.agent.api.WatchedServer;
 import io.quorate.agent.backup.ServerBackups;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
-import io.quorate.agent.fencing.KillAndFence;
 import io.quorate.agent.fencing.Guard;
+import io.quorate.agent.fencing.KillAndFence;
 import io.quorate.agent.fencing.LoadWatch;
 import io.quorate.agent.fencing.ProcessGuard;
 import io.quorate.agent.fencing.StandingFence;
@@ -115,7 +115,8 @@ public final class LocalServers {
         PostgresConfig postgres = config.postgres().orElseThrow();
         if (!postgres.adopt()) {
             return Optional.of(
-                    "the data directory \"" + postgres.data() + "\" contains existing data, which Quorate will not modify: set postgres.adopt to true to create the cluster from this data, or configure an empty directory");
+                    "the data directory \"" + postgres.data()
+                            + "\" contains existing data, which Quorate will not modify: set postgres.adopt to true to create the cluster from this data, or configure an empty directory");
         }
         List<String> refusals = new AdoptionPreflight(
                         config.toServerSettings(), account, new DataDirectoryProcesses(postgres.data()))

@@ -52,9 +52,11 @@ public final class NodeShutdown {
             killLeftoverPrograms();
             stopServer(local, limit);
             if (!local.fence().getAsBoolean()) {
-                return Optional.of("could not kill or fence PostgreSQL (processes " + local.processes().all() + "): shut down this machine if the processes keep running");
+                return Optional.of("could not kill or fence PostgreSQL (processes "
+                        + local.processes().all() + "): shut down this machine if the processes keep running");
             }
-            boolean isGuardStillRunning = local.guards().filter(this::isGuardStillRunning).isPresent();
+            boolean isGuardStillRunning =
+                    local.guards().filter(this::isGuardStillRunning).isPresent();
             return isGuardStillRunning ? Optional.of("a guard process did not exit") : Optional.empty();
         } catch (IOException | UncheckedIOException e) {
             return Optional.of("could not determine which processes are running: " + e.getMessage());
@@ -83,7 +85,8 @@ public final class NodeShutdown {
         ActionResult<WalPosition> stop = local.server().stopFast(limit.time(), limit.start(System::nanoTime));
         progress.accept(
                 stop instanceof ActionResult.Failed<WalPosition> failed
-                        ? "PostgreSQL did not shut down cleanly and will perform crash recovery at its next start: " + failed.reason()
+                        ? "PostgreSQL did not shut down cleanly and will perform crash recovery at its next start: "
+                                + failed.reason()
                         : "PostgreSQL has stopped");
     }
 
@@ -91,7 +94,8 @@ public final class NodeShutdown {
         Optional<Path> data = config.postgres().map(PostgresConfig::data);
         if (data.filter(path -> !new DataDirectoryProcesses(path).all().isEmpty())
                 .isPresent()) {
-            progress.accept("the PostgreSQL server in \"" + data.get() + "\" does not belong to the cluster and was left running");
+            progress.accept("the PostgreSQL server in \"" + data.get()
+                    + "\" does not belong to the cluster and was left running");
         }
     }
 

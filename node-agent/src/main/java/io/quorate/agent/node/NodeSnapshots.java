@@ -24,7 +24,8 @@ public final class NodeSnapshots implements Supplier<NodeSnapshot> {
     private final ClusterViews views;
     private Optional<Instant> leaderSeen = Optional.empty();
 
-    public NodeSnapshots(ApiIdentity identity, StatusExchange exchange, LeaseClock clock, ClusterLog log, ClusterViews views) {
+    public NodeSnapshots(
+            ApiIdentity identity, StatusExchange exchange, LeaseClock clock, ClusterLog log, ClusterViews views) {
         this.views = views;
         this.identity = identity;
         this.exchange = exchange;

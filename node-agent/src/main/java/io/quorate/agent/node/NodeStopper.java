@@ -3,8 +3,8 @@ package io.quorate.agent.node;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.observation.StopLimit;
-import io.quorate.agent.recovery.RecoveryRefusal;
 import io.quorate.agent.recovery.RecoveryOrders;
+import io.quorate.agent.recovery.RecoveryRefusal;
 import io.quorate.agent.service.AgentLock;
 import io.quorate.agent.service.StopClient;
 import java.io.IOException;
@@ -73,7 +73,8 @@ final class NodeStopper {
             }
             TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL.toMillis());
         }
-        report("the agent of node " + config.node() + " is running but does not accept the stop request: see the agent log");
+        report("the agent of node " + config.node()
+                + " is running but does not accept the stop request: see the agent log");
         return false;
     }
 

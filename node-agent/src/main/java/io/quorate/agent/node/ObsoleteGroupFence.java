@@ -66,7 +66,8 @@ public final class ObsoleteGroupFence {
      */
     public synchronized void onConflictingRecovery(String order) {
         if (reason.isEmpty()) {
-            reason = "two conflicting quorum recovery plans each created a Raft group: a peer follows plan " + order + ", but this node follows another. Stop the agents on all surviving nodes, then run a new recovery that lists the nodes with the other plan as lost";
+            reason = "two conflicting quorum recovery plans each created a Raft group: a peer follows plan " + order
+                    + ", but this node follows another. Stop the agents on all surviving nodes, then run a new recovery that lists the nodes with the other plan as lost";
             killServer.run();
             exitAgent.accept(reason);
         }

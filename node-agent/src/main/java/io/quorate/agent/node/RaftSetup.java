@@ -20,7 +20,8 @@ public final class RaftSetup {
      * Returns the Raft settings for this node. The initial voters of a recovered group are the surviving nodes. A
      * joining node starts without voters and is added by the existing ones.
      */
-    public static RatisSettings settings(AgentConfig config, BootstrapResult.Proceed bootstrap, AgentTransport transport) {
+    public static RatisSettings settings(
+            AgentConfig config, BootstrapResult.Proceed bootstrap, AgentTransport transport) {
         Optional<RecoveryOrder> recovery = bootstrap.recovery();
         Address listen = config.listen().raft();
         List<Member> members =

@@ -15,7 +15,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Forwards the node status from the control loop to another sink, and also reports it to systemd. */
-public record SystemdStatusSink(StatusSink agents, SystemdNotifier notices, Supplier<Epoch> epoch) implements StatusSink {
+public record SystemdStatusSink(StatusSink agents, SystemdNotifier notices, Supplier<Epoch> epoch)
+        implements StatusSink {
     @Override
     public void publish(NodeStatus status, boolean atOnce) {
         agents.publish(status, atOnce);
@@ -42,7 +43,8 @@ public record SystemdStatusSink(StatusSink agents, SystemdNotifier notices, Supp
         }
         String role = status.role() == NodeRole.STANDBY ? "standby, " : "";
         if (status.state() == NodeState.STREAMING) {
-            return role + "streaming from " + status.upstream().map(NodeId::name).orElse("another node");
+            return role + "streaming from "
+                    + status.upstream().map(NodeId::name).orElse("another node");
         }
         return role
                 + status.operation()

@@ -41,6 +41,14 @@ public record BackupReport(
             Optional<Long> repositoryFree,
             List<String> runningJobs,
             Set<BackupAlarm> alarms) {
-        this(areEnabled, backupAge, verificationAge, dumpAge, repositoryFree, runningJobs, alarms, RepositoryReport.NONE);
+        this(
+                areEnabled,
+                backupAge,
+                verificationAge,
+                dumpAge,
+                repositoryFree,
+                runningJobs,
+                alarms,
+                RepositoryReport.NONE);
     }
 }

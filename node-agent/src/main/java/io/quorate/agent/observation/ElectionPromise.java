@@ -16,7 +16,8 @@ import java.util.Optional;
  * @param renewals the renewal count of the suspected lease; the promise is binding until the next renewal. Empty if no
  *     node holds the lease
  */
-public record ElectionPromise(Epoch afterEpoch, WalPosition position, Incarnation incarnation, Optional<Long> renewals) {
+public record ElectionPromise(
+        Epoch afterEpoch, WalPosition position, Incarnation incarnation, Optional<Long> renewals) {
     /** Creates a promise that is given while no node holds the lease. */
     public ElectionPromise(Epoch afterEpoch, WalPosition position, Incarnation incarnation) {
         this(afterEpoch, position, incarnation, Optional.empty());

@@ -133,7 +133,8 @@ public record NodeStatus(
 
     /** Returns a copy with those parts of the health report that apply to the node's role. */
     public NodeStatus withHealth(HealthReport report) {
-        return with(sequence, timeline, httpUrl, acceptsTls, archived, formats, remarks.withHealth(report.forRole(role)));
+        return with(
+                sequence, timeline, httpUrl, acceptsTls, archived, formats, remarks.withHealth(report.forRole(role)));
     }
 
     /** Returns a copy with one more note. */

@@ -11,7 +11,8 @@ public record BootId(String value) {
 
     public BootId {
         if (!value.matches("[0-9a-zA-Z-]+")) {
-            throw new IllegalArgumentException("invalid value \"" + value + "\" for the boot ID: expected letters, digits and hyphens");
+            throw new IllegalArgumentException(
+                    "invalid value \"" + value + "\" for the boot ID: expected letters, digits and hyphens");
         }
     }
 

@@ -91,7 +91,8 @@ public final class DataDirectoryProcesses implements ServerProcesses {
     }
 
     private void remember(LiveProcess postmaster) {
-        last.record(new LastServer.ServerIdentity(postmaster.pid(), postmaster.started(), postmaster.directory(), true));
+        last.record(
+                new LastServer.ServerIdentity(postmaster.pid(), postmaster.started(), postmaster.directory(), true));
     }
 
     @Override

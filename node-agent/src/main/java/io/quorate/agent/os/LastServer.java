@@ -68,8 +68,8 @@ public final class LastServer {
         if (!matcher.matches() || !matcher.group(1).equals(boot.value())) {
             return Optional.empty();
         }
-        ServerIdentity seen =
-                new ServerIdentity(Long.parseLong(matcher.group(2)), Long.parseLong(matcher.group(3)), matcher.group(4), false);
+        ServerIdentity seen = new ServerIdentity(
+                Long.parseLong(matcher.group(2)), Long.parseLong(matcher.group(3)), matcher.group(4), false);
         return Optional.of(seen.isRunning() ? seen.asSeenRunning() : seen);
     }
 

@@ -100,7 +100,8 @@ public final class LeftOverPrograms {
         try {
             for (List<Long> found = allWithRescan(); !found.isEmpty(); found = allWithRescan()) {
                 if (System.nanoTime() - start >= deadline.toNanos()) {
-                    throw new IOException("could not kill the programs that an earlier agent started on " + dataDirectory + ": processes " + found + " are still running");
+                    throw new IOException("could not kill the programs that an earlier agent started on "
+                            + dataDirectory + ": processes " + found + " are still running");
                 }
                 for (long pid : found) {
                     kill(pid);
@@ -116,7 +117,8 @@ public final class LeftOverPrograms {
             return killed;
         } catch (UncheckedIOException e) {
             throw new IOException(
-                    "could not determine whether programs that an earlier agent started are still working on " + dataDirectory + ": " + e.getMessage(),
+                    "could not determine whether programs that an earlier agent started are still working on "
+                            + dataDirectory + ": " + e.getMessage(),
                     e);
         }
     }

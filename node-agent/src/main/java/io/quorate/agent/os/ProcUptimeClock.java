@@ -34,7 +34,8 @@ public final class ProcUptimeClock implements BootClock {
         try {
             uptime = new RandomAccessFile(file.toFile(), "r");
         } catch (IOException e) {
-            throw new UncheckedIOException("could not open /proc/uptime, which is required for leases: check that /proc is mounted", e);
+            throw new UncheckedIOException(
+                    "could not open /proc/uptime, which is required for leases: check that /proc is mounted", e);
         }
     }
 
@@ -64,7 +65,8 @@ public final class ProcUptimeClock implements BootClock {
      */
     private void requireNoStepBack(Duration now) throws IOException {
         if (now.isZero() || now.compareTo(latest) < 0) {
-            throw new IOException("the uptime went from " + latest.toMillis() + " ms to " + now.toMillis() + " ms: in a container this is caused by lxcfs, which must not be mounted over /proc/uptime");
+            throw new IOException("the uptime went from " + latest.toMillis() + " ms to " + now.toMillis()
+                    + " ms: in a container this is caused by lxcfs, which must not be mounted over /proc/uptime");
         }
     }
 
@@ -72,8 +74,8 @@ public final class ProcUptimeClock implements BootClock {
         int point = text.indexOf('.');
         int blank = text.indexOf(' ');
         if (point < 1 || blank != point + 3 || text.startsWith("-")) {
-            throw new UncheckedIOException(
-                    new IOException("invalid value \"" + text + "\" in /proc/uptime: expected seconds with two decimal places"));
+            throw new UncheckedIOException(new IOException(
+                    "invalid value \"" + text + "\" in /proc/uptime: expected seconds with two decimal places"));
         }
         try {
             long seconds = Long.parseLong(text.substring(0, point));

@@ -68,8 +68,8 @@ public final class FormatReconciler implements AutoCloseable {
     private boolean hasRemovedVoter(ClusterState state) {
         return state.departed().stream()
                 .filter(removed -> state.members().values().stream()
-                        .noneMatch(member ->
-                                member.id().equals(removed.id()) && member.raftIncarnation() == removed.raftIncarnation()))
+                        .noneMatch(member -> member.id().equals(removed.id())
+                                && member.raftIncarnation() == removed.raftIncarnation()))
                 .anyMatch(log::isVoter);
     }
 
@@ -79,9 +79,12 @@ public final class FormatReconciler implements AutoCloseable {
             journal.note(Note.of(
                     state.lastEpoch(),
                     EventCode.LOG_FORMAT_UPGRADED,
-                    "the cluster switched to Raft log format " + next.version() + ", which all members support; older agents can no longer participate"));
+                    "the cluster switched to Raft log format " + next.version()
+                            + ", which all members support; older agents can no longer participate"));
         } else {
-            LOG.atInfo().addKeyValue("command", next).log("could not switch to the next Raft log format yet: {}", outcome);
+            LOG.atInfo()
+                    .addKeyValue("command", next)
+                    .log("could not switch to the next Raft log format yet: {}", outcome);
         }
     }
 

@@ -150,7 +150,8 @@ public final class NodeStatusCodec {
         }
         Optional<Incarnation> incarnation = incarnation(message);
         if (incarnation.isEmpty()) {
-            throw new CodecException("incarnation is missing: expected the data directory incarnation to which the promise applies");
+            throw new CodecException(
+                    "incarnation is missing: expected the data directory incarnation to which the promise applies");
         }
         return Optional.of(new ElectionPromise(
                 epoch("cut_after_epoch", message.getCutAfterEpoch()),

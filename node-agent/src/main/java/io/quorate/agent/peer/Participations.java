@@ -36,7 +36,8 @@ public final class Participations {
      */
     public Participation of(String node) {
         ClusterState state = log.applied().state();
-        boolean hasReported = NodeId.isValid(node) && board.last(new NodeId(node)).isPresent();
+        boolean hasReported =
+                NodeId.isValid(node) && board.last(new NodeId(node)).isPresent();
         if (hasReported || !state.lastEpoch().equals(Epoch.NONE)) {
             return Participation.PARTICIPATION_POSSIBLE;
         }

@@ -62,8 +62,8 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     public void propose(ProposeRequest request, StreamObserver<ProposeReply> reply) {
         if (!group.isOwn(request.getGroup())) {
             reply.onError(Status.FAILED_PRECONDITION
-                    .withDescription(
-                            "the command is addressed to a different Raft group than this node's: " + describe(request.getGroup()))
+                    .withDescription("the command is addressed to a different Raft group than this node's: "
+                            + describe(request.getGroup()))
                     .asRuntimeException());
             return;
         }
@@ -93,7 +93,8 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
         }
         if (!group.isOfCluster(request.getGroup())) {
             reply.onError(Status.INVALID_ARGUMENT
-                    .withDescription("this node does not belong to the sender's Raft group: " + describe(request.getGroup()))
+                    .withDescription(
+                            "this node does not belong to the sender's Raft group: " + describe(request.getGroup()))
                     .asRuntimeException());
             return;
         }
@@ -111,7 +112,9 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
                 .orElse(true);
         if (!isItself || !channels.others().containsKey(status.node())) {
             reply.onError(Status.INVALID_ARGUMENT
-                    .withDescription("invalid value \"" + status.node() + "\" for node: expected one of the other members " + channels.others().keySet())
+                    .withDescription(
+                            "invalid value \"" + status.node() + "\" for node: expected one of the other members "
+                                    + channels.others().keySet())
                     .asRuntimeException());
             return;
         }
@@ -160,7 +163,8 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
 
         @Override
         public Runnable notLeader(ProposalOutcome.NotLeader outcome) {
-            return () -> fail(Status.FAILED_PRECONDITION, "this node is not the Raft leader; the command was not submitted");
+            return () ->
+                    fail(Status.FAILED_PRECONDITION, "this node is not the Raft leader; the command was not submitted");
         }
 
         @Override

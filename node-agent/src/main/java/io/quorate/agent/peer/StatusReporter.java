@@ -99,7 +99,8 @@ public final class StatusReporter implements AutoCloseable {
         } else {
             problems.put(
                     node,
-                    "the agent cannot communicate with the agent of " + node + ": " + failure.substring(reason + CallCompletionObserver.REASON_SEPARATOR.length()));
+                    "the agent cannot communicate with the agent of " + node + ": "
+                            + failure.substring(reason + CallCompletionObserver.REASON_SEPARATOR.length()));
         }
     }
 
@@ -146,7 +147,8 @@ public final class StatusReporter implements AutoCloseable {
                     .report(
                             request,
                             new CallCompletionObserver<>(
-                                    reply -> group.observe(reply.getGroup()), failure -> run(() -> onCompletion(failure))));
+                                    reply -> group.observe(reply.getGroup()),
+                                    failure -> run(() -> onCompletion(failure))));
         }
 
         private void onCompletion(String failure) {
@@ -157,7 +159,10 @@ public final class StatusReporter implements AutoCloseable {
                 boolean needsOperator = (failure + lastFailure).contains(CallCompletionObserver.REASON_SEPARATOR);
                 LOG.atLevel(needsOperator ? Level.WARN : Level.DEBUG)
                         .addKeyValue("node", node)
-                        .log(failure.isEmpty() ? "status reports to this node are delivered again" : "could not deliver a status report: " + failure);
+                        .log(
+                                failure.isEmpty()
+                                        ? "status reports to this node are delivered again"
+                                        : "could not deliver a status report: " + failure);
                 lastFailure = failure;
                 updateProblem(node, failure);
             }

@@ -32,7 +32,8 @@ public final class TransportReconciler implements AutoCloseable {
     private List<String> written = List.of();
     private volatile Optional<String> problem = Optional.empty();
 
-    private TransportReconciler(LocalTransport transport, Address self, PeerChannels channels, BooleanSupplier knowsMembers) {
+    private TransportReconciler(
+            LocalTransport transport, Address self, PeerChannels channels, BooleanSupplier knowsMembers) {
         this.knowsMembers = knowsMembers;
         this.transport = transport;
         this.self = self;

@@ -66,7 +66,8 @@ public record CertificateAuthority(List<X509Certificate> trusted, Optional<Signe
         Path file = secrets.resolve(CERTIFICATES);
         if (!existsIn(secrets)) {
             throw new IdentityException(
-                    "file " + file + " is missing, but this agent has used TLS before: copy the file from another node, or set 'transport: plaintext' in the agent configuration file");
+                    "file " + file
+                            + " is missing, but this agent has used TLS before: copy the file from another node, or set 'transport: plaintext' in the agent configuration file");
         }
         List<X509Certificate> trusted = KeyFile.read(file).certificates();
         if (trusted.isEmpty()) {
@@ -74,11 +75,14 @@ public record CertificateAuthority(List<X509Certificate> trusted, Optional<Signe
         }
         for (X509Certificate certificate : trusted) {
             if (certificate.getBasicConstraints() < 0) {
-                throw new IdentityException("file " + file + " contains a certificate that cannot sign other certificates (" + certificate.getSubjectX500Principal() + "): expected only CA certificates");
+                throw new IdentityException(
+                        "file " + file + " contains a certificate that cannot sign other certificates ("
+                                + certificate.getSubjectX500Principal() + "): expected only CA certificates");
             }
         }
         Path key = secrets.resolve(KEY);
-        return new CertificateAuthority(trusted, Files.exists(key) ? Optional.of(signer(key, trusted)) : Optional.empty());
+        return new CertificateAuthority(
+                trusted, Files.exists(key) ? Optional.of(signer(key, trusted)) : Optional.empty());
     }
 
     private static Signer signer(Path file, List<X509Certificate> trusted) throws IdentityException {
@@ -90,7 +94,8 @@ public record CertificateAuthority(List<X509Certificate> trusted, Optional<Signe
                 .filter(certificate -> KeyFile.belongsTo(keys.get(0), certificate))
                 .findFirst()
                 .map(certificate -> new Signer(certificate, keys.get(0)))
-                .orElseThrow(() -> new IdentityException("the key in " + file + " does not match any certificate in " + file.resolveSibling(CERTIFICATES) + ": copy both files from the same node"));
+                .orElseThrow(() -> new IdentityException("the key in " + file + " does not match any certificate in "
+                        + file.resolveSibling(CERTIFICATES) + ": copy both files from the same node"));
     }
 
     /**
@@ -120,9 +125,10 @@ public record CertificateAuthority(List<X509Certificate> trusted, Optional<Signe
      * @param incarnation the recorded incarnation of the node; the token is valid only for this incarnation
      * @throws IdentityException if the CA key is not available
      */
-    public JoinToken createJoinToken(String cluster, NodeId node, MemberIncarnation incarnation, Instant now) throws IdentityException {
-        Signer issuer = signer.orElseThrow(
-                () -> new IdentityException("cannot create a join token on this node: " + KEY + " is not in the secrets directory"));
+    public JoinToken createJoinToken(String cluster, NodeId node, MemberIncarnation incarnation, Instant now)
+            throws IdentityException {
+        Signer issuer = signer.orElseThrow(() -> new IdentityException(
+                "cannot create a join token on this node: " + KEY + " is not in the secrets directory"));
         return new JoinTokenSigner(cluster, issuer).createToken(node, incarnation, now);
     }
 

@@ -103,7 +103,13 @@ final class Certificates {
         byte[] issuer = authority.getSubjectX500Principal().getEncoded();
         // The common name has two words, so that no program can mistake it for a host name.
         return sign(
-                issuer, name(caller.role().word() + " " + caller.name()), ALWAYS, expiry, key, extensions, authorityKey);
+                issuer,
+                name(caller.role().word() + " " + caller.name()),
+                ALWAYS,
+                expiry,
+                key,
+                extensions,
+                authorityKey);
     }
 
     /** Returns the first bytes of the key identifier, for operators to compare. */

@@ -25,12 +25,16 @@ public final class ClientCertificateFile {
             throws IdentityException {
         CertificateAuthority.Signer signer = authority
                 .signer()
-                .orElseThrow(() -> new IdentityException(
-                        "cannot issue a client certificate on this node: " + CertificateAuthority.KEY + " is not in the secrets directory"));
+                .orElseThrow(() -> new IdentityException("cannot issue a client certificate on this node: "
+                        + CertificateAuthority.KEY + " is not in the secrets directory"));
         try {
             KeyPair keys = Certificates.newKeys();
             X509Certificate certificate = signer.issue(caller, List.of(), expiry, keys.getPublic());
-            return "Client certificate of " + caller.name() + " for cluster " + caller.cluster() + ". Keep this file as secret as a password.\n" + "cluster: " + caller.cluster() + "\n" + "endpoints: " + String.join(",", endpoints) + "\n" + KeyFile.text(keys.getPrivate()) + KeyFile.text(certificate) + authority.trusted().stream().map(KeyFile::text).collect(Collectors.joining());
+            return "Client certificate of " + caller.name() + " for cluster " + caller.cluster()
+                    + ". Keep this file as secret as a password.\n" + "cluster: " + caller.cluster() + "\n"
+                    + "endpoints: " + String.join(",", endpoints) + "\n" + KeyFile.text(keys.getPrivate())
+                    + KeyFile.text(certificate)
+                    + authority.trusted().stream().map(KeyFile::text).collect(Collectors.joining());
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("could not create a key on an elliptic curve that every JDK supports", e);
         }

@@ -46,8 +46,8 @@ public record JoinToken(NodeId node, long lastDay, MemberIncarnation incarnation
         String text = pasted.strip();
         Matcher space = SPACE.matcher(text);
         if (space.find()) {
-            throw new JoinTokenException(
-                    "the join token contains a space or a line break after " + space.start() + " characters" + COPY_AGAIN_HINT);
+            throw new JoinTokenException("the join token contains a space or a line break after " + space.start()
+                    + " characters" + COPY_AGAIN_HINT);
         }
         String[] parts = text.split("\\.", -1);
         if (text.length() > MAX_LENGTH || !NodeId.isValid(parts[0]) || parts.length > PARTS) {
@@ -63,7 +63,8 @@ public record JoinToken(NodeId node, long lastDay, MemberIncarnation incarnation
             throw new JoinTokenException(MALFORMED_MESSAGE);
         }
         if (parts[2].length() != SECRET_LENGTH || parts[3].length() > SECRET_LENGTH) {
-            throw new JoinTokenException("the join token for " + parts[0] + " has been altered, because it has the wrong length" + COPY_AGAIN_HINT);
+            throw new JoinTokenException("the join token for " + parts[0]
+                    + " has been altered, because it has the wrong length" + COPY_AGAIN_HINT);
         }
         if (parts[3].length() < SECRET_LENGTH) {
             throw truncated(text);
@@ -79,7 +80,8 @@ public record JoinToken(NodeId node, long lastDay, MemberIncarnation incarnation
     }
 
     private static JoinTokenException truncated(String text) {
-        return new JoinTokenException("the join token is truncated after " + text.length() + " characters" + COPY_AGAIN_HINT);
+        return new JoinTokenException(
+                "the join token is truncated after " + text.length() + " characters" + COPY_AGAIN_HINT);
     }
 
     /** Returns the token in the form that users copy and paste. */

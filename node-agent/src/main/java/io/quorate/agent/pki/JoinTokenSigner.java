@@ -46,7 +46,11 @@ final class JoinTokenSigner {
     JoinToken createToken(NodeId node, MemberIncarnation incarnation, Instant now) {
         long lastDay = day(now) + 1;
         return new JoinToken(
-                node, lastDay, incarnation, caHash(signer.certificate().getPublicKey()), mac(node, lastDay, incarnation));
+                node,
+                lastDay,
+                incarnation,
+                caHash(signer.certificate().getPublicKey()),
+                mac(node, lastDay, incarnation));
     }
 
     /** Returns true if the token was created with this key for this cluster, and has not been altered. */

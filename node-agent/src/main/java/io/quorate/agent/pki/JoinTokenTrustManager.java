@@ -30,11 +30,13 @@ final class JoinTokenTrustManager extends X509ExtendedTrustManager {
                 .filter(sent -> JoinTokenSigner.caHash(sent.getPublicKey()).equals(token.caHash()))
                 .findFirst()
                 .orElseThrow(() -> new CertificateException(
-                        "the server uses a different certificate authority than the cluster that issued the join token for " + token.node()));
+                        "the server uses a different certificate authority than the cluster that issued the join token for "
+                                + token.node()));
         try {
             chain[0].verify(authority.getPublicKey());
         } catch (GeneralSecurityException e) {
-            throw new CertificateException("the server's certificate is not signed by the CA certificate that it sent", e);
+            throw new CertificateException(
+                    "the server's certificate is not signed by the CA certificate that it sent", e);
         }
         if (Caller.of(chain[0])
                 .filter(caller -> caller.role() == Caller.Role.NODE)

@@ -60,7 +60,8 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
             }
             return parse(RawText.read(file), file.toString());
         } catch (AccessDeniedException e) {
-            throw new IdentityException("the agent's user cannot read file " + file + ": make that user its owner (chown)");
+            throw new IdentityException(
+                    "the agent's user cannot read file " + file + ": make that user its owner (chown)");
         } catch (IOException e) {
             throw new IdentityException("could not read file " + file + ": " + e);
         }
@@ -71,7 +72,8 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
         try {
             Set<PosixFilePermission> mode = Files.getPosixFilePermissions(file);
             if (!OWNER_ONLY.containsAll(mode)) {
-                throw new IdentityException("private key file " + file + " has mode " + PosixFilePermissions.toString(mode) + ": expected 0600 (chmod 600 " + file + ")");
+                throw new IdentityException("private key file " + file + " has mode "
+                        + PosixFilePermissions.toString(mode) + ": expected 0600 (chmod 600 " + file + ")");
             }
         } catch (IOException e) {
             throw new IdentityException("could not read the permissions of file " + file + ": " + e);
@@ -96,7 +98,8 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
                         keys.add(KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(content)));
                     case CERTIFICATE -> certificates.add(certificate(content));
                     default ->
-                        throw new IdentityException(origin + " contains an unsupported PEM block '" + block.group(1) + "': expected " + CERTIFICATE + " or " + KEY + " (EC, PKCS#8, without a password)");
+                        throw new IdentityException(origin + " contains an unsupported PEM block '" + block.group(1)
+                                + "': expected " + CERTIFICATE + " or " + KEY + " (EC, PKCS#8, without a password)");
                 }
             } catch (GeneralSecurityException | IllegalArgumentException e) {
                 throw new IdentityException(

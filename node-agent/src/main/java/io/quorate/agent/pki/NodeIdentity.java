@@ -65,11 +65,13 @@ public final class NodeIdentity {
         if (Files.exists(file)) {
             return new NodeIdentity(loadExisting(KeyFile.readSecret(file), authority, trust, self, file), trust);
         }
-        throw new IdentityException("this node has no certificate (" + file + ") and cannot create one: " + CertificateAuthority.KEY + " is not in the secrets directory");
+        throw new IdentityException("this node has no certificate (" + file + ") and cannot create one: "
+                + CertificateAuthority.KEY + " is not in the secrets directory");
     }
 
     private static X509ExtendedKeyManager create(
-            CertificateAuthority.Signer signer, Caller caller, List<String> hosts, Path directory) throws IdentityException {
+            CertificateAuthority.Signer signer, Caller caller, List<String> hosts, Path directory)
+            throws IdentityException {
         Path file = fileIn(directory);
         try {
             KeyPair keys = Certificates.newKeys();
@@ -86,17 +88,23 @@ public final class NodeIdentity {
         }
     }
 
-    private static X509ExtendedKeyManager loadExisting(KeyFile file, CertificateAuthority authority, TrustVerifier trust, Caller self, Path path)
+    private static X509ExtendedKeyManager loadExisting(
+            KeyFile file, CertificateAuthority authority, TrustVerifier trust, Caller self, Path path)
             throws IdentityException {
         if (file.keys().size() != 1
                 || file.certificates().isEmpty()
                 || !KeyFile.belongsTo(file.keys().get(0), file.certificates().get(0))) {
-            throw new IdentityException("file " + path + " does not contain a key and its certificate: remove it, and put " + CertificateAuthority.KEY + " in the secrets directory for one start");
+            throw new IdentityException(
+                    "file " + path + " does not contain a key and its certificate: remove it, and put "
+                            + CertificateAuthority.KEY + " in the secrets directory for one start");
         }
         X509Certificate certificate = file.certificates().get(0);
         TrustVerifier.Verdict verdict = trust.verify(certificate);
         if (!verdict.caller().equals(Optional.of(self))) {
-            throw new IdentityException("the certificate in " + path + " " + verdict.caller().map(other -> "was issued for a different identity: " + other.describe()).orElse(verdict.refusal()));
+            throw new IdentityException("the certificate in " + path + " "
+                    + verdict.caller()
+                            .map(other -> "was issued for a different identity: " + other.describe())
+                            .orElse(verdict.refusal()));
         }
         return new NodeKeyManager(
                 file.keys().get(0), certificate, authority.signerOf(certificate).orElseThrow());

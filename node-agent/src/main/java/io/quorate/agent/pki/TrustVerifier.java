@@ -34,7 +34,8 @@ public final class TrustVerifier {
      */
     public Verdict verify(X509Certificate certificate) {
         if (!authority.hasSigned(certificate)) {
-            return Verdict.rejected("was not signed by this node's certificate authority (" + authority.fingerprint() + "): all nodes of a cluster must use the same certificate authority");
+            return Verdict.rejected("was not signed by this node's certificate authority (" + authority.fingerprint()
+                    + "): all nodes of a cluster must use the same certificate authority");
         }
         Optional<Caller> caller = Caller.of(certificate);
         if (caller.isEmpty()) {
@@ -59,17 +60,26 @@ public final class TrustVerifier {
                 cluster,
                 authority
                         .signer()
-                        .orElseThrow(() -> new JoinTokenException(
-                                "the join token for " + node + " cannot be verified by " + localNode + ", which does not have " + CertificateAuthority.KEY + ": contact a node that has this file")));
+                        .orElseThrow(() -> new JoinTokenException("the join token for " + node
+                                + " cannot be verified by " + localNode + ", which does not have "
+                                + CertificateAuthority.KEY + ": contact a node that has this file")));
         if (!signer.isAuthentic(token)) {
-            throw new JoinTokenException("the join token for " + node + " has been altered, or was issued by another cluster: copy the entire command again");
+            throw new JoinTokenException("the join token for " + node
+                    + " has been altered, or was issued by another cluster: copy the entire command again");
         }
         if (JoinTokenSigner.isExpired(token, now)) {
             throw new JoinTokenException(
-                    "the join token for " + node + " expired at the end of " + LocalDate.ofEpochDay(token.lastDay()) + " (the clock of " + localNode + " shows " + MINUTE.format(now.atOffset(ZoneOffset.UTC)) + " UTC): print a new token with 'clusterctl member invite " + node + "', or repeat 'quorate-agent init' if the cluster has not been created yet");
+                    "the join token for " + node + " expired at the end of " + LocalDate.ofEpochDay(token.lastDay())
+                            + " (the clock of " + localNode + " shows " + MINUTE.format(now.atOffset(ZoneOffset.UTC))
+                            + " UTC): print a new token with 'clusterctl member invite " + node
+                            + "', or repeat 'quorate-agent init' if the cluster has not been created yet");
         }
         if (JoinTokenSigner.isFromTheFuture(token, now)) {
-            throw new JoinTokenException("the join token for " + node + " is valid until " + LocalDate.ofEpochDay(token.lastDay()) + ", which is too far in the future by the clock of " + localNode + " (" + MINUTE.format(now.atOffset(ZoneOffset.UTC)) + " UTC). The clock of one of the nodes is wrong: 'clusterctl check' compares the clocks, and 'clusterctl member invite " + node + "' prints a new token");
+            throw new JoinTokenException("the join token for " + node + " is valid until "
+                    + LocalDate.ofEpochDay(token.lastDay()) + ", which is too far in the future by the clock of "
+                    + localNode + " (" + MINUTE.format(now.atOffset(ZoneOffset.UTC))
+                    + " UTC). The clock of one of the nodes is wrong: 'clusterctl check' compares the clocks, and 'clusterctl member invite "
+                    + node + "' prints a new token");
         }
         return new Caller(cluster, Caller.Role.INVITED, node.name());
     }

@@ -87,7 +87,9 @@ public final class ServerError {
 
     /** Shortens the reason for a failed operation to one line, preferring PostgreSQL's own error message. */
     public static String brief(String reason) {
-        return startupError(reason).map(message -> "PostgreSQL says: " + message).orElseGet(() -> oneLine(reason));
+        return startupError(reason)
+                .map(message -> "PostgreSQL says: " + message)
+                .orElseGet(() -> oneLine(reason));
     }
 
     private static Optional<String> last(String logged, Predicate<String> isRelevant) {

@@ -67,8 +67,7 @@ final class LateSync {
                             List.of("--sync-only", "-D", context.files().data().toString()),
                             Deadline.afterIdleProgram(SYNC_TIMEOUT));
         } catch (OperationFailed e) {
-            throw new IOException(
-                    "could not sync the data that was written with fsync=off: " + e.getMessage(), e);
+            throw new IOException("could not sync the data that was written with fsync=off: " + e.getMessage(), e);
         }
     }
 

@@ -87,7 +87,10 @@ public final class ServerReconciler implements AutoCloseable {
     }
 
     private void logFailure(Exception failure) {
-        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("could not check and repair the PostgreSQL server");
+        LOG.atWarn()
+                .addKeyValue("node", self)
+                .setCause(failure)
+                .log("could not check and repair the PostgreSQL server");
     }
 
     @Override

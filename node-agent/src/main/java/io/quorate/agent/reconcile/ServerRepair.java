@@ -14,9 +14,9 @@ import io.quorate.agent.postgres.monitor.PendingRestarts;
 import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.agent.postgres.repair.ClusterRoles;
 import io.quorate.agent.postgres.repair.PreloadedLibraries;
-import io.quorate.agent.postgres.repair.SessionWarnings;
-import io.quorate.agent.postgres.repair.ServerTlsReconciler;
 import io.quorate.agent.postgres.repair.RepairResult;
+import io.quorate.agent.postgres.repair.ServerTlsReconciler;
+import io.quorate.agent.postgres.repair.SessionWarnings;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.StandbySlots;
 import io.quorate.common.ProblemCode;
@@ -89,7 +89,8 @@ public final class ServerRepair {
      */
     public int maxConnections() throws IOException, InterruptedException {
         try {
-            return Integer.parseInt(context.programs().configured("max_connections", Deadline.in(Duration.ofSeconds(10))));
+            return Integer.parseInt(
+                    context.programs().configured("max_connections", Deadline.in(Duration.ofSeconds(10))));
         } catch (OperationFailed | NumberFormatException e) {
             throw new IOException("could not read max_connections: " + e.getMessage(), e);
         }
@@ -144,7 +145,8 @@ public final class ServerRepair {
             tls.reconcile(session, deadline);
             return done;
         } catch (SQLException | OperationFailed e) {
-            throw new IOException("could not reconcile the roles and settings that the cluster relies on: " + e.getMessage(), e);
+            throw new IOException(
+                    "could not reconcile the roles and settings that the cluster relies on: " + e.getMessage(), e);
         }
     }
 

@@ -121,21 +121,30 @@ public final class RecoveryOrders {
     public void check(RecoveryOrder order) throws RecoveryRefusal {
         require(
                 order.cluster().equals(cluster),
-                "the recovery order is for cluster " + order.cluster() + ", but this node belongs to cluster " + cluster);
+                "the recovery order is for cluster " + order.cluster() + ", but this node belongs to cluster "
+                        + cluster);
         require(
                 order.survivors().contains(self),
-                "the survivors in the recovery order are " + order.survivors() + ", so " + self + " is treated as lost");
+                "the survivors in the recovery order are " + order.survivors() + ", so " + self
+                        + " is treated as lost");
         Optional<RecoveryOrder> before = order();
         if (before.equals(Optional.of(order))) {
             return;
         }
         require(
                 order.number() == numberOf(before) + 1,
-                "the order is for recovery " + order.number() + ", but this node has accepted " + (before.isEmpty() ? "no recovery order yet and expects recovery 1" : "a different order, for recovery " + numberOf(before)));
+                "the order is for recovery " + order.number() + ", but this node has accepted "
+                        + (before.isEmpty()
+                                ? "no recovery order yet and expects recovery 1"
+                                : "a different order, for recovery " + numberOf(before)));
         StoredLog own = log();
         require(
                 !own.isAheadOf(order.command().logTerm(), order.command().logIndex()),
-                "this node's Raft log is ahead of the log from which the recovery order was created (this node: term " + own.term() + ", index " + own.index() + "; the order: term " + order.command().logTerm() + ", index " + order.command().logIndex() + "): create the order on this node and apply it on the other survivors");
+                "this node's Raft log is ahead of the log from which the recovery order was created (this node: term "
+                        + own.term() + ", index " + own.index() + "; the order: term "
+                        + order.command().logTerm() + ", index "
+                        + order.command().logIndex()
+                        + "): create the order on this node and apply it on the other survivors");
     }
 
     private RaftDirectory directory(Optional<RecoveryOrder> order) {

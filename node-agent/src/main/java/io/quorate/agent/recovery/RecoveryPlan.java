@@ -22,7 +22,8 @@ public record RecoveryPlan(RecoveryOrder order, NodeId self) {
         return List.of(
                 "recovery " + order.number() + " of cluster " + order.cluster() + ", as seen from " + self,
                 "  survivors  " + String.join(", ", names(order.survivors())),
-                "  Raft log   up to term " + order.command().logTerm() + ", index " + order.command().logIndex() + " (use the survivor with the most recent Raft log)",
+                "  Raft log   up to term " + order.command().logTerm() + ", index "
+                        + order.command().logIndex() + " (use the survivor with the most recent Raft log)",
                 "  last seen  primary " + vacancy.lastHolder() + position(vacancy.position()) + ", "
                         + state.history().size() + " promotions",
                 "  begins at  epoch " + state.lastEpoch().next() + ", timelines above "

@@ -203,7 +203,8 @@ public final class Pools {
             if (follower.silence(now).compareTo(MAX_SILENCE) > 0) {
                 followers.remove(follower);
                 follower.close(Status.UNAVAILABLE.withDescription(
-                        "the agent has received no message from this pool follower for " + MAX_SILENCE.toSeconds() + " s"));
+                        "the agent has received no message from this pool follower for " + MAX_SILENCE.toSeconds()
+                                + " s"));
             } else {
                 follower.send(last);
             }

@@ -24,7 +24,8 @@ public final class ClusterViews {
     private final Duration reachableWithin;
     private volatile Optional<Pending> pending = Optional.empty();
 
-    public ClusterViews(NodeId self, ClusterLog log, StatusBoard board, Duration statusInterval, LongSupplier nanoTime) {
+    public ClusterViews(
+            NodeId self, ClusterLog log, StatusBoard board, Duration statusInterval, LongSupplier nanoTime) {
         this.self = self;
         this.log = log;
         this.board = board;

@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
 public final class ErrorBarrier implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(ErrorBarrier.class);
 
-    public static final Status INTERNAL = Status.INTERNAL.withDescription("internal error in the agent: see the agent log for details");
+    public static final Status INTERNAL =
+            Status.INTERNAL.withDescription("internal error in the agent: see the agent log for details");
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(

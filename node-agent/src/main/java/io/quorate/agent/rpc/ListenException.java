@@ -18,7 +18,9 @@ public final class ListenException extends Exception {
      */
     public ListenException(InetSocketAddress address, String setting, Throwable cause) {
         super(
-                "could not listen on " + address.getHostString() + ":" + address.getPort() + " (setting " + setting + "): " + reason(cause) + ". Check whether another program or agent is using the port, and configure a free port and an address of this machine",
+                "could not listen on " + address.getHostString() + ":" + address.getPort() + " (setting " + setting
+                        + "): " + reason(cause)
+                        + ". Check whether another program or agent is using the port, and configure a free port and an address of this machine",
                 cause);
     }
 

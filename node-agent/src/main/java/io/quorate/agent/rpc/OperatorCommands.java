@@ -80,7 +80,8 @@ public final class OperatorCommands {
                 throw Refusals.notCoordinator(notLeader.leader(), log.applied().state());
             }
             if (!outcome.isApplied()) {
-                throw Refusals.unknown("a majority of the voters did not confirm that this node is still the coordinator");
+                throw Refusals.unknown(
+                        "a majority of the voters did not confirm that this node is still the coordinator");
             }
         });
     }
@@ -104,8 +105,10 @@ public final class OperatorCommands {
             return;
         }
         if (command instanceof PauseCluster pause) {
-            journal.note(
-                    Note.requested(epoch, "paused the cluster: automatic actions, including failover, are disabled", pause.requestedBy()));
+            journal.note(Note.requested(
+                    epoch,
+                    "paused the cluster: automatic actions, including failover, are disabled",
+                    pause.requestedBy()));
         } else if (command instanceof ResumeCluster resume) {
             journal.note(Note.requested(epoch, "resumed the cluster", resume.requestedBy()));
         } else if (command instanceof BeginSwitchover begin) {
@@ -119,13 +122,16 @@ public final class OperatorCommands {
         } else if (command instanceof ChangeMember change) {
             journal.note(Note.requested(epoch, change.change().describe(), change.requestedBy()));
         } else if (command instanceof ChangeSettings change) {
-            String what = "changed the cluster-wide PostgreSQL settings to version " + change.version().number();
+            String what = "changed the cluster-wide PostgreSQL settings to version "
+                    + change.version().number();
             journal.note(Note.requested(epoch, what, change.version().requestedBy()));
         } else if (command instanceof ReleaseCluster release) {
-            String what = "started detaching the cluster: the data on " + release.holder() + " will no longer be managed by Quorate";
+            String what = "started detaching the cluster: the data on " + release.holder()
+                    + " will no longer be managed by Quorate";
             journal.note(Note.requested(epoch, what, release.requestedBy()));
         } else if (command instanceof CancelClusterRelease cancel) {
-            journal.note(Note.requested(epoch, "cancelled the detach: the cluster continues under Quorate", cancel.requestedBy()));
+            journal.note(Note.requested(
+                    epoch, "cancelled the detach: the cluster continues under Quorate", cancel.requestedBy()));
         }
     }
 
@@ -143,7 +149,8 @@ public final class OperatorCommands {
      * Runs an operator's request, and records an event if the request is rejected, either immediately or by the Raft
      * log.
      */
-    public <T> CompletableFuture<T> runAndRecordRejection(OperatorRule rule, String requestedBy, Supplier<CompletableFuture<T>> request) {
+    public <T> CompletableFuture<T> runAndRecordRejection(
+            OperatorRule rule, String requestedBy, Supplier<CompletableFuture<T>> request) {
         CompletableFuture<T> answer;
         try {
             answer = request.get();

@@ -32,7 +32,8 @@ public final class RequestChecks {
     /** Returns the member with the given name like {@link #target}, but rejects an empty name. */
     public static NodeId requiredTarget(String name, ClusterState state) {
         return target(name, state)
-                .orElseThrow(() -> Refusals.invalid("the target node is missing: a failover requires one; " + known(state)));
+                .orElseThrow(
+                        () -> Refusals.invalid("the target node is missing: a failover requires one; " + known(state)));
     }
 
     /** Returns the member with the given name, and rejects an unknown name. */
@@ -59,8 +60,8 @@ public final class RequestChecks {
         try {
             Address address = Address.parse(text);
             if (address.isWildcard()) {
-                throw Refusals.invalid(
-                        "invalid value \"" + text + "\" for " + what + ": expected an address that the other nodes can connect to");
+                throw Refusals.invalid("invalid value \"" + text + "\" for " + what
+                        + ": expected an address that the other nodes can connect to");
             }
             return address.toString();
         } catch (IllegalArgumentException e) {
@@ -75,7 +76,8 @@ public final class RequestChecks {
     public static String requestedBy(String text) {
         boolean isPrintable = text.chars().noneMatch(Character::isISOControl);
         if (text.length() > MAX_REQUESTED_BY || !isPrintable) {
-            throw Refusals.invalid("invalid requested_by of " + text.length() + " characters: expected at most " + MAX_REQUESTED_BY + " characters and no control characters");
+            throw Refusals.invalid("invalid requested_by of " + text.length() + " characters: expected at most "
+                    + MAX_REQUESTED_BY + " characters and no control characters");
         }
         return CallerGate.caller().map(caller -> withName(caller.name(), text)).orElse(text);
     }

@@ -79,7 +79,10 @@ public final class AgentShutdown implements AutoCloseable {
         try {
             stopListener = Optional.of(StopListener.open(stateDirectory, this::stop));
         } catch (IOException e) {
-            LOG.atWarn().log("could not listen for stop requests, so 'quorate-agent stop' will not reach this agent: {}", e.toString());
+            LOG.atWarn()
+                    .log(
+                            "could not listen for stop requests, so 'quorate-agent stop' will not reach this agent: {}",
+                            e.toString());
         }
         return true;
     }

@@ -68,7 +68,11 @@ public final class SocketLink implements AutoCloseable {
         } catch (IOException e) {
             if (!isFailureLogged) {
                 isFailureLogged = true;
-                LOG.atInfo().log("could not create symbolic link {} ({}): run psql with -h {}", link, e.toString(), socket.getParent());
+                LOG.atInfo().log(
+                        "could not create symbolic link {} ({}): run psql with -h {}",
+                        link,
+                        e.toString(),
+                        socket.getParent());
             }
         }
     }

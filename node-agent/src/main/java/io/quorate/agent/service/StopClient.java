@@ -64,7 +64,8 @@ public final class StopClient {
                 line = agent.next(limit.time().plus(OTHER_STEPS_TIMEOUT));
             }
         } catch (SocketTimeoutException silent) {
-            progress.accept("the agent does not respond: if the agent log shows no reason, kill the agent and repeat this command");
+            progress.accept(
+                    "the agent does not respond: if the agent log shows no reason, kill the agent and repeat this command");
             return Outcome.FAILED;
         } catch (IOException notThere) {
             LOG.atDebug().setCause(notThere).log("could not connect to an agent on socket {}", socket);
@@ -77,7 +78,8 @@ public final class StopClient {
         long start = System.nanoTime();
         while (agent.filter(ProcessHandle::isAlive).isPresent()) {
             if (System.nanoTime() - start > EXIT_TIMEOUT.toNanos()) {
-                progress.accept("PostgreSQL and the guards have stopped, but the agent is still running as process " + pid);
+                progress.accept(
+                        "PostgreSQL and the guards have stopped, but the agent is still running as process " + pid);
                 return Outcome.FAILED;
             }
             // Poll, because the JDK checks only every 5 s whether a process that is not a child has exited.

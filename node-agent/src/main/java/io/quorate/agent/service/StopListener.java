@@ -34,7 +34,8 @@ public final class StopListener implements AutoCloseable {
     private final Consumer<NodeStopRequest> onRequest;
     private Optional<NodeStopRequest> order = Optional.empty();
 
-    private StopListener(Path path, ServerSocketChannel socket, Consumer<NodeStopRequest> onRequest) throws IOException {
+    private StopListener(Path path, ServerSocketChannel socket, Consumer<NodeStopRequest> onRequest)
+            throws IOException {
         this.path = path;
         this.socket = socket;
         this.self = Files.getOwner(path);
@@ -85,7 +86,8 @@ public final class StopListener implements AutoCloseable {
                 channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user();
         TimedLines lines = new TimedLines(channel);
         if (!caller.equals(self) && !caller.getName().equals(ROOT)) {
-            lines.write(NodeStopRequest.FAILED + "user " + caller.getName() + " may not stop this node: only " + self.getName() + " and root may");
+            lines.write(NodeStopRequest.FAILED + "user " + caller.getName() + " may not stop this node: only "
+                    + self.getName() + " and root may");
             lines.close();
             return;
         }

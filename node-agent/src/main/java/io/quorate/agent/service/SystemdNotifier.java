@@ -50,7 +50,12 @@ public final class SystemdNotifier implements AutoCloseable {
         try {
             return new SystemdNotifier(Optional.of(addressOf(socket)));
         } catch (SocketException e) {
-            LOG.atWarn().log("invalid value for {} ('{}'): {}; the service manager will not be notified", VARIABLE, socket, e.getMessage());
+            LOG.atWarn()
+                    .log(
+                            "invalid value for {} ('{}'): {}; the service manager will not be notified",
+                            VARIABLE,
+                            socket,
+                            e.getMessage());
             return new SystemdNotifier(Optional.empty());
         }
     }

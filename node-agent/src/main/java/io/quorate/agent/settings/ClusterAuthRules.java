@@ -69,8 +69,8 @@ final class ClusterAuthRules {
     }
 
     private static void report(String file, List<String> unreadable, List<String> problems) {
-        unreadable.forEach(
-                problem -> problems.add("the cluster-wide " + file + " entries are not in effect on this node: " + problem));
+        unreadable.forEach(problem ->
+                problems.add("the cluster-wide " + file + " entries are not in effect on this node: " + problem));
     }
 
     /**

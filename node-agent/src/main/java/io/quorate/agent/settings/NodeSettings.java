@@ -127,7 +127,8 @@ public final class NodeSettings {
         try {
             List<String> problems = new ArrayList<>(new SettingsValidation(context).problems(settings, deadline));
             if (problems.isEmpty() && lacksLogicalWal(settings, deadline)) {
-                problems.add("wal_level=logical is not in effect yet; restart the cluster before adding a logical replication slot");
+                problems.add(
+                        "wal_level=logical is not in effect yet; restart the cluster before adding a logical replication slot");
             }
             problems.addAll(problemsFromServer(settings, deadline));
             problems.addAll(new ServerBackups(context).obstacles(settings, deadline));
@@ -194,7 +195,9 @@ public final class NodeSettings {
         }
         context.shared()
                 .refusal(SettingsText.of(version))
-                .ifPresent(reason -> problems.add("version " + version.number() + " of the cluster-wide settings is not in effect on this node: " + reason + "; correct it with 'clusterctl settings'"));
+                .ifPresent(reason -> problems.add(
+                        "version " + version.number() + " of the cluster-wide settings is not in effect on this node: "
+                                + reason + "; correct it with 'clusterctl settings'"));
         context.userFiles().missingRulesProblem(version.settings()).ifPresent(problems::add);
         context.problems().report(TOPIC, ProblemCode.SETTINGS_NOT_APPLIED, problems);
     }
@@ -219,7 +222,8 @@ public final class NodeSettings {
         // The data directory may have been moved or replaced while the server was running.
         if (!isDataForeign.getAsBoolean()
                 && DataDirectoryProbe.majorVersion(context.files().data()).isPresent()) {
-            boolean unused = context.writer().writeChanged(context.files().settingsCopy(), SettingsCopy.text(version.settings()));
+            boolean unused = context.writer()
+                    .writeChanged(context.files().settingsCopy(), SettingsCopy.text(version.settings()));
         }
         new PendingRestarts(context.programs(), context.files()).report(session, context.problems(), deadline);
     }

@@ -127,7 +127,8 @@ public final class SettingsCalls {
                             .map(each -> each.getKey() + " (reported by " + Wording.list(each.getValue()) + ")")
                             .toList());
                     if (notes.size() == servers.size()) {
-                        throw Refusals.refused("could not validate the settings: no node's PostgreSQL server was available");
+                        throw Refusals.refused(
+                                "could not validate the settings: no node's PostgreSQL server was available");
                     }
                     return notes;
                 });

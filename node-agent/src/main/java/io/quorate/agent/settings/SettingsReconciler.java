@@ -95,7 +95,8 @@ public final class SettingsReconciler implements AutoCloseable {
      * Stops a standby whose recovery is paused because its parameters are lower than the primary's. The control loop
      * then starts it again.
      */
-    private void restartIfRecoveryPaused(NodeSettings target, ClusterState state) throws IOException, InterruptedException {
+    private void restartIfRecoveryPaused(NodeSettings target, ClusterState state)
+            throws IOException, InterruptedException {
         Map<String, String> lacking = target.lackingForReplay(LIMIT);
         if (turn.isDue(state, !lacking.isEmpty())) {
             target.shutDownPausedStandby(lacking, LIMIT);
@@ -131,8 +132,9 @@ public final class SettingsReconciler implements AutoCloseable {
                         request.getIdentLinesList(),
                         request.getSlotsList());
                 answer.complete(TrySettingsReply.newBuilder()
-                        .addAllProblems(settings.orElseThrow(() -> new IOException("a witness has no PostgreSQL server"))
-                                .problems(proposed, LIMIT))
+                        .addAllProblems(
+                                settings.orElseThrow(() -> new IOException("a witness has no PostgreSQL server"))
+                                        .problems(proposed, LIMIT))
                         .build());
             } catch (IOException | CodecException | RuntimeException e) {
                 answer.completeExceptionally(e);

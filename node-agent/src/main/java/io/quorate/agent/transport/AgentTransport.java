@@ -78,7 +78,8 @@ public final class AgentTransport {
      * @param unauthenticatedTimeout how long an unauthenticated connection may stay open
      */
     NettyServerBuilder protect(NettyServerBuilder server, Duration unauthenticatedTimeout) {
-        return tls.map(own -> server.protocolNegotiator(new ApiProtocolNegotiator(own.server(), own.gate(), unauthenticatedTimeout))
+        return tls.map(own -> server.protocolNegotiator(
+                                new ApiProtocolNegotiator(own.server(), own.gate(), unauthenticatedTimeout))
                         .intercept(own.gate()))
                 .orElse(server);
     }

@@ -82,8 +82,8 @@ final class ApiProtocolNegotiator implements InternalProtocolNegotiator.Protocol
         public void handlerAdded(ChannelHandlerContext context) {
             Channel channel = context.channel();
             unauthenticated.register(channel, channel::close);
-            timeout = Optional.of(
-                    channel.eventLoop().schedule(() -> channel.close(), unauthenticatedTimeout.toMillis(), TimeUnit.MILLISECONDS));
+            timeout = Optional.of(channel.eventLoop()
+                    .schedule(() -> channel.close(), unauthenticatedTimeout.toMillis(), TimeUnit.MILLISECONDS));
             channel.closeFuture().addListener(closed -> stopTracking(channel));
         }
 

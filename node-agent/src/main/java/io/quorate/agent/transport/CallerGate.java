@@ -100,7 +100,9 @@ public final class CallerGate implements ServerInterceptor {
                     : refuse(
                             call,
                             Status.UNAUTHENTICATED,
-                            node + " accepts only TLS connections: specify a client certificate file with --access, or run the command on a node. An agent needs the secrets of" + " this cluster and must not set 'transport: plaintext'");
+                            node
+                                    + " accepts only TLS connections: specify a client certificate file with --access, or run the command on a node. An agent needs the secrets of"
+                                    + " this cluster and must not set 'transport: plaintext'");
         }
         Optional<X509Certificate> presented = certificate(session);
         String joinToken = headers.get(JOIN_TOKEN_HEADER);
@@ -111,7 +113,8 @@ public final class CallerGate implements ServerInterceptor {
             return refuse(
                     call,
                     Status.UNAUTHENTICATED,
-                    node + " requires a client certificate: specify a client certificate file with --access, or run the command on a node");
+                    node
+                            + " requires a client certificate: specify a client certificate file with --access, or run the command on a node");
         }
         TrustVerifier.Verdict verdict = verdict(session, presented.get());
         if (verdict.caller().isEmpty()) {
@@ -157,8 +160,12 @@ public final class CallerGate implements ServerInterceptor {
      */
     private Optional<Status> expired(Caller caller, X509Certificate certificate) {
         Instant now = clock.instant();
-        Optional<Instant> end = caller.role() == Role.NODE ? Optional.empty() : TrustVerifier.expiredAt(certificate, now);
-        return end.map(day -> Status.UNAUTHENTICATED.withDescription("the client certificate of " + caller.name() + " expired on " + DAY.format(day.atOffset(ZoneOffset.UTC)) + " (the time on " + node + " is " + MINUTE.format(now.atOffset(ZoneOffset.UTC)) + " UTC): to issue a new one, run this on a node: quorate-agent access " + caller.name()));
+        Optional<Instant> end =
+                caller.role() == Role.NODE ? Optional.empty() : TrustVerifier.expiredAt(certificate, now);
+        return end.map(day -> Status.UNAUTHENTICATED.withDescription(
+                "the client certificate of " + caller.name() + " expired on " + DAY.format(day.atOffset(ZoneOffset.UTC))
+                        + " (the time on " + node + " is " + MINUTE.format(now.atOffset(ZoneOffset.UTC))
+                        + " UTC): to issue a new one, run this on a node: quorate-agent access " + caller.name()));
     }
 
     private static Optional<Status> forbidden(Caller caller, String method) {
@@ -169,7 +176,8 @@ public final class CallerGate implements ServerInterceptor {
         String name = method.substring(method.indexOf('/') + 1);
         // A restore uses the same method, and the request has not been read yet.
         String what = name.equals("UpgradeServer") ? "a restore or a change of the major version" : name;
-        return Optional.of(Status.PERMISSION_DENIED.withDescription(caller.describe() + ": " + what + " requires " + (allowed.contains(Role.OPERATOR) ? "the operator role" : "the node role")));
+        return Optional.of(Status.PERMISSION_DENIED.withDescription(caller.describe() + ": " + what + " requires "
+                + (allowed.contains(Role.OPERATOR) ? "the operator role" : "the node role")));
     }
 
     private static Optional<X509Certificate> certificate(SSLSession session) {

@@ -3,9 +3,9 @@ package io.quorate.agent.transport;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.os.DurableFiles;
-import io.quorate.agent.pki.ClientCertificateFile;
-import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.Caller;
+import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.pki.ClientCertificateFile;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.consensus.model.Member;
@@ -136,11 +136,13 @@ public final class LocalTransport {
      * @param isComplete false if the cluster may have further members, which must not be locked out
      * @return a message with the action that the operator must take, or empty if none is needed
      */
-    public Optional<String> advance(Collection<Address> others, boolean isComplete) throws IOException, InterruptedException {
+    public Optional<String> advance(Collection<Address> others, boolean isComplete)
+            throws IOException, InterruptedException {
         TlsMigrationStage own = stage();
         if (tls.isEmpty()) {
             return hasPendingCertificateAuthority()
-                    ? Optional.of("the agent still uses plaintext, but a certificate authority is now available: restart the agent")
+                    ? Optional.of(
+                            "the agent still uses plaintext, but a certificate authority is now available: restart the agent")
                     : Optional.empty();
         }
         if (own == TlsMigrationStage.DONE) {
@@ -165,7 +167,8 @@ public final class LocalTransport {
      * Returns true if a certificate authority was created after this agent started. It takes effect at the next start.
      */
     private boolean hasPendingCertificateAuthority() {
-        return !config.isPlaintext() && CertificateAuthority.existsIn(config.directories().secrets());
+        return !config.isPlaintext()
+                && CertificateAuthority.existsIn(config.directories().secrets());
     }
 
     private TlsStageProbe probe(Duration timeout) {
@@ -188,6 +191,7 @@ public final class LocalTransport {
         DurableFiles.secretsOfAgent()
                 .write(
                         directory.resolve(OPERATOR_FILE),
-                        ClientCertificateFile.of(tls.get().authority(), operator, ClientCertificateFile.NO_EXPIRY, endpoints));
+                        ClientCertificateFile.of(
+                                tls.get().authority(), operator, ClientCertificateFile.NO_EXPIRY, endpoints));
     }
 }

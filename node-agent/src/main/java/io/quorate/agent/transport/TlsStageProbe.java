@@ -68,8 +68,8 @@ final class TlsStageProbe {
      *
      * @param unanswered receives the agents that did not respond
      */
-    private Map<Address, ProbeReply> query(Collection<Address> agents, AgentTransport transport, Set<Address> unanswered)
-            throws InterruptedException {
+    private Map<Address, ProbeReply> query(
+            Collection<Address> agents, AgentTransport transport, Set<Address> unanswered) throws InterruptedException {
         Map<Address, ManagedChannel> channels = new HashMap<>();
         try {
             Map<Address, ListenableFuture<ProbeReply>> calls = new LinkedHashMap<>();
@@ -109,9 +109,13 @@ final class TlsStageProbe {
         return refusals.stream()
                 .findFirst()
                 .map(refusal -> "the agent does not trust the certificate of the agent at " + refusal)
-                .or(() -> withoutAuthority.stream()
-                        .findFirst()
-                        .map(agent -> "the agent now accepts TLS, but the agent at " + agent + " does not: copy the secrets to" + " that node, remove 'transport: plaintext' from its configuration file, and restart its agent"));
+                .or(
+                        () -> withoutAuthority.stream()
+                                .findFirst()
+                                .map(
+                                        agent -> "the agent now accepts TLS, but the agent at " + agent
+                                                + " does not: copy the secrets to"
+                                                + " that node, remove 'transport: plaintext' from its configuration file, and restart its agent"));
     }
 
     private static TlsMigrationStage of(TlsStage reported) {

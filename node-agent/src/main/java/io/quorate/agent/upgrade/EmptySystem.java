@@ -36,7 +36,8 @@ final class EmptySystem {
     void create(ServerSession present, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         Path directory = context.files().upgrading();
-        CloneLayout layout = CloneLayout.of(context.files(), context.settings().node().name(), List.of());
+        CloneLayout layout =
+                CloneLayout.of(context.files(), context.settings().node().name(), List.of());
         layout.createDirectories(context.writer());
         context.writer().makeDirectory(directory);
         List<Optional<String>> template = present.row(TEMPLATE);
@@ -66,6 +67,7 @@ final class EmptySystem {
             arguments.add("--allow-group-access");
         }
         layout.wal().ifPresent(wal -> arguments.add("--waldir=" + wal));
-        String unused = context.programs().forMajorVersion(majorVersion, deadline).output("initdb", arguments, deadline);
+        String unused =
+                context.programs().forMajorVersion(majorVersion, deadline).output("initdb", arguments, deadline);
     }
 }

@@ -84,7 +84,10 @@ public final class LocalUpgrade implements MajorUpgrade {
     @Override
     public ActionResult<NewSystem> execute(UpgradeOrder order, Duration limit) {
         return whileWorking(
-                order.operation(), order.operation(), limit, deadline -> new UpgradeRun(context, order).createNewData(deadline));
+                order.operation(),
+                order.operation(),
+                limit,
+                deadline -> new UpgradeRun(context, order).createNewData(deadline));
     }
 
     @Override

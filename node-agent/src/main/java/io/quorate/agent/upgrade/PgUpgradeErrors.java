@@ -50,8 +50,8 @@ final class PgUpgradeErrors {
                         && !line.equals("Failure, exiting"))
                 .collect(Collectors.joining(" "))
                 .replaceAll("\\s+", " ");
-        List<String> errors = new ArrayList<>(List.of(
-                "pg_upgrade " + (run.isTimedOut() ? "timed out" : "reported an error") + ": " + reason));
+        List<String> errors = new ArrayList<>(
+                List.of("pg_upgrade " + (run.isTimedOut() ? "timed out" : "reported an error") + ": " + reason));
         errors.addAll(lists(directory.resolve(OUTPUT)));
         for (MatchResult named : LOG.matcher(run.output()).results().toList()) {
             Path log = directory.resolve(named.group(1));

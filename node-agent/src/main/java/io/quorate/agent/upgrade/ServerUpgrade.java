@@ -92,7 +92,9 @@ public final class ServerUpgrade implements AutoCloseable {
                 .handle((result, bug) -> {
                     isInProgress.set(false);
                     if (bug != null) {
-                        LOG.atError().setCause(bug).log("the {} failed with an unexpected exception", order.operation());
+                        LOG.atError()
+                                .setCause(bug)
+                                .log("the {} failed with an unexpected exception", order.operation());
                         return ActionResult.failed("internal error: " + bug);
                     }
                     return result;
@@ -174,7 +176,8 @@ public final class ServerUpgrade implements AutoCloseable {
         }
         return restarted instanceof ActionResult.Failed<List<PendingRestart>> failed
                 ? ActionResult.failed(
-                        "the cluster has switched to the new data, but PostgreSQL does not accept connections yet: " + failed.reason())
+                        "the cluster has switched to the new data, but PostgreSQL does not accept connections yet: "
+                                + failed.reason())
                 : ActionResult.done();
     }
 
@@ -182,7 +185,8 @@ public final class ServerUpgrade implements AutoCloseable {
      * Builds and records the new data while the server is down. Runs on the operation thread. Returns an error message,
      * or empty on success.
      */
-    private Optional<String> whileDown(Request request, Consumer<String> operation, Consumer<RecoveryResult> recovered) {
+    private Optional<String> whileDown(
+            Request request, Consumer<String> operation, Consumer<RecoveryResult> recovered) {
         ClusterState state = log.applied().state();
         Epoch epoch = state.lastEpoch();
         reportPhase(request, operation, describeWork(request.order()));
@@ -204,10 +208,12 @@ public final class ServerUpgrade implements AutoCloseable {
             return Optional.of(
                     "could not determine whether the cluster has switched to the new data: check the outcome with 'clusterctl events'");
         }
-        system.recovered().ifPresent(recovered.andThen(result -> request.phases().accept(result.summary())));
+        system.recovered()
+                .ifPresent(recovered.andThen(result -> request.phases().accept(result.summary())));
         system.extensions()
                 .ifPresent(script -> request.phases()
-                        .accept("newer versions of extensions are available: to update them, run psql -f " + script + " on " + self + " as a superuser"));
+                        .accept("newer versions of extensions are available: to update them, run psql -f " + script
+                                + " on " + self + " as a superuser"));
         reportPhase(request, operation, "starting PostgreSQL");
         return Optional.empty();
     }

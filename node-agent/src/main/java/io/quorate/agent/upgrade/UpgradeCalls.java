@@ -8,8 +8,8 @@ import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.UpgradePreflight;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
@@ -100,7 +100,9 @@ public final class UpgradeCalls {
             return "restoring " + order.restore().get();
         }
         if (order.backTo().isPresent()) {
-            return order.isUndo() ? "undoing a restore" : "returning to the data that was retained by the last upgrade or restore";
+            return order.isUndo()
+                    ? "undoing a restore"
+                    : "returning to the data that was retained by the last upgrade or restore";
         }
         return "upgrading PostgreSQL to major version " + order.majorVersion();
     }
@@ -109,8 +111,9 @@ public final class UpgradeCalls {
         try {
             BackupPlan plan = BackupPlan.of(
                             view.state().postgresSettings().settings().parameters())
-                    .orElseThrow(() -> Refusals.refused(
-                            "backups are not configured for this cluster: run 'clusterctl backup setup' to configure a repository"));
+                    .orElseThrow(
+                            () -> Refusals.refused(
+                                    "backups are not configured for this cluster: run 'clusterctl backup setup' to configure a repository"));
             return UpgradeOrder.toRestore(RestoreMessages.point(plan, request));
         } catch (IllegalArgumentException wrong) {
             throw Refusals.invalid(String.valueOf(wrong.getMessage()));
@@ -131,7 +134,8 @@ public final class UpgradeCalls {
             return toRetained(request, view);
         }
         if (request.getRelease() < 1) {
-            throw Refusals.invalid("invalid value \"" + request.getRelease() + "\" for release: expected a PostgreSQL major version, such as 18");
+            throw Refusals.invalid("invalid value \"" + request.getRelease()
+                    + "\" for release: expected a PostgreSQL major version, such as 18");
         }
         return UpgradeOrder.toVersion(request.getRelease(), request.getLink(), request.getShowsWarnings());
     }
@@ -139,16 +143,20 @@ public final class UpgradeCalls {
     private UpgradeOrder toRetained(UpgradeServerRequest request, ClusterView view) {
         DatabaseReplacement replacement = request.getUndoRestore()
                 ? ReturnTarget.ofUndo(view.state().replacements())
-                        .orElseThrow(() -> Refusals.refused("there is no restore to undo: " + (view.state().replacements().isEmpty() ? "the data of this cluster has never been replaced" : "the cluster has already returned to its earliest retained data")))
+                        .orElseThrow(() -> Refusals.refused("there is no restore to undo: "
+                                + (view.state().replacements().isEmpty()
+                                        ? "the data of this cluster has never been replaced"
+                                        : "the cluster has already returned to its earliest retained data")))
                 : view.state()
                         .lastReplacement()
-                        .orElseThrow(() ->
-                                Refusals.refused("there is no upgrade to roll back: this cluster has not been upgraded"));
+                        .orElseThrow(() -> Refusals.refused(
+                                "there is no upgrade to roll back: this cluster has not been upgraded"));
         if (request.getExpectedSystem() != 0 && request.getExpectedSystem() != replacement.before()) {
             throw Refusals.refused("the cluster's data was replaced after the check: run the command again");
         }
         if (!replacement.holder().equals(self) && view.primary().equals(Optional.of(self))) {
-            throw Refusals.refused("the retained data is on " + replacement.holder() + ": run 'clusterctl switchover --to " + replacement.holder() + "' first");
+            throw Refusals.refused("the retained data is on " + replacement.holder()
+                    + ": run 'clusterctl switchover --to " + replacement.holder() + "' first");
         }
         return UpgradeOrder.toRetained(replacement.before(), request.getUndoRestore(), request.getShowsWarnings());
     }

@@ -8,8 +8,8 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.Staging;
@@ -18,8 +18,8 @@ import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.upgrade.check.UserFileCopier;
 import io.quorate.agent.upgrade.model.MajorUpgrade.NewSystem;
 import io.quorate.agent.upgrade.model.UpgradeOrder;
-import io.quorate.agent.upgrade.staging.UpgradeServerConfig;
 import io.quorate.agent.upgrade.staging.ReplacementDirectories;
+import io.quorate.agent.upgrade.staging.UpgradeServerConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +46,8 @@ public final class UpgradeRun {
         this.order = order;
         Staging staging = stagingOf(order);
         this.directories = new ReplacementDirectories(context, staging);
-        this.old = new ServerFiles(staging.outgoing(context.files()), context.files().state());
+        this.old = new ServerFiles(
+                staging.outgoing(context.files()), context.files().state());
         this.fresh = staging.incoming(context.files());
     }
 
@@ -97,7 +98,11 @@ public final class UpgradeRun {
         int majorVersion = DataDirectoryProbe.majorVersion(fresh)
                 .orElseThrow(() -> new OperationFailed("the new data in " + fresh + " has no PG_VERSION"));
         NewSystem made = new NewSystem(
-                control.systemIdentifier(), after, majorVersion, extensions(), restored.map(RestoredData.Recovered::result));
+                control.systemIdentifier(),
+                after,
+                majorVersion,
+                extensions(),
+                restored.map(RestoredData.Recovered::result));
         directories.markComplete();
         return made;
     }
@@ -120,7 +125,9 @@ public final class UpgradeRun {
 
     private long useRetained(long system) throws IOException, OperationFailed {
         Path kept = ReplacementDirectories.retained(context, system)
-                .orElseThrow(() -> new OperationNotStarted("the data of database system " + Long.toUnsignedString(system) + " no longer exists next to " + context.files().data()));
+                .orElseThrow(
+                        () -> new OperationNotStarted("the data of database system " + Long.toUnsignedString(system)
+                                + " no longer exists next to " + context.files().data()));
         directories.begin(Optional.empty());
         directories.moveOld();
         context.writer().rename(kept, fresh);
@@ -157,7 +164,9 @@ public final class UpgradeRun {
         List<String> arguments = new ArrayList<>(List.of(
                 "--old-bindir=" + context.programs().directory(),
                 "--new-bindir="
-                        + context.programs().forMajorVersion(order.majorVersion(), deadline).directory(),
+                        + context.programs()
+                                .forMajorVersion(order.majorVersion(), deadline)
+                                .directory(),
                 "--old-datadir=" + from,
                 "--new-datadir=" + fresh,
                 "--username=" + context.settings().superuser(),

@@ -138,7 +138,8 @@ class AdoptedSettingsTest {
             different.append("host all role_").append(i).append(" 10.0.0.0/8 md5\n");
         }
         hba(many);
-        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).obstacles()).isEmpty();
+        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).obstacles())
+                .isEmpty();
         hba(different.toString());
         assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).obstacles())
                 .singleElement()
@@ -214,10 +215,14 @@ class AdoptedSettingsTest {
         Files.createDirectories(data.resolve("pg_replslot/quorate_node_b"));
 
         assertThat(AdoptedSettings.slots(context.files())).hasSize(5);
-        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).settings().parameters())
+        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE)
+                        .settings()
+                        .parameters())
                 .containsEntry("max_replication_slots", "11");
         config("max_replication_slots = 20\n");
-        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).settings().parameters())
+        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE)
+                        .settings()
+                        .parameters())
                 .containsEntry("max_replication_slots", "20");
     }
 
@@ -236,7 +241,8 @@ class AdoptedSettingsTest {
 
         assertThat(adopted.parameters()).containsExactly(Map.entry("archive_mode", "on"), Map.entry("work_mem", "8MB"));
         assertThat(adopted.hbaLines())
-                .containsExactly("host all app all reject", "host all all all md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
+                .containsExactly(
+                        "host all app all reject", "host all all all md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
         assertThat(adopted.slots()).isEqualTo(before.slots());
         Files.writeString(data.resolve("quorate.settings"), SettingsCopy.text(adopted));
         hba("host all dismissed all md5\n");
@@ -278,7 +284,8 @@ class AdoptedSettingsTest {
         assertThat(adopted.parameters())
                 .containsExactly(Map.entry("maintenance_work_mem", "80MB"), Map.entry("work_mem", "9MB"));
         assertThat(adopted.hbaLines())
-                .containsExactly("host all guest all reject", "host all all all md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
+                .containsExactly(
+                        "host all guest all reject", "host all all all md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
     }
 
     /** PostgreSQL matches no connection with such a rule. Without the empty name, its other fields would shift. */

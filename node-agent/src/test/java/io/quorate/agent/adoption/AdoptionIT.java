@@ -171,7 +171,8 @@ class AdoptionIT {
     @Test
     void the_first_start_copies_the_cluster_wide_settings_into_the_data_directory() throws IOException {
         stopByHand();
-        PostgresSettings clusterWide = new PostgresSettings(Map.of("work_mem", "11MB"), HbaText.REJECT_ALL_RULES, List.of());
+        PostgresSettings clusterWide =
+                new PostgresSettings(Map.of("work_mem", "11MB"), HbaText.REJECT_ALL_RULES, List.of());
         a.nodeSettings().recorded(new SettingsVersion(1, clusterWide, "adoption of node-a", 1));
 
         a.done(a.server().startFenced(LIMIT));

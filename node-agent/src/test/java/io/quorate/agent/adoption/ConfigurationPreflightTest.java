@@ -41,8 +41,7 @@ class ConfigurationPreflightTest {
     }
 
     @Test
-    void lists_what_other_nodes_need_after_each_setting()
-            throws IOException, OperationFailed, InterruptedException {
+    void lists_what_other_nodes_need_after_each_setting() throws IOException, OperationFailed, InterruptedException {
         Files.writeString(data.resolve("postgresql.auto.conf"), """
                 shared_preload_libraries = 'pg_stat_statements'
                 ssl_cert_file = '/etc/ssl/db1.pem'

@@ -73,7 +73,8 @@ public final class ApiFixture implements AutoCloseable {
             Function<ClusterLog, RecoveryCalls> recovery,
             JoinProvisioner newcomers,
             AgentTransport transport) {
-        SettingsValidator validation = new SettingsValidator(self, node -> Optional.empty(), request -> settingsProblems(self));
+        SettingsValidator validation =
+                new SettingsValidator(self, node -> Optional.empty(), request -> settingsProblems(self));
         ClusterViews views = new ClusterViews(self, log, board, Duration.ofSeconds(10), System::nanoTime);
         service = new ClusterService(
                 new ApiIdentity("orders", self, "0.1.0"),

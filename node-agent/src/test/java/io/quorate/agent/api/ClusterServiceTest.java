@@ -176,7 +176,8 @@ final class ClusterServiceTest {
 
     @Test
     void unknown_values_are_omitted() {
-        agent.setCluster(healthy().withoutHolder(false).member("node-d", io.quorate.consensus.model.MemberKind.DATA, 50));
+        agent.setCluster(
+                healthy().withoutHolder(false).member("node-d", io.quorate.consensus.model.MemberKind.DATA, 50));
 
         ClusterStatus status = status();
 
@@ -323,7 +324,9 @@ final class ClusterServiceTest {
 
         List<SwitchoverProgress> reported = switchover("node-b", true);
 
-        assertThat(reported).extracting(SwitchoverProgress::getPhase).containsExactly("preflight", "preflight", "finished");
+        assertThat(reported)
+                .extracting(SwitchoverProgress::getPhase)
+                .containsExactly("preflight", "preflight", "finished");
         SwitchoverProgress last = reported.get(2);
         assertThat(last.getFinished() && last.getSucceeded()).isTrue();
         assertThat(last.getPrimary()).isEqualTo("node-a");
@@ -334,7 +337,8 @@ final class ClusterServiceTest {
     @Test
     void a_refused_preflight_names_every_reason_and_proposes_nothing() {
         agent.log.leading(C);
-        agent.setCluster(healthy().reports(StatusBuilder.standby("node-b", "node-c").replayPaused()));
+        agent.setCluster(
+                healthy().reports(StatusBuilder.standby("node-b", "node-c").replayPaused()));
 
         StatusRuntimeException failure = failure(() -> switchover("node-b", false));
 

@@ -20,9 +20,9 @@ import io.quorate.agent.config.Address;
 import io.quorate.agent.config.SecretFiles;
 import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.events.Note;
-import io.quorate.agent.pki.ClientCertificateFile;
-import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.Caller;
+import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.pki.ClientCertificateFile;
 import io.quorate.agent.pki.JoinToken;
 import io.quorate.agent.pki.MemberIncarnation;
 import io.quorate.agent.pki.NodeIdentity;
@@ -96,7 +96,11 @@ class JoinWithTokenTest {
 
     private NodeIdentity identity(String node) throws Exception {
         return NodeIdentity.open(
-                CertificateAuthority.read(secrets), CLUSTER, node, List.of("node.orders.quorate"), secrets.resolve(node));
+                CertificateAuthority.read(secrets),
+                CLUSTER,
+                node,
+                List.of("node.orders.quorate"),
+                secrets.resolve(node));
     }
 
     private ClusterServiceGrpc.ClusterServiceBlockingStub call(UnaryOperator<NettyChannelBuilder> transport) {
@@ -117,15 +121,17 @@ class JoinWithTokenTest {
     }
 
     private JoinToken joinToken(String node, MemberIncarnation incarnation) throws Exception {
-        return CertificateAuthority.read(secrets).createJoinToken(CLUSTER, new NodeId(node), incarnation, Instant.now());
+        return CertificateAuthority.read(secrets)
+                .createJoinToken(CLUSTER, new NodeId(node), incarnation, Instant.now());
     }
 
     @Test
-    void a_join_token_yields_the_secrets_once_for_its_own_node_and_records_an_event()
-            throws Exception {
+    void a_join_token_yields_the_secrets_once_for_its_own_node_and_records_an_event() throws Exception {
         JoinReply reply = join(joinToken("node-d"), "node-a");
 
-        assertThat(reply.getMember().getName()).as("regardless of the requested node name").isEqualTo("node-d");
+        assertThat(reply.getMember().getName())
+                .as("regardless of the requested node name")
+                .isEqualTo("node-d");
         assertThat(reply.getEquipment().getCluster()).isEqualTo(CLUSTER);
         assertThat(reply.getEquipment().getSettingsMap()).containsEntry("durability", "strict");
         assertThat(reply.getEquipment().getMembersCount()).isEqualTo(4);
@@ -136,8 +142,7 @@ class JoinWithTokenTest {
                         TestCluster.EPOCH, "gives the cluster's secrets to the machine of node-d", "node-d (invited)"));
 
         agent.log.addVoter(D);
-        assertThatThrownBy(() -> join(joinToken("node-d"), "node-d"))
-                .hasMessageContaining("node-d has joined already");
+        assertThatThrownBy(() -> join(joinToken("node-d"), "node-d")).hasMessageContaining("node-d has joined already");
     }
 
     @Test

@@ -235,11 +235,11 @@ class RecoveryServiceTest {
     }
 
     @Test
-    void an_agent_that_cannot_store_the_order_still_exits_because_it_has_killed_its_server()
-            throws IOException {
+    void an_agent_that_cannot_store_the_order_still_exits_because_it_has_killed_its_server() throws IOException {
         Files.createDirectories(root.resolve("state/recovery-order.next/in-the-way"));
 
-        assertThatThrownBy(() -> sendOrder(orderWithout(NODE_A, NODE_C).text())).isInstanceOf(StatusRuntimeException.class);
+        assertThatThrownBy(() -> sendOrder(orderWithout(NODE_A, NODE_C).text()))
+                .isInstanceOf(StatusRuntimeException.class);
 
         assertThat(killed).containsExactly(false);
         assertThat(fenced).hasSize(1);
@@ -249,7 +249,8 @@ class RecoveryServiceTest {
     void a_survivor_whose_server_cannot_be_killed_accepts_no_order_and_exits() {
         canBeKilled = false;
 
-        assertThatThrownBy(() -> sendOrder(orderWithout(NODE_A, NODE_C).text())).hasMessageContaining("could not be ended");
+        assertThatThrownBy(() -> sendOrder(orderWithout(NODE_A, NODE_C).text()))
+                .hasMessageContaining("could not be ended");
 
         assertThat(hasOrder()).isFalse();
         assertThat(fenced).hasSize(1);

@@ -60,7 +60,8 @@ final class SwitchoverStreamTest {
         agent.setCluster(cluster.promoted(B, 8, 6).ended(REQUEST, true, "node-b is primary in epoch 8"));
         awaitPhase("promoted");
         assertThat(progress.isCompleted).isFalse();
-        agent.setCluster(cluster.reports(StatusBuilder.primary("node-b")).reports(StatusBuilder.standby("node-a", "node-b")));
+        agent.setCluster(
+                cluster.reports(StatusBuilder.primary("node-b")).reports(StatusBuilder.standby("node-a", "node-b")));
         awaitPhase("following");
         assertThat(progress.isCompleted).isFalse();
         agent.setCluster(cluster.reports(StatusBuilder.standby("node-c", "node-b")));
@@ -112,7 +113,8 @@ final class SwitchoverStreamTest {
         agent.setCluster(cluster.ended(REQUEST, false, "the lease of node-a expired during the switchover"));
         awaitCompleted();
 
-        assertThat(progress.received.get(progress.received.size() - 1).getPrimary()).isEmpty();
+        assertThat(progress.received.get(progress.received.size() - 1).getPrimary())
+                .isEmpty();
     }
 
     @Test

@@ -74,6 +74,7 @@ final class SwitchoverTrackerTest {
 
     @Test
     void a_later_switchover_means_that_this_one_is_forgotten() {
-        assertThat(phases.isSuperseded(healthy().ended(aToB(5), true, "").view())).isTrue();
+        assertThat(phases.isSuperseded(healthy().ended(aToB(5), true, "").view()))
+                .isTrue();
     }
 }

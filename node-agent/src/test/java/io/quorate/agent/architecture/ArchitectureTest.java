@@ -3,7 +3,6 @@ package io.quorate.agent.architecture;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleNameEndingWith;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -12,9 +11,9 @@ import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.os.BootClock;
 import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.consensus.architecture.Purity;
 import java.util.List;
@@ -22,34 +21,153 @@ import java.util.List;
 @AnalyzeClasses(packages = "io.quorate.agent", importOptions = DoNotIncludeTests.class)
 class ArchitectureTest {
     /** All packages, lowest first. */
-    private static final List<String> PACKAGES = List.of("io.quorate.agent.os", "io.quorate.agent.os.scheduling", "io.quorate.agent.pki", "io.quorate.agent.observation", "io.quorate.agent.decision.sync", "io.quorate.agent.decision", "io.quorate.agent.decision.operator", "io.quorate.agent.disk", "io.quorate.agent.fencing", "io.quorate.agent.events", "io.quorate.agent.postgres", "io.quorate.agent.postgres.datadir", "io.quorate.agent.postgres.session", "io.quorate.agent.postgres.wal", "io.quorate.agent.postgres.config", "io.quorate.agent.postgres.health", "io.quorate.agent.postgres.archive", "io.quorate.agent.postgres.repair", "io.quorate.agent.postgres.rewind", "io.quorate.agent.postgres.slots", "io.quorate.agent.postgres.progress", "io.quorate.agent.postgres.lifecycle", "io.quorate.agent.postgres.rejoin", "io.quorate.agent.postgres.monitor", "io.quorate.agent.upgrade.staging", "io.quorate.agent.postgres.local", "io.quorate.agent.config", "io.quorate.agent.transport", "io.quorate.agent.peer", "io.quorate.agent.recovery", "io.quorate.agent.service", "io.quorate.agent.loop.eager", "io.quorate.agent.loop", "io.quorate.agent.rpc", "io.quorate.agent.backup.schedule", "io.quorate.agent.backup.model", "io.quorate.agent.backup.engine", "io.quorate.agent.backup", "io.quorate.agent.upgrade.model", "io.quorate.agent.upgrade.check", "io.quorate.agent.backup.restore", "io.quorate.agent.upgrade", "io.quorate.agent.settings", "io.quorate.agent.reconcile", "io.quorate.agent.health", "io.quorate.agent.adoption", "io.quorate.agent.adoption.importer", "io.quorate.agent.detach", "io.quorate.agent.routing", "io.quorate.agent.api", "io.quorate.agent.bootstrap", "io.quorate.agent.http", "io.quorate.agent.http.ui", "io.quorate.agent.cli", "io.quorate.agent.node", "io.quorate.agent");
+    private static final List<String> PACKAGES = List.of(
+            "io.quorate.agent.os",
+            "io.quorate.agent.os.scheduling",
+            "io.quorate.agent.pki",
+            "io.quorate.agent.observation",
+            "io.quorate.agent.decision.sync",
+            "io.quorate.agent.decision",
+            "io.quorate.agent.decision.operator",
+            "io.quorate.agent.disk",
+            "io.quorate.agent.fencing",
+            "io.quorate.agent.events",
+            "io.quorate.agent.postgres",
+            "io.quorate.agent.postgres.datadir",
+            "io.quorate.agent.postgres.session",
+            "io.quorate.agent.postgres.wal",
+            "io.quorate.agent.postgres.config",
+            "io.quorate.agent.postgres.health",
+            "io.quorate.agent.postgres.archive",
+            "io.quorate.agent.postgres.repair",
+            "io.quorate.agent.postgres.rewind",
+            "io.quorate.agent.postgres.slots",
+            "io.quorate.agent.postgres.progress",
+            "io.quorate.agent.postgres.lifecycle",
+            "io.quorate.agent.postgres.rejoin",
+            "io.quorate.agent.postgres.monitor",
+            "io.quorate.agent.upgrade.staging",
+            "io.quorate.agent.postgres.local",
+            "io.quorate.agent.config",
+            "io.quorate.agent.transport",
+            "io.quorate.agent.peer",
+            "io.quorate.agent.recovery",
+            "io.quorate.agent.service",
+            "io.quorate.agent.loop.eager",
+            "io.quorate.agent.loop",
+            "io.quorate.agent.rpc",
+            "io.quorate.agent.backup.schedule",
+            "io.quorate.agent.backup.model",
+            "io.quorate.agent.backup.engine",
+            "io.quorate.agent.backup",
+            "io.quorate.agent.upgrade.model",
+            "io.quorate.agent.upgrade.check",
+            "io.quorate.agent.backup.restore",
+            "io.quorate.agent.upgrade",
+            "io.quorate.agent.settings",
+            "io.quorate.agent.reconcile",
+            "io.quorate.agent.health",
+            "io.quorate.agent.adoption",
+            "io.quorate.agent.adoption.importer",
+            "io.quorate.agent.detach",
+            "io.quorate.agent.routing",
+            "io.quorate.agent.api",
+            "io.quorate.agent.bootstrap",
+            "io.quorate.agent.http",
+            "io.quorate.agent.http.ui",
+            "io.quorate.agent.cli",
+            "io.quorate.agent.node",
+            "io.quorate.agent");
 
     @ArchTest
     static void each_package_uses_only_those_listed_before_it(JavaClasses module) {
         classes().should().resideInAnyPackage(PACKAGES.toArray(String[]::new)).check(module);
         for (int i = 0; i < PACKAGES.size() - 1; i++) {
-            noClasses().that().resideInAPackage(PACKAGES.get(i)).should().dependOnClassesThat()
-                    .resideInAnyPackage(PACKAGES.subList(i + 1, PACKAGES.size()).toArray(String[]::new)).check(module);
+            noClasses()
+                    .that()
+                    .resideInAPackage(PACKAGES.get(i))
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(PACKAGES.subList(i + 1, PACKAGES.size()).toArray(String[]::new))
+                    .check(module);
         }
     }
 
     @ArchTest
     static final ArchRule observation_and_decision_are_pure = Purity.pure(
             List.of("io.quorate.agent.observation..", "io.quorate.agent.decision.."),
-            List.of("io.quorate.consensus.model..", "io.quorate.consensus.command..", "io.quorate.consensus.statemachine.."));
+            List.of(
+                    "io.quorate.consensus.model..",
+                    "io.quorate.consensus.command..",
+                    "io.quorate.consensus.statemachine.."));
 
     @ArchTest
-    static final ArchRule no_class_uses_ratis = noClasses().should().dependOnClassesThat(resideInAnyPackage("org.apache.ratis..")).because("the agent uses the Raft log only through its port");
+    static final ArchRule no_class_uses_ratis = noClasses()
+            .should()
+            .dependOnClassesThat(resideInAnyPackage("org.apache.ratis.."))
+            .because("the agent uses the Raft log only through its port");
 
     @ArchTest
-    static final ArchRule only_the_adapter_and_the_features_use_jdbc = noClasses().that(not(resideInAnyPackage("io.quorate.agent.postgres..", "io.quorate.agent.adoption", "io.quorate.agent.backup..", "io.quorate.agent.detach", "io.quorate.agent.reconcile", "io.quorate.agent.settings", "io.quorate.agent.upgrade.."))).should().dependOnClassesThat(resideInAnyPackage("java.sql..", "javax.sql..", "org.postgresql.."));
+    static final ArchRule only_the_adapter_and_the_features_use_jdbc = noClasses()
+            .that(not(resideInAnyPackage(
+                    "io.quorate.agent.postgres..",
+                    "io.quorate.agent.adoption",
+                    "io.quorate.agent.backup..",
+                    "io.quorate.agent.detach",
+                    "io.quorate.agent.reconcile",
+                    "io.quorate.agent.settings",
+                    "io.quorate.agent.upgrade..")))
+            .should()
+            .dependOnClassesThat(resideInAnyPackage("java.sql..", "javax.sql..", "org.postgresql.."));
 
     @ArchTest
-    static final ArchRule the_control_loop_uses_only_the_postgresql_port = noClasses().that(resideInAnyPackage("io.quorate.agent.loop..", "io.quorate.agent.peer", "io.quorate.agent.fencing", "io.quorate.agent.transport", "io.quorate.agent.recovery")).should().dependOnClassesThat(resideInAnyPackage("io.quorate.agent.postgres.*..", "io.quorate.agent.upgrade..")).because("the simulation replaces everything behind the port");
+    static final ArchRule the_control_loop_uses_only_the_postgresql_port = noClasses()
+            .that(resideInAnyPackage(
+                    "io.quorate.agent.loop..",
+                    "io.quorate.agent.peer",
+                    "io.quorate.agent.fencing",
+                    "io.quorate.agent.transport",
+                    "io.quorate.agent.recovery"))
+            .should()
+            .dependOnClassesThat(resideInAnyPackage("io.quorate.agent.postgres.*..", "io.quorate.agent.upgrade.."))
+            .because("the simulation replaces everything behind the port");
 
     @ArchTest
-    static final ArchRule only_packages_that_call_or_serve_other_programs_use_grpc = noClasses().that(not(resideInAnyPackage("io.quorate.agent", "io.quorate.agent.api", "io.quorate.agent.backup", "io.quorate.agent.backup.restore", "io.quorate.agent.bootstrap", "io.quorate.agent.http.ui", "io.quorate.agent.node", "io.quorate.agent.peer", "io.quorate.agent.routing", "io.quorate.agent.rpc", "io.quorate.agent.settings", "io.quorate.agent.transport", "io.quorate.agent.upgrade"))).should().dependOnClassesThat(resideInAnyPackage("io.grpc..", "io.quorate.proto..", "com.google.protobuf.."));
+    static final ArchRule only_packages_that_call_or_serve_other_programs_use_grpc = noClasses()
+            .that(not(resideInAnyPackage(
+                    "io.quorate.agent",
+                    "io.quorate.agent.api",
+                    "io.quorate.agent.backup",
+                    "io.quorate.agent.backup.restore",
+                    "io.quorate.agent.bootstrap",
+                    "io.quorate.agent.http.ui",
+                    "io.quorate.agent.node",
+                    "io.quorate.agent.peer",
+                    "io.quorate.agent.routing",
+                    "io.quorate.agent.rpc",
+                    "io.quorate.agent.settings",
+                    "io.quorate.agent.transport",
+                    "io.quorate.agent.upgrade")))
+            .should()
+            .dependOnClassesThat(resideInAnyPackage("io.grpc..", "io.quorate.proto..", "com.google.protobuf.."));
 
     @ArchTest
-    static final ArchRule http_cannot_change_anything = noClasses().that(resideInAnyPackage("io.quorate.agent.http..")).should().dependOnClassesThat(resideInAnyPackage("io.quorate.agent.adoption..", "io.quorate.agent.backup..", "io.quorate.agent.detach", "io.quorate.agent.fencing", "io.quorate.agent.loop..", "io.quorate.agent.os..", "io.quorate.agent.peer", "io.quorate.agent.postgres..", "io.quorate.agent.reconcile", "io.quorate.agent.recovery", "io.quorate.agent.settings", "io.quorate.agent.upgrade..").and(not(belongToAnyOf(DaemonThreads.class, BootClock.class, BootId.class, ProcUptimeClock.class)))).because("unauthenticated clients can reach the HTTP port");
+    static final ArchRule http_cannot_change_anything = noClasses()
+            .that(resideInAnyPackage("io.quorate.agent.http.."))
+            .should()
+            .dependOnClassesThat(resideInAnyPackage(
+                            "io.quorate.agent.adoption..",
+                            "io.quorate.agent.backup..",
+                            "io.quorate.agent.detach",
+                            "io.quorate.agent.fencing",
+                            "io.quorate.agent.loop..",
+                            "io.quorate.agent.os..",
+                            "io.quorate.agent.peer",
+                            "io.quorate.agent.postgres..",
+                            "io.quorate.agent.reconcile",
+                            "io.quorate.agent.recovery",
+                            "io.quorate.agent.settings",
+                            "io.quorate.agent.upgrade..")
+                    .and(not(belongToAnyOf(DaemonThreads.class, BootClock.class, BootId.class, ProcUptimeClock.class))))
+            .because("unauthenticated clients can reach the HTTP port");
 }

@@ -29,7 +29,9 @@ class RepositorySnapshotTest {
     }
 
     private static Set<BackupAlarm> alarms(long free, Optional<Instant> verified, String now) {
-        return snapshot(free).alarms(verified, Instant.parse(now), ZoneOffset.UTC).keySet();
+        return snapshot(free)
+                .alarms(verified, Instant.parse(now), ZoneOffset.UTC)
+                .keySet();
     }
 
     @Test

@@ -237,7 +237,8 @@ class ServerBackupsIT {
     @Tag("slow")
     void an_existing_stanza_is_reused_with_all_its_backups() throws Exception {
         for (int i = 0; i < 3; i++) {
-            runManually("backup", "--type=full", "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal");
+            runManually(
+                    "backup", "--type=full", "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal");
         }
 
         assertThat(backUpIfDue()).isEmpty();
@@ -269,9 +270,12 @@ class ServerBackupsIT {
 
     @Test
     @Tag("slow")
-    void the_backup_is_taken_from_a_standby_if_pgbackrest_reaches_one_and_otherwise_from_the_primary() throws Exception {
+    void the_backup_is_taken_from_a_standby_if_pgbackrest_reaches_one_and_otherwise_from_the_primary()
+            throws Exception {
         Files.writeString(
-                pgBackRestConfig, "[test]\n" + String.join("\n", connectionOptions("pg2", b)) + "\n", StandardOpenOption.APPEND);
+                pgBackRestConfig,
+                "[test]\n" + String.join("\n", connectionOptions("pg2", b)) + "\n",
+                StandardOpenOption.APPEND);
         plan = plan(Map.of("backup.from_standby", "on"));
         assertThat(backUpIfDue()).hasValueSatisfying(made -> assertThat(made).endsWith("F"));
 
@@ -294,7 +298,8 @@ class ServerBackupsIT {
                 .hasMessageContaining("--stanza");
 
         assertThat(backups(b)
-                        .runBackup(plan(Map.of("backup.keep", "1")), Set.of(systemOfA), Optional.empty(), watcher, LIMIT))
+                        .runBackup(
+                                plan(Map.of("backup.keep", "1")), Set.of(systemOfA), Optional.empty(), watcher, LIMIT))
                 .isPresent();
         assertThat(backups(b).list(plan, LIMIT).all())
                 .extracting(StoredBackup::isFormer)

@@ -34,7 +34,8 @@ class BootstrapClaimsTest {
         answers("y");
 
         assertThat(claims.recent())
-                .containsExactlyInAnyOrder(new BootstrapClaim(B, "x", "10.0.0.2", false), new BootstrapClaim(B, "y", "db2:7401", true));
+                .containsExactlyInAnyOrder(
+                        new BootstrapClaim(B, "x", "10.0.0.2", false), new BootstrapClaim(B, "y", "db2:7401", true));
     }
 
     @Test

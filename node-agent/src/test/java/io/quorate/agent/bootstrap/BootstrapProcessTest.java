@@ -65,8 +65,10 @@ class BootstrapProcessTest {
 
         nodes.stopAnswering();
         nodes.runLog("node-a");
-        assertThat(nodes.isNewlyBootstrapped(nodes.start("node-a", false, SHORT_TIMEOUT))).isFalse();
-        assertThat(nodes.isNewlyBootstrapped(nodes.start("node-a", true, SHORT_TIMEOUT))).isFalse();
+        assertThat(nodes.isNewlyBootstrapped(nodes.start("node-a", false, SHORT_TIMEOUT)))
+                .isFalse();
+        assertThat(nodes.isNewlyBootstrapped(nodes.start("node-a", true, SHORT_TIMEOUT)))
+                .isFalse();
     }
 
     @Test
@@ -76,7 +78,8 @@ class BootstrapProcessTest {
         nodes.crashDuringBootstrap("node-c");
         assertThat(List.of(a, b)).as("no Raft log starts without node-c").noneMatch(Future::isDone);
 
-        assertThat(nodes.isNewlyBootstrapped(nodes.start("node-c", true, LONG_TIMEOUT))).isTrue();
+        assertThat(nodes.isNewlyBootstrapped(nodes.start("node-c", true, LONG_TIMEOUT)))
+                .isTrue();
 
         assertThat(nodes.isNewlyBootstrapped(a)).isTrue();
         assertThat(nodes.isNewlyBootstrapped(b)).isTrue();
@@ -170,7 +173,8 @@ class BootstrapProcessTest {
 
         Future<BootstrapResult> again = nodes.start("node-a", false, LONG_TIMEOUT);
         Future<BootstrapResult> other = nodes.start("node-b", false, LONG_TIMEOUT);
-        assertThat(nodes.isNewlyBootstrapped(nodes.start("node-c", true, LONG_TIMEOUT))).isTrue();
+        assertThat(nodes.isNewlyBootstrapped(nodes.start("node-c", true, LONG_TIMEOUT)))
+                .isTrue();
 
         assertThat(nodes.isNewlyBootstrapped(again)).isFalse();
         assertThat(nodes.isNewlyBootstrapped(other)).isFalse();
@@ -201,7 +205,8 @@ class BootstrapProcessTest {
         nodes.removeMarkerButKeepToken("node-c");
         nodes.runReporting("node-a", Participation.PARTICIPATION_NEVER);
 
-        assertThat(nodes.isNewlyBootstrapped(nodes.start("node-c", true, LONG_TIMEOUT))).isTrue();
+        assertThat(nodes.isNewlyBootstrapped(nodes.start("node-c", true, LONG_TIMEOUT)))
+                .isTrue();
         assertThat(nodes.marker("node-c").voterTokens())
                 .isEqualTo(nodes.marker("node-a").voterTokens());
     }

@@ -28,8 +28,10 @@ class BootstrapRulesTest {
     private static final ProbeAnswer SILENT = new ProbeAnswer.None("does not listen");
     private static final ProbeAnswer NO_BOOTSTRAP = new ProbeAnswer.NeverInitialised("", "", List.of());
     private static final ProbeAnswer SAME_BOOTSTRAP = bootstrapped(ALL_TOKENS, ParticipationState.NOT_TOLD);
-    private static final ProbeAnswer OTHER_BOOTSTRAP = bootstrapped(Set.of(NEW_TOKEN, TOKEN_B, TOKEN_C), ParticipationState.NOT_TOLD);
-    private static final ProbeAnswer SMALLER_BOOTSTRAP = bootstrapped(Set.of(TOKEN_A, TOKEN_B), ParticipationState.NOT_TOLD);
+    private static final ProbeAnswer OTHER_BOOTSTRAP =
+            bootstrapped(Set.of(NEW_TOKEN, TOKEN_B, TOKEN_C), ParticipationState.NOT_TOLD);
+    private static final ProbeAnswer SMALLER_BOOTSTRAP =
+            bootstrapped(Set.of(TOKEN_A, TOKEN_B), ParticipationState.NOT_TOLD);
     private static final ProbeAnswer FOREIGN = new ProbeAnswer.Foreign("other", "node-b");
 
     @Test
@@ -67,13 +69,17 @@ class BootstrapRulesTest {
         BootstrapClaim self = new BootstrapClaim(A, OWN, "10.0.0.1", true);
         ProbeAnswer alone = bootstrapped(ALL_TOKENS, ParticipationState.NOTHING_STORED);
 
-        assertThat(decide(fresh(), alone, withClaims(TOKEN_C, "c", self))).isInstanceOf(BootstrapDecision.Bootstrap.class);
+        assertThat(decide(fresh(), alone, withClaims(TOKEN_C, "c", self)))
+                .isInstanceOf(BootstrapDecision.Bootstrap.class);
         for (ProbeAnswer other : List.of(SILENT, NO_BOOTSTRAP, withClaims(TOKEN_C, "c"), alone)) {
             assertThat(decide(fresh(), alone, other))
                     .as("other nodes may have committed something, or will report it: %s", other)
                     .isInstanceOf(BootstrapDecision.Await.class);
         }
-        assertThat(decide(fresh(), bootstrapped(ALL_TOKENS, ParticipationState.NOT_KNOWN), withClaims(TOKEN_C, "c", self)))
+        assertThat(decide(
+                        fresh(),
+                        bootstrapped(ALL_TOKENS, ParticipationState.NOT_KNOWN),
+                        withClaims(TOKEN_C, "c", self)))
                 .isInstanceOf(BootstrapDecision.Await.class);
     }
 
@@ -123,8 +129,10 @@ class BootstrapRulesTest {
     @Test
     void late_agent_participates_if_no_majority_can_exist_without_the_waiting_nodes() {
         BootstrapClaim self = new BootstrapClaim(A, OWN, "10.0.0.1", true);
-        ProbeAnswer waiting = new ProbeAnswer.Initialised(ALL_TOKENS, List.of(), ParticipationState.NOT_KNOWN, true, List.of(self));
-        ProbeAnswer running = new ProbeAnswer.Initialised(ALL_TOKENS, List.of(), ParticipationState.NOT_KNOWN, false, List.of(self));
+        ProbeAnswer waiting =
+                new ProbeAnswer.Initialised(ALL_TOKENS, List.of(), ParticipationState.NOT_KNOWN, true, List.of(self));
+        ProbeAnswer running =
+                new ProbeAnswer.Initialised(ALL_TOKENS, List.of(), ParticipationState.NOT_KNOWN, false, List.of(self));
 
         assertThat(decide(fresh(), waiting, waiting)).isInstanceOf(BootstrapDecision.Bootstrap.class);
         assertThat(decide(fresh(), waiting, withClaims(TOKEN_C, "c", self)))
@@ -229,7 +237,8 @@ class BootstrapRulesTest {
     @Test
     void node_with_a_marker_and_a_log_starts_without_probing() {
         for (boolean bootstrap : List.of(true, false)) {
-            assertThat(decideAlone(facts(bootstrap, marker("demo", A), false))).isEqualTo(new BootstrapDecision.Start());
+            assertThat(decideAlone(facts(bootstrap, marker("demo", A), false)))
+                    .isEqualTo(new BootstrapDecision.Start());
         }
     }
 
@@ -294,7 +303,8 @@ class BootstrapRulesTest {
 
     @Test
     void single_node_cluster_bootstraps_alone() {
-        BootstrapFacts alone = new BootstrapFacts("demo", A, Set.of(), true, Optional.empty(), true, Optional.of(token()));
+        BootstrapFacts alone =
+                new BootstrapFacts("demo", A, Set.of(), true, Optional.empty(), true, Optional.of(token()));
 
         assertThat(decideAlone(alone)).isEqualTo(new BootstrapDecision.Bootstrap(new TreeSet<>(Set.of(TOKEN_A))));
     }
@@ -396,7 +406,8 @@ class BootstrapRulesTest {
 
     private static BootstrapFacts facts(
             boolean bootstrap, Optional<BootstrapRecord> marker, boolean isRaftDirectoryEmpty) {
-        return new BootstrapFacts("demo", A, Set.of(B, C), bootstrap, marker, isRaftDirectoryEmpty, Optional.of(token()));
+        return new BootstrapFacts(
+                "demo", A, Set.of(B, C), bootstrap, marker, isRaftDirectoryEmpty, Optional.of(token()));
     }
 
     private static BootstrapRecord token() {

@@ -18,7 +18,8 @@ final class BootstrapServerTest {
     @RepeatedTest(20)
     void agent_takes_over_the_address_after_the_bootstrap() throws Exception {
         Address address = new Address("127.0.0.1", FreePorts.next());
-        BootstrapServer bootstrapServer = BootstrapServer.start(address, uninitializedResponder(), AgentTransport.plaintext());
+        BootstrapServer bootstrapServer =
+                BootstrapServer.start(address, uninitializedResponder(), AgentTransport.plaintext());
         bootstrapServer.stop();
 
         try (ApiServer api =

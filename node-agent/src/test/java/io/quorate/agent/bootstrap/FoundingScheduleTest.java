@@ -105,7 +105,8 @@ class FoundingScheduleTest {
             // n3 always runs the current version and detects the duplicate. The others may run an older version.
             NODES.forEach(node -> addresses.put(
                     node,
-                    new Waiting(node, BootstrapRecord.newToken(), !node.equals(NODES.get(2)) && random.nextInt(3) == 0)));
+                    new Waiting(
+                            node, BootstrapRecord.newToken(), !node.equals(NODES.get(2)) && random.nextInt(3) == 0)));
             Waiting original = Objects.requireNonNull(addresses.get(NODES.get(1)));
             // A copied disk has the same bootstrap token.
             String token = random.nextBoolean() ? original.token.token() : BootstrapRecord.newToken();
@@ -125,7 +126,9 @@ class FoundingScheduleTest {
                     .singleElement()
                     .satisfies(tokens -> assertThat(tokens).isPresent());
         }
-        assertThat(waited).as("bootstraps that waited for the duplicate to stop").isGreaterThan(SCHEDULES / 4);
+        assertThat(waited)
+                .as("bootstraps that waited for the duplicate to stop")
+                .isGreaterThan(SCHEDULES / 4);
     }
 
     private void run(Random random, List<Waiting> all, Map<NodeId, Waiting> addresses) {

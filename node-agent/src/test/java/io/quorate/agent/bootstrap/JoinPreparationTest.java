@@ -193,7 +193,8 @@ class JoinPreparationTest {
     void a_node_with_a_log_has_nothing_to_join() throws Exception {
         nodes.writeLog("node-c");
 
-        assertThatThrownBy(() -> new JoinPreparation(nodes.config("node-c")).check()).hasMessageContaining("holds a log");
+        assertThatThrownBy(() -> new JoinPreparation(nodes.config("node-c")).check())
+                .hasMessageContaining("holds a log");
     }
 
     @Test
@@ -201,7 +202,8 @@ class JoinPreparationTest {
         Path raft = nodes.config("node-c").directories().raft();
         Path stray = Files.writeString(Files.createDirectories(raft).resolve("notes.txt"), "by hand");
 
-        assertThatThrownBy(() -> new JoinPreparation(nodes.config("node-c")).check()).hasMessageContaining(stray.toString());
+        assertThatThrownBy(() -> new JoinPreparation(nodes.config("node-c")).check())
+                .hasMessageContaining(stray.toString());
     }
 
     @Test

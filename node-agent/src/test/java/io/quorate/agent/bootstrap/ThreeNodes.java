@@ -94,7 +94,8 @@ final class ThreeNodes {
                 .forEach(other -> others.put(new NodeId(other), new Address("127.0.0.1", apiPort(other))));
         BootstrapClaims claims = new BootstrapClaims(others.keySet(), Duration.ofMinutes(1), System::nanoTime);
         ProbeResponder responder = ProbeResponder.of(
-                new BootstrapFacts(CLUSTER, node, others.keySet(), true, Optional.empty(), true, Optional.of(tokenRecord)),
+                new BootstrapFacts(
+                        CLUSTER, node, others.keySet(), true, Optional.empty(), true, Optional.of(tokenRecord)),
                 Optional.of(claims));
         BootstrapServer server =
                 BootstrapServer.start(config(name).listen().api(), responder, AgentTransport.plaintext());
@@ -143,8 +144,9 @@ final class ThreeNodes {
         BootstrapTiming timing =
                 new BootstrapTiming(Optional.of(deadline), Duration.ofMillis(50), Duration.ofSeconds(2), laggards);
         return threads.submit(() -> {
-            BootstrapResult result =
-                    new BootstrapProcess(config, timing, BootstrapSleeper.SLEEP, AgentTransport.plaintext()).run(bootstrap);
+            BootstrapResult result = new BootstrapProcess(
+                            config, timing, BootstrapSleeper.SLEEP, AgentTransport.plaintext())
+                    .run(bootstrap);
             if (result instanceof BootstrapResult.Proceed proceed) {
                 answering.add(proceed);
             }

@@ -11,8 +11,8 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.quorate.agent.bootstrap.BootstrapProcess;
 import io.quorate.agent.bootstrap.BootstrapResult;
-import io.quorate.agent.bootstrap.BootstrapTiming;
 import io.quorate.agent.bootstrap.BootstrapSleeper;
+import io.quorate.agent.bootstrap.BootstrapTiming;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigFile;
@@ -115,7 +115,8 @@ class InitAndJoinTest {
 
     /** Returns the join command that must be run on the second machine. */
     private static String[] joinCommand(Run initialized) {
-        return initialized.out()
+        return initialized
+                .out()
                 .lines()
                 .filter(line -> line.startsWith("quorate-agent join "))
                 .map(line -> line.split(" "))
@@ -128,7 +129,8 @@ class InitAndJoinTest {
     private Future<BootstrapResult> start(String machine) throws Exception {
         AgentConfig config = ConfigFile.read(file(machine), Map.of()).config();
         LocalTransport transport = LocalTransport.of(config, BootstrapProcess.mayBootstrap(config, false));
-        return agents.submit(() -> new BootstrapProcess(config, TIMING, BootstrapSleeper.SLEEP, transport.connections()).run(false));
+        return agents.submit(
+                () -> new BootstrapProcess(config, TIMING, BootstrapSleeper.SLEEP, transport.connections()).run(false));
     }
 
     private static BootstrapResult result(Future<BootstrapResult> start) throws Exception {
@@ -164,7 +166,9 @@ class InitAndJoinTest {
                     .isEqualTo("rw-------");
         }
         assertThat(run("db2", line).exit()).as("repeating the join command").isZero();
-        assertThat(joinCommand(init())).as("repeating init while the first node waits").isEqualTo(line);
+        assertThat(joinCommand(init()))
+                .as("repeating init while the first node waits")
+                .isEqualTo(line);
 
         Future<BootstrapResult> second = start("db2");
         proceeds(first);

@@ -87,8 +87,7 @@ class RunAsOwnerTest {
                 peers: [{name: node-a, raft: "127.0.0.1:1", api: "127.0.0.1:2", postgres: "127.0.0.1:3"}]
                 postgres: {data: %1$s/data, binaries: /srv/bin}
                 """.formatted(folder));
-        RunAsOwner program =
-                new RunAsOwner(ConfigFile.read(file, Map.of()).config());
+        RunAsOwner program = new RunAsOwner(ConfigFile.read(file, Map.of()).config());
         PrintWriter out = new PrintWriter(err, true);
         assertThat(program.run(List.of("stop"), "nothing runs", out)).contains(0);
         assertThat(err.toString()).contains("nothing runs");

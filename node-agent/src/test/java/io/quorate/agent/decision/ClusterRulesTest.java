@@ -1,10 +1,10 @@
 package io.quorate.agent.decision;
 
 import static io.quorate.agent.observation.Observations.at;
-import static io.quorate.agent.observation.Observations.promised;
-import static io.quorate.agent.observation.Observations.empty;
 import static io.quorate.agent.observation.Observations.coordinatorView;
+import static io.quorate.agent.observation.Observations.empty;
 import static io.quorate.agent.observation.Observations.leadingFor;
+import static io.quorate.agent.observation.Observations.promised;
 import static io.quorate.agent.observation.Observations.refusing;
 import static io.quorate.agent.observation.Observations.seenFrom;
 import static io.quorate.agent.observation.Observations.silentFor;
@@ -98,8 +98,8 @@ class ClusterRulesTest {
                         .map(member -> member.id().equals(NODE_C) ? withPriority(member, 90) : member)
                         .toList())
                 .build();
-        CoordinatorView view =
-                coordinatorView(preferred, promised(NODE_B, EPOCH, at(2, "0/3000000")), promised(NODE_C, EPOCH, at(2, "0/3000000")));
+        CoordinatorView view = coordinatorView(
+                preferred, promised(NODE_B, EPOCH, at(2, "0/3000000")), promised(NODE_C, EPOCH, at(2, "0/3000000")));
         assertThat(granted(view).holder()).isEqualTo(NODE_C);
     }
 
@@ -111,7 +111,8 @@ class ClusterRulesTest {
                 .replayed(32L << 20)
                 .cut(new ElectionPromise(EPOCH, at(2, "0/4000000"), ClusterStates.incarnation(NODE_B)))
                 .build();
-        CoordinatorView view = coordinatorView(ClusterStates.expired(), busy, promised(NODE_C, EPOCH, at(2, "0/4000000")));
+        CoordinatorView view =
+                coordinatorView(ClusterStates.expired(), busy, promised(NODE_C, EPOCH, at(2, "0/4000000")));
         assertThat(granted(view).holder()).isEqualTo(NODE_C);
     }
 
@@ -119,13 +120,15 @@ class ClusterRulesTest {
     void a_delayed_standby_is_not_elected_unless_it_was_primary() {
         assertThat(reason(coordinatorView(ClusterStates.expired(), Duration.ofSeconds(6), delayed(NODE_B))))
                 .contains("node-b replays with a delay");
-        CoordinatorView view = coordinatorView(ClusterStates.expired(), delayed(NODE_B), promised(NODE_C, EPOCH, at(2, "0/4000000")));
+        CoordinatorView view =
+                coordinatorView(ClusterStates.expired(), delayed(NODE_B), promised(NODE_C, EPOCH, at(2, "0/4000000")));
         assertThat(granted(view).holder()).isEqualTo(NODE_C);
         NodeStatus silent = StatusBuilder.standby("node-b", "node-a")
                 .system(ClusterStates.SYSTEM_IDENTIFIER)
                 .replayDelay("1h")
                 .build();
-        assertThat(granted(coordinatorView(ClusterStates.expired(), silent, promised(NODE_C, EPOCH, at(2, "0/4000000"))))
+        assertThat(granted(coordinatorView(
+                                ClusterStates.expired(), silent, promised(NODE_C, EPOCH, at(2, "0/4000000"))))
                         .holder())
                 .as("when the delayed standby has not promised")
                 .isEqualTo(NODE_C);
@@ -140,7 +143,8 @@ class ClusterRulesTest {
                 .system(ClusterStates.SYSTEM_IDENTIFIER)
                 .replayDelay("1h")
                 .build();
-        CoordinatorView view = coordinatorView(ClusterStates.expired(), back, promised(NODE_C, EPOCH, at(2, "0/4000000")));
+        CoordinatorView view =
+                coordinatorView(ClusterStates.expired(), back, promised(NODE_C, EPOCH, at(2, "0/4000000")));
         assertThat(reason(view)).contains("awaited").contains("node-a");
     }
 
@@ -163,7 +167,8 @@ class ClusterRulesTest {
 
     @Test
     void a_standby_that_has_not_stopped_receiving_is_waited_for() {
-        CoordinatorView view = coordinatorView(ClusterStates.expired(), promised(NODE_B, EPOCH, at(2, "0/3000000")), standby(NODE_C));
+        CoordinatorView view =
+                coordinatorView(ClusterStates.expired(), promised(NODE_B, EPOCH, at(2, "0/3000000")), standby(NODE_C));
         assertThat(reason(view)).contains("awaited").contains("node-c");
     }
 
@@ -204,8 +209,8 @@ class ClusterRulesTest {
 
     @Test
     void excessive_data_loss_blocks_the_election_with_a_hint_to_fail_over() {
-        CoordinatorView view =
-                coordinatorView(ClusterStates.expired(), Duration.ofSeconds(10), promised(NODE_B, EPOCH, at(2, "0/1000000")));
+        CoordinatorView view = coordinatorView(
+                ClusterStates.expired(), Duration.ofSeconds(10), promised(NODE_B, EPOCH, at(2, "0/1000000")));
         assertThat(reason(view)).contains("lacks at least").contains("clusterctl failover --to node-b");
     }
 
@@ -285,7 +290,8 @@ class ClusterRulesTest {
                         .map(member -> member.id().equals(NODE_B) ? withPriority(member, 0) : member)
                         .toList())
                 .build();
-        assertThat(granted(coordinatorView(never, promised(NODE_B, EPOCH, at(2, "0/3000000")))).holder())
+        assertThat(granted(coordinatorView(never, promised(NODE_B, EPOCH, at(2, "0/3000000"))))
+                        .holder())
                 .isEqualTo(NODE_B);
     }
 
@@ -301,8 +307,8 @@ class ClusterRulesTest {
     @Test
     void an_operators_choice_is_granted_whatever_it_lacks() {
         ClusterState state = failoverToB();
-        CoordinatorView view =
-                coordinatorView(state, promised(NODE_B, EPOCH, at(2, "0/1000000")), promised(NODE_C, EPOCH, at(2, "0/3000000")));
+        CoordinatorView view = coordinatorView(
+                state, promised(NODE_B, EPOCH, at(2, "0/1000000")), promised(NODE_C, EPOCH, at(2, "0/3000000")));
         assertThat(granted(view).holder()).isEqualTo(NODE_B);
         assertThat(granted(view).reason()).contains("ops@desk");
     }
@@ -325,7 +331,8 @@ class ClusterRulesTest {
 
     @Test
     void two_nodes_with_existing_data_block_the_choice_and_are_named() {
-        assertThat(reason(coordinatorView(ClusterStates.bootstrapped(), empty(NODE_A), standby(NODE_B), standby(NODE_C))))
+        assertThat(reason(
+                        coordinatorView(ClusterStates.bootstrapped(), empty(NODE_A), standby(NODE_B), standby(NODE_C))))
                 .contains("node-b", "node-c", "more than one node brings data");
     }
 
@@ -377,14 +384,15 @@ class ClusterRulesTest {
     @Test
     void a_witness_is_neither_chosen_nor_waited_for() {
         ClusterState bootstrapped = withWitness(ClusterStates.bootstrapped());
-        assertThat(granted(coordinatorView(bootstrapped, empty(NODE_A), empty(NODE_B))).holder())
+        assertThat(granted(coordinatorView(bootstrapped, empty(NODE_A), empty(NODE_B)))
+                        .holder())
                 .isEqualTo(NODE_A);
         ClusterState expired = withWitness(ClusterStates.expired());
         assertThat(granted(coordinatorView(expired, promised(NODE_B, EPOCH, at(2, "0/3000000")), witness()))
                         .holder())
                 .isEqualTo(NODE_B);
-        CoordinatorView bothData =
-                coordinatorView(expired, promised(NODE_A, EPOCH, at(2, "0/3000000")), promised(NODE_B, EPOCH, at(2, "0/3000200")));
+        CoordinatorView bothData = coordinatorView(
+                expired, promised(NODE_A, EPOCH, at(2, "0/3000000")), promised(NODE_B, EPOCH, at(2, "0/3000200")));
         assertThat(granted(leadingFor(bothData, Duration.ZERO)).holder()).isEqualTo(NODE_B);
     }
 

@@ -198,7 +198,8 @@ final class FactSpace {
     }
 
     private static NodeFacts deadLog() {
-        return new BaseCase(Standing.MINE_SAFE, Server.PRIMARY, Guard.ARMED, Work.IDLE, Identity.SAME, ServerRequest.NONE)
+        return new BaseCase(
+                        Standing.MINE_SAFE, Server.PRIMARY, Guard.ARMED, Work.IDLE, Identity.SAME, ServerRequest.NONE)
                 .with(
                         Renewal.NOT_DUE,
                         Receiver.CUT,

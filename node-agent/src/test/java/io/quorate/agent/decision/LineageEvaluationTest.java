@@ -128,8 +128,10 @@ class LineageEvaluationTest {
         UpstreamAnswer old = new UpstreamAnswer(EPOCH, before, Verdict.WAL_GONE, "");
         UpstreamAnswer others = new UpstreamAnswer(EPOCH.next(), IN_LINE, Verdict.WAL_GONE, "");
 
-        assertThat(read(state, IN_LINE, memory(LONG).withUpstreamAnswer(old)).lineage()).isEqualTo(Lineage.IN_LINE);
-        assertThat(read(state, IN_LINE, memory(LONG).withUpstreamAnswer(others)).lineage()).isEqualTo(Lineage.IN_LINE);
+        assertThat(read(state, IN_LINE, memory(LONG).withUpstreamAnswer(old)).lineage())
+                .isEqualTo(Lineage.IN_LINE);
+        assertThat(read(state, IN_LINE, memory(LONG).withUpstreamAnswer(others)).lineage())
+                .isEqualTo(Lineage.IN_LINE);
     }
 
     @Test
@@ -218,7 +220,8 @@ class LineageEvaluationTest {
     }
 
     private static LoopMemoryBuilder memory(Duration notStreaming) {
-        return new LoopMemoryBuilder().saw(Observations.server(ServerProcess.IN_RECOVERY).build(), notStreaming);
+        return new LoopMemoryBuilder()
+                .saw(Observations.server(ServerProcess.IN_RECOVERY).build(), notStreaming);
     }
 
     private static LoopMemoryBuilder answered(WalPosition end, Duration notStreaming, Verdict verdict) {
@@ -240,7 +243,8 @@ class LineageEvaluationTest {
         return read(state, server, memory, primary);
     }
 
-    private static NodeFacts read(ClusterState state, ReceiverState receiver, LoopMemoryBuilder memory, NodeStatus primary) {
+    private static NodeFacts read(
+            ClusterState state, ReceiverState receiver, LoopMemoryBuilder memory, NodeStatus primary) {
         ServerObservation server = Observations.server(ServerProcess.IN_RECOVERY)
                 .position(IN_LINE)
                 .receiver(receiver)
@@ -248,7 +252,8 @@ class LineageEvaluationTest {
         return read(state, server, memory, primary);
     }
 
-    private static NodeFacts read(ClusterState state, ServerObservation server, LoopMemoryBuilder memory, NodeStatus primary) {
+    private static NodeFacts read(
+            ClusterState state, ServerObservation server, LoopMemoryBuilder memory, NodeStatus primary) {
         NodeView view = new NodeView(
                 ClusterStates.NODE_B,
                 state,

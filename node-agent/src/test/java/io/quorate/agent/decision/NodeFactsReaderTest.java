@@ -242,7 +242,8 @@ class NodeFactsReaderTest {
         ClusterState both = ClusterStates.quorum(ClusterStates.healthy());
         NodeStatus b = Observations.standby(ClusterStates.NODE_B);
         NodeStatus c = Observations.standby(ClusterStates.NODE_C);
-        NodeStatus otherIncarnationOfC = StatusBuilder.standby("node-c", "node-a").build();
+        NodeStatus otherIncarnationOfC =
+                StatusBuilder.standby("node-c", "node-a").build();
 
         assertThat(canHandOver(both, fresh(b), fresh(c))).isTrue();
         assertThat(canHandOver(both, fresh(b))).isFalse();
@@ -310,7 +311,8 @@ class NodeFactsReaderTest {
     }
 
     private static boolean hasFailed(ClusterState state, Optional<Incarnation> incarnation) {
-        return read(SELF, state, incarnation, new LoopMemoryBuilder().remembered()).is(Fact.FAILED);
+        return read(SELF, state, incarnation, new LoopMemoryBuilder().remembered())
+                .is(Fact.FAILED);
     }
 
     private static boolean isCounted(ClusterState state, NodeId self) {
@@ -378,7 +380,11 @@ class NodeFactsReaderTest {
     }
 
     private static NodeFacts read(
-            NodeId self, ClusterState state, Optional<Incarnation> incarnation, NodeMemory memory, SeenStatus... others) {
+            NodeId self,
+            ClusterState state,
+            Optional<Incarnation> incarnation,
+            NodeMemory memory,
+            SeenStatus... others) {
         return read(self, state, ClusterStates.TIMELINE, incarnation, memory, others);
     }
 

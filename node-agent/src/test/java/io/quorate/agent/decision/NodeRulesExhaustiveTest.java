@@ -130,7 +130,9 @@ class NodeRulesExhaustiveTest {
         everywhere((facts, action) -> !facts.is(Fact.IN_MAINTENANCE)
                 || switch (action) {
                     case END_AT_ONCE ->
-                        facts.isWritable() || facts.hasOtherSystemIdentifier() || facts.standing() == Standing.NO_MEMBER;
+                        facts.isWritable()
+                                || facts.hasOtherSystemIdentifier()
+                                || facts.standing() == Standing.NO_MEMBER;
                     case RESTORE_FENCE -> !facts.is(Fact.FENCE_STANDS);
                     case RELOAD -> facts.request() == ServerRequest.RELOAD;
                     default -> !action.isLong();
@@ -160,7 +162,8 @@ class NodeRulesExhaustiveTest {
             case REFUSING_PRIMARY ->
                 switch (action) {
                     case END_AT_ONCE, KEEP_SYNC, ADMIT_CLIENTS, KEEP_SLOTS ->
-                        action == NodeRules.decide(asResponsivePrimary(facts)).action() && action == NodeAction.END_AT_ONCE;
+                        action == NodeRules.decide(asResponsivePrimary(facts)).action()
+                                && action == NodeAction.END_AT_ONCE;
                     case RENEW, RENEW_TO_RESUME -> facts.standing().isMine();
                     default -> true;
                 };

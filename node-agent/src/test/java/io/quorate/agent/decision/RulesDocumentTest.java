@@ -26,11 +26,11 @@ class RulesDocumentTest {
     private static String print() {
         StringBuilder text = new StringBuilder("""
             # Rule tables
-            
+
             This page is generated from the code, and a test checks that it is current. In each table, the first matching rule wins.
-            
+
             ## Rules that every node applies to itself
-            
+
             | rule | description | action |
             |---|---|---|
             """);

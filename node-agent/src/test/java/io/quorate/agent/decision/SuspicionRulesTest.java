@@ -4,19 +4,19 @@ import static io.quorate.consensus.model.ClusterStates.EPOCH;
 import static io.quorate.consensus.model.ClusterStates.NODE_A;
 import static io.quorate.consensus.model.ClusterStates.NODE_B;
 import static io.quorate.consensus.model.ClusterStates.NODE_C;
-import static io.quorate.consensus.model.ClusterStates.suspected;
-import static io.quorate.consensus.model.ClusterStates.eager;
 import static io.quorate.consensus.model.ClusterStates.bootstrapped;
+import static io.quorate.consensus.model.ClusterStates.eager;
 import static io.quorate.consensus.model.ClusterStates.healthy;
 import static io.quorate.consensus.model.ClusterStates.incarnation;
 import static io.quorate.consensus.model.ClusterStates.position;
 import static io.quorate.consensus.model.ClusterStates.quorum;
+import static io.quorate.consensus.model.ClusterStates.suspected;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.CoordinatorView;
-import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.DetectorResult;
+import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.peer.StatusBuilder;
@@ -89,7 +89,12 @@ class SuspicionRulesTest {
     void the_most_advanced_standby_is_elected_on_current_promises_excluding_the_holders() {
         NodeStatus b = promised(NODE_B, "0/3000000", 5);
         ClusterAction action = decide(
-                        suspected(), SILENT, false, b, promised(NODE_C, "0/3000100", 5), promised(NODE_A, "0/3000200", 5))
+                        suspected(),
+                        SILENT,
+                        false,
+                        b,
+                        promised(NODE_C, "0/3000100", 5),
+                        promised(NODE_A, "0/3000200", 5))
                 .action();
 
         GrantLease grant = (GrantLease) ((ClusterAction.Propose) action).command();
@@ -115,7 +120,8 @@ class SuspicionRulesTest {
                 .misses(EPOCH);
     }
 
-    private static ClusterDecision decide(ClusterState state, DetectorResult hearing, boolean isAsked, NodeStatus... reported) {
+    private static ClusterDecision decide(
+            ClusterState state, DetectorResult hearing, boolean isAsked, NodeStatus... reported) {
         Map<NodeId, SeenStatus> statuses = new TreeMap<>();
         Stream.of(reported).forEach(status -> statuses.put(status.node(), new SeenStatus(status, Duration.ZERO)));
         return ClusterRules.decide(new CoordinatorView(

@@ -86,7 +86,8 @@ class ReleaseDataIT {
 
         assertThat(sql("SELECT pg_is_in_recovery()")).isEqualTo("t");
         assertThat(guard.exists()).isFalse();
-        runManually("pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
+        runManually(
+                "pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
         startManually();
         assertThat(sql("INSERT INTO kept DEFAULT VALUES")).isEqualTo("INSERT 0 1");
     }
@@ -106,10 +107,13 @@ class ReleaseDataIT {
         }
         LocalPostgresServer blind = nextAgent();
         blind.close();
-        assertThat(blind.observe().process()).as("before the first observation has finished").isEqualTo(ServerProcess.FOREIGN);
+        assertThat(blind.observe().process())
+                .as("before the first observation has finished")
+                .isEqualTo(ServerProcess.FOREIGN);
         assertThat(sql("INSERT INTO kept DEFAULT VALUES")).isEqualTo("INSERT 0 1");
         assertThat(a.failed(detachOperation().undo(LIMIT))).contains("a server runs");
-        runManually("pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
+        runManually(
+                "pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
 
         try (LocalPostgresServer next = nextAgent()) {
             assertThat(TestServers.observe(next).process()).isEqualTo(ServerProcess.FOREIGN);
@@ -142,8 +146,11 @@ class ReleaseDataIT {
         a.done(detachOperation().detach(LIMIT));
         startManually();
         assertThat(sql("INSERT INTO kept DEFAULT VALUES")).isEqualTo("INSERT 0 1");
-        runManually("pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
-        assertThat(a.done(detachOperation().detach(LIMIT))).as("once more").anyMatch(text -> text.contains("nothing was"));
+        runManually(
+                "pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
+        assertThat(a.done(detachOperation().detach(LIMIT)))
+                .as("once more")
+                .anyMatch(text -> text.contains("nothing was"));
 
         assertThat(a.failed(detachOperation().undo(LIMIT)))
                 .containsPattern("was started since it was given back .last checkpoint then: [^;]* on timeline")
@@ -159,7 +166,8 @@ class ReleaseDataIT {
         assertThat(a.incarnation()).isPresent();
         new StandingFence(a.settings().data()).removePermanently();
 
-        assertThat(a.done(detachOperation().detach(LIMIT))).anyMatch(text -> text.contains("took the standing fence off"));
+        assertThat(a.done(detachOperation().detach(LIMIT)))
+                .anyMatch(text -> text.contains("took the standing fence off"));
 
         assertThat(a.failed(detachOperation().undo(LIMIT))).contains("nobody knows what was written");
         try (LocalPostgresServer next = nextAgent()) {
@@ -195,7 +203,8 @@ class ReleaseDataIT {
         new StandingFence(a.settings().data()).removePermanently();
         startManually();
         assertThat(sql("INSERT INTO kept DEFAULT VALUES")).isEqualTo("INSERT 0 1");
-        runManually("pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
+        runManually(
+                "pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
 
         assertThat(a.failed(detachOperation().undo(LIMIT))).contains("nobody knows what was written");
     }
@@ -215,7 +224,10 @@ class ReleaseDataIT {
         Files.writeString(a.dataFile("postgresql.auto.conf"), names);
         Files.writeString(a.settings().state().resolve("unfinished"), "clone from node-b\n");
 
-        assertThat(a.done(detachOperation().detach(LIMIT))).singleElement().asString().contains("nothing was changed there");
+        assertThat(a.done(detachOperation().detach(LIMIT)))
+                .singleElement()
+                .asString()
+                .contains("nothing was changed there");
 
         assertThat(a.failed(detachOperation().undo(LIMIT))).contains("does not hold the cluster's database system");
         assertThat(a.dataFile("postgresql.auto.conf")).hasContent(names);
@@ -232,7 +244,8 @@ class ReleaseDataIT {
      * that setting remains in the configuration file of an adopted node.
      */
     private LocalPostgresServer nextAgent() {
-        DataDirectoryOwnership own = DataDirectoryOwnership.in(a.settings().data(), a.settings().state(), true);
+        DataDirectoryOwnership own =
+                DataDirectoryOwnership.in(a.settings().data(), a.settings().state(), true);
         DataDirectoryProcesses processes =
                 new DataDirectoryProcesses(a.settings().data(), LastServer.in(lease, BootId.read()), own::isForeign);
         return new LocalPostgresServer(a.settings(), a.account(), processes, own);
@@ -248,7 +261,8 @@ class ReleaseDataIT {
     }
 
     private String sql(String statement) {
-        return runManually("psql", "-XAt", "-h", home(), "-p", "" + a.settings().port(), "-U", "postgres", "-c", statement)
+        return runManually(
+                        "psql", "-XAt", "-h", home(), "-p", "" + a.settings().port(), "-U", "postgres", "-c", statement)
                 .strip();
     }
 

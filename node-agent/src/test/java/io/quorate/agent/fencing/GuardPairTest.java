@@ -138,19 +138,23 @@ class GuardPairTest {
         scene.awaitFence();
         scene.kill(GuardFixture.FIRST);
 
-        assertThat(scene.guard.restartMissing()).as("the other guard restarts it").isFalse();
+        assertThat(scene.guard.restartMissing())
+                .as("the other guard restarts it")
+                .isFalse();
 
         scene.kill(GuardFixture.SECOND);
         scene.guard.markNoLease();
-        assertThat(scene.guard.restartMissing()).as("the rule table restarts them").isFalse();
+        assertThat(scene.guard.restartMissing())
+                .as("the rule table restarts them")
+                .isFalse();
         assertThat(scene.guard.isAlive()).isFalse();
     }
 
     @Test
     void only_one_of_two_guards_in_the_same_seat_survives() throws IOException {
         long before = scene.pid(GuardFixture.FIRST);
-        Process another =
-                new GuardProgram(GuardFixture.SCRIPT).start(scene.server.dataDirectory(), scene.lease, GuardFixture.FIRST);
+        Process another = new GuardProgram(GuardFixture.SCRIPT)
+                .start(scene.server.dataDirectory(), scene.lease, GuardFixture.FIRST);
 
         scene.awaitExit(before);
 

@@ -69,7 +69,8 @@ class GuardTest {
         assertThat(LeaseDirectoryLocator.inUse(data, other, Set.of("4711")))
                 .as("another user's guard is ignored")
                 .isEqualTo(other);
-        assertThat(LeaseDirectoryLocator.inUse(directory.resolve("other-data"), other)).isEqualTo(other);
+        assertThat(LeaseDirectoryLocator.inUse(directory.resolve("other-data"), other))
+                .isEqualTo(other);
 
         assertThat(scene.guard.stopAndWait(Duration.ofSeconds(20))).isTrue();
         assertThat(LeaseDirectoryLocator.inUse(data, other)).isEqualTo(other);
@@ -136,7 +137,8 @@ class GuardTest {
         FakeBootClock later = new FakeBootClock();
         later.setTo(scene.clock.now().plus(GuardSlot.MAX_ROUND_AGE).plusSeconds(60));
 
-        Guard seenLater = new Guard(GuardFixture.SCRIPT, scene.server.dataDirectory(), scene.lease, later, BootId.read());
+        Guard seenLater =
+                new Guard(GuardFixture.SCRIPT, scene.server.dataDirectory(), scene.lease, later, BootId.read());
 
         assertThat(seenLater.isAlive()).isFalse();
     }
@@ -159,7 +161,8 @@ class GuardTest {
     void a_guard_of_another_data_directory_is_not_taken_over() {
         scene.startIdleGuard();
 
-        Guard other = new Guard(GuardFixture.SCRIPT, directory.resolve("other"), scene.lease, scene.clock, BootId.read());
+        Guard other =
+                new Guard(GuardFixture.SCRIPT, directory.resolve("other"), scene.lease, scene.clock, BootId.read());
 
         assertThat(other.isAlive()).isFalse();
     }

@@ -143,14 +143,19 @@ class GuardUnderLoadTest {
         assertThat(scene.guard.restartMissing()).isFalse();
         Duration begin = scene.clock.now();
         scene.await("3 s of rounds", () -> {
-            scene.writeRound(GuardFixture.FIRST, starved.pid(), scene.clock.now().minusSeconds(5));
+            scene.writeRound(
+                    GuardFixture.FIRST, starved.pid(), scene.clock.now().minusSeconds(5));
             return scene.lastRound(GuardFixture.SECOND).compareTo(begin.plusSeconds(3)) > 0;
         });
         assertThat(scene.pid(GuardFixture.FIRST)).as(scene.guardLog()).isEqualTo(starved.pid());
 
         scene.writeRound(
-                GuardFixture.FIRST, starved.pid(), scene.clock.now().minus(GuardSlot.MAX_STARVATION_TIME.plusSeconds(1)));
-        scene.await("the replacement", () -> scene.guard.restartMissing() || scene.pid(GuardFixture.FIRST) != starved.pid());
+                GuardFixture.FIRST,
+                starved.pid(),
+                scene.clock.now().minus(GuardSlot.MAX_STARVATION_TIME.plusSeconds(1)));
+        scene.await(
+                "the replacement",
+                () -> scene.guard.restartMissing() || scene.pid(GuardFixture.FIRST) != starved.pid());
         scene.awaitReplaced(GuardFixture.FIRST, starved.pid());
     }
 

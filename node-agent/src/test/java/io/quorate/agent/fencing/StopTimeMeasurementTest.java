@@ -67,7 +67,9 @@ class StopTimeMeasurementTest {
         StopTimeMeasurement measurement =
                 new StopTimeMeasurement(new GuardProgram(script), directory.resolve("trial"), clock, BootId.read());
 
-        assertThatThrownBy(measurement::run).isInstanceOf(IOException.class).hasMessageContaining("the guard was not ready");
+        assertThatThrownBy(measurement::run)
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("the guard was not ready");
         assertThat(directory.resolve("trial")).doesNotExist();
     }
 
@@ -118,7 +120,8 @@ class StopTimeMeasurementTest {
     private static List<Long> processesNaming(Path workDirectory) {
         List<Long> found = new ArrayList<>();
         ProcessHandle.allProcesses().map(ProcessHandle::pid).forEach(pid -> {
-            if (ProcessStatus.argumentsOf(pid).stream().anyMatch(argument -> argument.startsWith(workDirectory.toString()))) {
+            if (ProcessStatus.argumentsOf(pid).stream()
+                    .anyMatch(argument -> argument.startsWith(workDirectory.toString()))) {
                 found.add(pid);
             }
         });

@@ -93,7 +93,8 @@ class HealthCheckTest {
     void a_starting_server_is_down_and_an_unresponsive_one_is_unknown() {
         assertThat(new HttpRouter(lost(NodeState.STARTING)::build).agentCheckResponse("/primary"))
                 .isEqualTo("down");
-        assertThat(new HttpRouter(lost(NodeState.STOPPED)::build).agentCheckResponse("/primary")).isEqualTo("#not known");
+        assertThat(new HttpRouter(lost(NodeState.STOPPED)::build).agentCheckResponse("/primary"))
+                .isEqualTo("#not known");
     }
 
     private static NodeSnapshotBuilder lost(NodeState state) {

@@ -31,7 +31,8 @@ class HttpServerTest {
 
     @BeforeEach
     void start() throws ListenException {
-        server = HttpServer.start(address(0), "listen.http", new Connections(router, MAX_CONNECTIONS, Duration.ofMinutes(1)));
+        server = HttpServer.start(
+                address(0), "listen.http", new Connections(router, MAX_CONNECTIONS, Duration.ofMinutes(1)));
     }
 
     @AfterEach

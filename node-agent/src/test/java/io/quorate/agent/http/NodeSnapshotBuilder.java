@@ -56,7 +56,8 @@ final class NodeSnapshotBuilder {
     }
 
     static NodeSnapshotBuilder witness() {
-        return new NodeSnapshotBuilder(ClusterStates.WITNESS).reports(StatusBuilder.witness(ClusterStates.WITNESS.name()));
+        return new NodeSnapshotBuilder(ClusterStates.WITNESS)
+                .reports(StatusBuilder.witness(ClusterStates.WITNESS.name()));
     }
 
     static StatusBuilder primaryStatus() {

@@ -65,7 +65,10 @@ class DurabilityScenarioTest {
         assertThat(recorded().holder()).isNotEqualTo(cluster.a().id());
         assertThat(recorded().isAlone()).isFalse();
         restart.open();
-        cluster.passUntil(SOON, "both other nodes are synchronous standbys", () -> recorded().members().size() == 2);
+        cluster.passUntil(
+                SOON,
+                "both other nodes are synchronous standbys",
+                () -> recorded().members().size() == 2);
     }
 
     @Test
@@ -95,7 +98,10 @@ class DurabilityScenarioTest {
     @Test
     void no_other_node_is_elected_while_the_primary_has_no_synchronous_standbys() {
         List<Gate> restarts = loseStandbys();
-        cluster.passUntil(SOON, "the primary is recorded as having no synchronous standbys", () -> recorded().isAlone());
+        cluster.passUntil(
+                SOON,
+                "the primary is recorded as having no synchronous standbys",
+                () -> recorded().isAlone());
         FakeCommit commit = cluster.a().server().write(100);
         cluster.settle();
         assertThat(cluster.a().server().hasAcknowledged(commit)).isTrue();
@@ -139,7 +145,10 @@ class DurabilityScenarioTest {
         assertThat(cluster.a().server().hasAcknowledged(safe)).isTrue();
         assertThat(cluster.a().server().hasAcknowledged(lost)).isFalse();
         cluster.heal();
-        cluster.passUntil(SOON, "both other nodes are synchronous standbys", () -> recorded().members().size() == 2);
+        cluster.passUntil(
+                SOON,
+                "both other nodes are synchronous standbys",
+                () -> recorded().members().size() == 2);
     }
 
     /** Crashes the servers of both standbys, and leaves their agents running. */

@@ -96,7 +96,8 @@ final class FakeBoard {
     }
 
     private synchronized void receive(NodeId to, NodeStatus status) {
-        received.computeIfAbsent(to, unused -> new HashMap<>()).put(status.node(), new ReceivedStatus(status, time.now()));
+        received.computeIfAbsent(to, unused -> new HashMap<>())
+                .put(status.node(), new ReceivedStatus(status, time.now()));
     }
 
     private synchronized Map<NodeId, SeenStatus> receivedBy(NodeId self) {

@@ -173,7 +173,8 @@ public final class FakeGuard implements LeaseGuard {
     /** Kills the server if its deadline has passed. Call this method whenever the virtual time advances. */
     void act() {
         synchronized (world) {
-            boolean isDue = instruction == Instruction.NOTHING || (instruction == Instruction.DEADLINE && isPassed(LAG));
+            boolean isDue =
+                    instruction == Instruction.NOTHING || (instruction == Instruction.DEADLINE && isPassed(LAG));
             if (isAlive() && isDue && !hasFired) {
                 hasFired = true;
                 server.killBy("the guard");

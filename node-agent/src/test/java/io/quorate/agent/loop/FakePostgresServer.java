@@ -500,7 +500,8 @@ public final class FakePostgresServer extends ControllableServer {
     /** Returns true if a new observation would differ from the last one, so that the agent will take one soon. */
     boolean isObservationDue() {
         synchronized (world) {
-            boolean hadProcess = lastObservation.flatMap(ServerObservation::postmaster).isPresent();
+            boolean hadProcess =
+                    lastObservation.flatMap(ServerObservation::postmaster).isPresent();
             return (hadProcess || isRunning())
                     && lastObservation.filter(currentObservation()::equals).isEmpty();
         }

@@ -30,7 +30,8 @@ class FollowScenarioTest {
         assertThat(cluster.b().server().isStreaming()).as(cluster.toString()).isTrue();
         cluster.b().server().steps().stopFailing(Step.ADMIT);
         // The next attempt is delayed by the backoff after the last failure.
-        cluster.passUntil(Duration.ofSeconds(11), "node-b accepts read-only connections", () -> hasFollowed(cluster.b()));
+        cluster.passUntil(
+                Duration.ofSeconds(11), "node-b accepts read-only connections", () -> hasFollowed(cluster.b()));
     }
 
     @Test
@@ -40,7 +41,8 @@ class FollowScenarioTest {
         cluster.b().server().steps().stopFailing(Step.ADMIT);
         Gate cut = cluster.b().server().holdAt(Step.CUT);
 
-        cluster.passUntil(Duration.ofSeconds(11), "node-b accepts read-only connections", () -> hasFollowed(cluster.b()));
+        cluster.passUntil(
+                Duration.ofSeconds(11), "node-b accepts read-only connections", () -> hasFollowed(cluster.b()));
 
         assertThat(cut.isHolding()).as(cluster.toString()).isFalse();
         assertThat(cluster.b().server().isStreaming()).as(cluster.toString()).isTrue();
@@ -54,7 +56,9 @@ class FollowScenarioTest {
 
         cluster.passUntil(Duration.ofMinutes(1), "it is cloned", () -> clones(standby) == 1);
         cluster.pass(Duration.ofMinutes(1));
-        assertThat(clones(standby)).as("the number of clones while cloning does not help").isEqualTo(1);
+        assertThat(clones(standby))
+                .as("the number of clones while cloning does not help")
+                .isEqualTo(1);
 
         standby.server().steps().stopFailing(Step.START);
         cluster.passUntil(

@@ -105,7 +105,9 @@ class HangScenarioTest {
         cluster.b().server().hang().stopAnswering();
 
         cluster.passUntil(
-                SILENCE, "node-b was killed", () -> !cluster.b().server().terminations().isEmpty());
+                SILENCE,
+                "node-b was killed",
+                () -> !cluster.b().server().terminations().isEmpty());
 
         cluster.passUntil(SOON, "node-b streams", () -> cluster.b().server().isStreaming());
         assertThat(cluster.isServedIn(1)).as(cluster.toString()).isTrue();

@@ -60,9 +60,7 @@ class LoopMemoryTest {
                 .build();
         memory.recordObservation(seen(ServerProcess.DOWN), true);
         memory.recordObservation(without, true);
-        assertThat(memory.view().orphaned())
-                .as("an observation that timed out")
-                .isEmpty();
+        assertThat(memory.view().orphaned()).as("an observation that timed out").isEmpty();
 
         memory.recordObservation(seen(ServerProcess.PRIMARY), true);
         memory.recordObservation(without, true);

@@ -265,7 +265,9 @@ final class LoopNode {
         boolean isOverdue = running.get().clock().deadline().isPresent()
                 && !running.get().clock().isSafe()
                 && server.isWritable();
-        return !isOverdue && !isKilling && (hang.isOn() || ((waits || !isBusy) && (isHeld || !server.isObservationDue())));
+        return !isOverdue
+                && !isKilling
+                && (hang.isOn() || ((waits || !isBusy) && (isHeld || !server.isObservationDue())));
     }
 
     @Override

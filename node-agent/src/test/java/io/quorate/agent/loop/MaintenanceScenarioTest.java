@@ -50,7 +50,10 @@ class MaintenanceScenarioTest {
         assertThat(isSynchronous(cluster.b().id())).isFalse();
         assertThat(cluster.a().server().serves()).isTrue();
         set(cluster.b(), false);
-        cluster.passUntil(SOON, "node-b is synchronous again", () -> isSynchronous(cluster.b().id()));
+        cluster.passUntil(
+                SOON,
+                "node-b is synchronous again",
+                () -> isSynchronous(cluster.b().id()));
     }
 
     @Test
@@ -71,7 +74,8 @@ class MaintenanceScenarioTest {
         cluster.passUntil(
                 Duration.ofSeconds(30),
                 "all are back",
-                () -> isSynchronous(cluster.a().id()) && isSynchronous(cluster.b().id()));
+                () -> isSynchronous(cluster.a().id())
+                        && isSynchronous(cluster.b().id()));
     }
 
     @Test
@@ -94,7 +98,10 @@ class MaintenanceScenarioTest {
     @Test
     void maintenance_invalidates_the_nodes_earlier_promise() {
         set(Member.Change.of(cluster.b().id()).withMayAcknowledge(false));
-        cluster.passUntil(SOON, "only node-c is synchronous", () -> !isSynchronous(cluster.b().id()));
+        cluster.passUntil(
+                SOON,
+                "only node-c is synchronous",
+                () -> !isSynchronous(cluster.b().id()));
         Gate c = cluster.crash(cluster.c());
         Gate a = cluster.crash(cluster.a());
         // Otherwise node-a could keep its lease and restart in place.

@@ -31,7 +31,8 @@ class PollingRateTest {
     @Test
     void a_serving_primary_is_polled_at_the_normal_rate() {
         assertThat(isDue(HEALTHY, ServerProcess.PRIMARY, true)).isFalse();
-        assertThat(pollingRate.needsFastPolling(HEALTHY, Optional.empty(), memory.view())).isFalse();
+        assertThat(pollingRate.needsFastPolling(HEALTHY, Optional.empty(), memory.view()))
+                .isFalse();
     }
 
     @Test

@@ -76,12 +76,14 @@ class RandomScenarioTest {
             case 4 -> inject(node, "freezes or thaws", () -> freezeOrThaw(node));
             case 5 -> inject(node, "stops or starts", () -> stopOrStart(node));
             case 6 -> inject(node, "outcomes are lost", () -> cluster.logs().loseOutcomes());
-            case 7 -> inject(node, "outcomes are delivered", () -> cluster.logs().deliverOutcomes());
+            case 7 ->
+                inject(node, "outcomes are delivered", () -> cluster.logs().deliverOutcomes());
             case 8 -> delay(node, 250L * random.nextInt(8));
             case 9 -> inject(node, "is elected", () -> elect(node));
             case 10 -> inject(node, "pause or resume", this::pauseOrResume);
             case 11 -> inject(node, "switchover", () -> switchOver(node));
-            case 12 -> inject(node, "guard takes no orders", () -> node.guard().acceptInstructions(random.nextBoolean()));
+            case 12 ->
+                inject(node, "guard takes no orders", () -> node.guard().acceptInstructions(random.nextBoolean()));
             case 13 -> inject(node, "its loop hangs or resumes", () -> toggleHang(node));
             case 14 -> holdOrOpen(node);
             case 16, 17 ->

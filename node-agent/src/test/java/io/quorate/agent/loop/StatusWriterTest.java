@@ -63,7 +63,8 @@ class StatusWriterTest {
 
     @Test
     void reports_that_promise_only_for_a_forced_failover_to_this_node() {
-        assertThat(status(asked(Switchover.Kind.FAILOVER, SELF), BY_HAND).promise()).contains(promise(BY_HAND));
+        assertThat(status(asked(Switchover.Kind.FAILOVER, SELF), BY_HAND).promise())
+                .contains(promise(BY_HAND));
         assertThat(status(asked(Switchover.Kind.FAILOVER, ClusterStates.NODE_C), BY_HAND)
                         .promise())
                 .isEmpty();
@@ -124,7 +125,9 @@ class StatusWriterTest {
                 VACANT,
                 ServerProcess.IN_RECOVERY,
                 RESERVED,
-                new LoopMemoryBuilder().withUpstreamAnswer(new UpstreamAnswer(VACANT.lastEpoch(), end, verdict, "it would get what follows")));
+                new LoopMemoryBuilder()
+                        .withUpstreamAnswer(
+                                new UpstreamAnswer(VACANT.lastEpoch(), end, verdict, "it would get what follows")));
         Remarks serverRemarks =
                 new Remarks(serverError.map(ProblemCode.WAL_RECEIVER_ERROR::remark), List.of(), List.of(), false);
         return writer.write(view, Optional.empty(), Optional.empty(), Optional.empty(), serverRemarks)

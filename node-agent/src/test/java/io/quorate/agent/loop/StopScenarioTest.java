@@ -124,7 +124,9 @@ class StopScenarioTest {
 
         cluster.passUntil(SOON, "node-a has stopped", stopped::isDone);
         assertThat(messages.get(0)).startsWith("not handed over to node-b: ").contains("SHUT_DOWN was made to fail");
-        assertThat(cluster.state().lease()).as("the lease has not been released").isPresent();
+        assertThat(cluster.state().lease())
+                .as("the lease has not been released")
+                .isPresent();
         cluster.passUntil(A_WHILE, "another node serves", () -> cluster.isServedIn(2));
         assertThat(cluster.a().server().promotions()).hasSize(1);
     }

@@ -155,6 +155,8 @@ class StoppedAgentIT {
                         .anyMatch(later ->
                                 later.epoch() > write.epoch() && later.done().compareTo(write.begun()) < 0))
                 .toList();
-        assertThat(overtaken).as("accepted after a later epoch had accepted a write").isEmpty();
+        assertThat(overtaken)
+                .as("accepted after a later epoch had accepted a write")
+                .isEmpty();
     }
 }

@@ -97,7 +97,8 @@ class SynchronousStandbysTest {
 
     @Test
     void an_agent_restarted_before_admission_verifies_the_configured_set_and_admits_clients() {
-        assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).step()).isEqualTo(rewriteRecord(alone()));
+        assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).step())
+                .isEqualTo(rewriteRecord(alone()));
         coordinator.settled();
         assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).step())
                 .isEqualTo(new SyncStep.Apply(SyncSet.ASYNCHRONOUS));
@@ -208,7 +209,8 @@ class SynchronousStandbysTest {
 
     @Test
     void a_rejection_settles_only_the_rejected_command() {
-        assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).step()).isEqualTo(rewriteRecord(alone()));
+        assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).step())
+                .isEqualTo(rewriteRecord(alone()));
         coordinator.markUnsettled(new RecordSync(
                 ClusterStates.NODE_A,
                 ClusterStates.EPOCH,
@@ -222,7 +224,8 @@ class SynchronousStandbysTest {
         coordinator.refused();
 
         assertThat(coordinator.unsettled()).isEmpty();
-        assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).step()).isEqualTo(rewriteRecord(alone()));
+        assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).step())
+                .isEqualTo(rewriteRecord(alone()));
         coordinator.settled();
         assertThat(work(alone(), Optional.of(SyncSet.ASYNCHRONOUS), false).step())
                 .isEqualTo(new SyncStep.Apply(SyncSet.ASYNCHRONOUS));

@@ -122,7 +122,8 @@ public final class Observations {
         return coordinatorView(state, Duration.ofSeconds(1), statuses);
     }
 
-    public static CoordinatorView coordinatorView(ClusterState state, Duration withoutHolderFor, NodeStatus... statuses) {
+    public static CoordinatorView coordinatorView(
+            ClusterState state, Duration withoutHolderFor, NodeStatus... statuses) {
         Map<NodeId, SeenStatus> seen = new HashMap<>();
         for (NodeStatus status : statuses) {
             seen.put(status.node(), new SeenStatus(status, Duration.ofMillis(100)));

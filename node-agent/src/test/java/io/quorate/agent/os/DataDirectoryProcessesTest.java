@@ -72,7 +72,9 @@ class DataDirectoryProcessesTest {
         assertThat(own.postmaster()).isEmpty();
         assertThat(own.killAll(DEADLINE)).isTrue();
         assertThat(StandInServer.isLiving(postmaster)).isTrue();
-        assertThat(directory.resolve("postmaster")).as("the postmaster record for the guards").doesNotExist();
+        assertThat(directory.resolve("postmaster"))
+                .as("the postmaster record for the guards")
+                .doesNotExist();
     }
 
     /** A known server stays known regardless of what happens to its files. */
@@ -82,7 +84,9 @@ class DataDirectoryProcessesTest {
         long before = server.startPostmaster();
         assertThat(own.postmaster()).contains(before);
         isForeignData.set(true);
-        assertThat(withServerRecord(directory, BOOT).all()).as("for the next agent").containsExactly(before);
+        assertThat(withServerRecord(directory, BOOT).all())
+                .as("for the next agent")
+                .containsExactly(before);
 
         StandInServer.signal("-KILL", before);
         StandInServer.awaitTrue("the postmaster to exit", () -> !StandInServer.isLiving(before));

@@ -44,15 +44,18 @@ class LeftOverProgramsTest {
 
     @Test
     void a_mark_is_the_same_in_each_locale() {
-        assertThat(new LeftOverPrograms(Path.of("/srv/data")).markerEnvironment()).containsValue("/srv/data");
-        assertThat(new LeftOverPrograms(Path.of("/srv/B\u00fcro")).markerEnvironment()).containsValue("/srv/B\\ufcro");
+        assertThat(new LeftOverPrograms(Path.of("/srv/data")).markerEnvironment())
+                .containsValue("/srv/data");
+        assertThat(new LeftOverPrograms(Path.of("/srv/B\u00fcro")).markerEnvironment())
+                .containsValue("/srv/B\\ufcro");
     }
 
     @Test
     void only_a_marked_program_and_its_children_are_killed() throws Exception {
         Process marked = start(programs.markerEnvironment(), "sleep 1000 & wait");
         StandInServer.awaitTrue("its child", () -> marked.children().findAny().isPresent());
-        Process ofAnother = start(new LeftOverPrograms(directory.resolve("data2")).markerEnvironment(), "exec sleep 1000");
+        Process ofAnother =
+                start(new LeftOverPrograms(directory.resolve("data2")).markerEnvironment(), "exec sleep 1000");
         Process unmarked = start(Map.of(), "exec sleep 1000");
         long child = marked.children().findFirst().orElseThrow().pid();
         assertThat(programs.all()).containsExactlyInAnyOrder(marked.pid(), child);

@@ -1,7 +1,7 @@
 package io.quorate.agent.peer;
 
-import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.LeaseReport;
 import io.quorate.agent.observation.LogFormats;
 import io.quorate.agent.observation.NodeRole;

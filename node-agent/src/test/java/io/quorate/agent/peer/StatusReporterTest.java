@@ -108,9 +108,11 @@ final class StatusReporterTest {
 
     /** The operator must copy the secrets, and without this message the other agent would only appear to be down. */
     @Test
-    void an_agent_with_another_certificate_authority_is_reported_with_the_reason(@TempDir Path directory) throws Exception {
+    void an_agent_with_another_certificate_authority_is_reported_with_the_reason(@TempDir Path directory)
+            throws Exception {
         TestCertificateAuthority own = TestCertificateAuthority.in(directory.resolve("own"));
-        AgentTransport others = TestCertificateAuthority.in(directory.resolve("others")).agent("node-b");
+        AgentTransport others =
+                TestCertificateAuthority.in(directory.resolve("others")).agent("node-b");
         ExecutorService callbacks = Executors.newSingleThreadExecutor();
         try (ApiServer untrusted = ApiServer.start(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "listen.api", List.of(), others);

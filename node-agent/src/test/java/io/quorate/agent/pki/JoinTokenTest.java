@@ -66,8 +66,12 @@ class JoinTokenTest {
     @Test
     void a_token_from_a_clock_that_is_far_ahead_is_refused_except_for_a_bootstrap() throws Exception {
         Instant ahead = CREATED.plus(Duration.ofDays(365));
-        String later = authority.createJoinToken("demo", N2, new MemberIncarnation(2, 0), ahead).text();
-        String initialMember = authority.createJoinToken("demo", N2, MemberIncarnation.INITIAL, ahead).text();
+        String later = authority
+                .createJoinToken("demo", N2, new MemberIncarnation(2, 0), ahead)
+                .text();
+        String initialMember = authority
+                .createJoinToken("demo", N2, MemberIncarnation.INITIAL, ahead)
+                .text();
 
         assertThatThrownBy(() -> verify(authority, "demo", later, CREATED))
                 .hasMessageStartingWith("the invitation for n2 is good until 2027-12-23, which is too far ahead by the"
@@ -83,7 +87,9 @@ class JoinTokenTest {
 
     @Test
     void only_nodes_with_the_ca_key_can_verify_a_token() throws Exception {
-        String code = authority.createJoinToken("demo", N2, MemberIncarnation.INITIAL, CREATED).text();
+        String code = authority
+                .createJoinToken("demo", N2, MemberIncarnation.INITIAL, CREATED)
+                .text();
         CertificateAuthority copy = CertificateAuthority.read(directory.resolve("secrets"));
         CertificateAuthority witness = new CertificateAuthority(authority.trusted(), Optional.empty());
         CertificateAuthority otherCa = newAuthority("others");
@@ -93,15 +99,18 @@ class JoinTokenTest {
                 .hasMessageContaining("n1, which has no authority.key");
         assertThatThrownBy(() -> witness.createJoinToken("demo", N2, MemberIncarnation.INITIAL, CREATED))
                 .hasMessageContaining("authority.key");
-        assertThatThrownBy(() -> verify(otherCa, "demo", code, CREATED)).hasMessageContaining("made by another cluster");
-        assertThatThrownBy(() -> verify(authority, "test", code, CREATED)).hasMessageContaining("made by another cluster");
+        assertThatThrownBy(() -> verify(otherCa, "demo", code, CREATED))
+                .hasMessageContaining("made by another cluster");
+        assertThatThrownBy(() -> verify(authority, "test", code, CREATED))
+                .hasMessageContaining("made by another cluster");
     }
 
     @Test
     void a_joining_machine_rejects_user_certificates_and_other_clusters() throws Exception {
         CertificateAuthority otherCa = newAuthority("others");
-        X509ExtendedTrustManager hosts =
-                authority.createJoinToken("demo", N2, MemberIncarnation.INITIAL, CREATED).trustManager();
+        X509ExtendedTrustManager hosts = authority
+                .createJoinToken("demo", N2, MemberIncarnation.INITIAL, CREATED)
+                .trustManager();
 
         hosts.checkServerTrusted(chain(authority, Caller.Role.NODE, authority), "EC");
         assertThatThrownBy(() -> hosts.checkServerTrusted(chain(authority, Caller.Role.OPERATOR, authority), "EC"))
@@ -116,7 +125,8 @@ class JoinTokenTest {
      * Returns a chain with a certificate that {@code signing} has issued, followed by the CA certificate of
      * {@code sent}.
      */
-    private static X509Certificate[] chain(CertificateAuthority signing, Caller.Role role, CertificateAuthority sent) throws Exception {
+    private static X509Certificate[] chain(CertificateAuthority signing, Caller.Role role, CertificateAuthority sent)
+            throws Exception {
         X509Certificate certificate = signing.signer()
                 .orElseThrow()
                 .issue(
@@ -129,8 +139,11 @@ class JoinTokenTest {
 
     @Test
     void each_incarnation_of_a_node_has_a_different_token() throws Exception {
-        List<MemberIncarnation> incarnations =
-                List.of(MemberIncarnation.INITIAL, new MemberIncarnation(2, 0), new MemberIncarnation(12, 0), new MemberIncarnation(2, 1));
+        List<MemberIncarnation> incarnations = List.of(
+                MemberIncarnation.INITIAL,
+                new MemberIncarnation(2, 0),
+                new MemberIncarnation(12, 0),
+                new MemberIncarnation(2, 1));
         List<JoinToken> made = new ArrayList<>();
         for (MemberIncarnation memberIncarnation : incarnations) {
             JoinToken token = authority.createJoinToken("demo", N2, memberIncarnation, CREATED);

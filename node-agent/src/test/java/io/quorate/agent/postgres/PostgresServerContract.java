@@ -37,7 +37,9 @@ public abstract class PostgresServerContract extends ServerContract {
         assertThat(seen.isFenceRaised()).isTrue();
         assertThat(seen.admitsClients()).isFalse();
         done(a().startFenced(LIMIT));
-        assertThat(observe(a()).postmaster()).as("the running server is not restarted").isEqualTo(seen.postmaster());
+        assertThat(observe(a()).postmaster())
+                .as("the running server is not restarted")
+                .isEqualTo(seen.postmaster());
         failed(a().initialise(LIMIT));
     }
 
@@ -89,7 +91,9 @@ public abstract class PostgresServerContract extends ServerContract {
         assertThat(ended.receiver()).isEqualTo(ReceiverState.STOPPED);
         assertThat(ended.isFenceRaised()).isTrue();
         assertThat(ended.systemIdentifier()).isPresent();
-        assertThat(ended.position()).as("the end of the WAL is unknown after a kill").isEmpty();
+        assertThat(ended.position())
+                .as("the end of the WAL is unknown after a kill")
+                .isEmpty();
         failed(a().stopFast(LIMIT));
         failed(a().promote(new Timeline(7), new Epoch(7), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
         failed(a().stopReceiver(EPOCH, LIMIT));
@@ -126,7 +130,9 @@ public abstract class PostgresServerContract extends ServerContract {
 
         done(a().rewindTo(servers.upstream(1), LIMIT));
 
-        assertThat(observe(a()).incarnation()).as("the rewind had no WAL to discard").isEqualTo(incarnation);
+        assertThat(observe(a()).incarnation())
+                .as("the rewind had no WAL to discard")
+                .isEqualTo(incarnation);
     }
 
     @Test
@@ -144,7 +150,9 @@ public abstract class PostgresServerContract extends ServerContract {
         assertThat(done(b().stopReceiver(EPOCH, LIMIT))).isEqualTo(cut);
         servers.losePower(1);
         assertThat(observe(b()).position()).as("the server was not a primary").isEmpty();
-        assertThat(done(b().startFenced(LIMIT))).as("the reported WAL survives a power loss").isEqualTo(cut);
+        assertThat(done(b().startFenced(LIMIT)))
+                .as("the reported WAL survives a power loss")
+                .isEqualTo(cut);
         assertThat(done(b().stopFast(LIMIT))).isEqualTo(cut);
         assertThat(observe(b()).position()).as("the server was not a primary").isEmpty();
         done(b().startFenced(LIMIT));

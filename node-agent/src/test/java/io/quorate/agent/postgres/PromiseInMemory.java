@@ -18,7 +18,8 @@ public record PromiseInMemory(Optional<ReceiverPromise> known) {
     }
 
     public PromiseInMemory raisedTo(ReceiverPromise next) {
-        boolean isKept = known.filter(promised -> !next.isStrongerThan(promised)).isPresent();
+        boolean isKept =
+                known.filter(promised -> !next.isStrongerThan(promised)).isPresent();
         return isKept ? this : new PromiseInMemory(Optional.of(next));
     }
 

@@ -22,7 +22,8 @@ class ServerErrorTest {
         assertThat(ServerError.startupError(log))
                 .contains("recovery aborted because of insufficient parameter settings: max_connections = 10 is a lower"
                         + " setting than on the primary server, where its value was 100.");
-        assertThat(ServerError.startupError(PREFIX + "LOG:  database system is ready")).isEmpty();
+        assertThat(ServerError.startupError(PREFIX + "LOG:  database system is ready"))
+                .isEmpty();
     }
 
     @Test

@@ -161,7 +161,9 @@ class ServerUpkeepIT {
         a.execute("ALTER ROLE quorate_replication PASSWORD 'x'");
 
         assertThat(b.upkeep().reconcile(false, LIMIT)).isEmpty();
-        assertThat(b.upkeep().reconcile(true, LIMIT)).as("the node was the primary a moment ago").isEmpty();
+        assertThat(b.upkeep().reconcile(true, LIMIT))
+                .as("the node was the primary a moment ago")
+                .isEmpty();
         assertThat(reconcile()).singleElement().asString().endsWith("role quorate_replication (PASSWORD)");
 
         b.done(b.server().stopFast(LIMIT));
@@ -219,7 +221,8 @@ class ServerUpkeepIT {
                 assertThat(reported)
                         .singleElement()
                         .asString()
-                        .startsWith("took back " + override.getKey() + " = '" + override.getValue() + "' (ALTER SYSTEM): ");
+                        .startsWith(
+                                "took back " + override.getKey() + " = '" + override.getValue() + "' (ALTER SYSTEM): ");
                 assertThat(node.server().problems()).containsAll(reported);
             }
         }
@@ -246,8 +249,7 @@ class ServerUpkeepIT {
     }
 
     @Test
-    void a_redirected_standby_streams_again_and_must_confirm_synchronous_commit_again_on_promotion()
-            throws Exception {
+    void a_redirected_standby_streams_again_and_must_confirm_synchronous_commit_again_on_promotion() throws Exception {
         TestServer b = servers.node(1);
         servers.makeStandby(b, a);
         setBySystem(b, "synchronous_standby_names", "");
@@ -307,14 +309,16 @@ class ServerUpkeepIT {
     void a_pending_restart_is_reported_even_without_cluster_wide_parameters() throws Exception {
         setBySystem(a, "max_connections", "150");
         servers.await(
-                () -> a.query("SELECT 1 FROM pg_settings WHERE pending_restart").size() == 1, () -> "the configuration has been reloaded");
+                () -> a.query("SELECT 1 FROM pg_settings WHERE pending_restart").size() == 1,
+                () -> "the configuration has been reloaded");
 
         assertThat(reconcile()).isEmpty();
         assertThat(a.server().problems()).containsExactly("max_connections is 100, and 150 after a restart");
 
         setBySystem(a, "max_connections", "100");
         servers.await(
-                () -> a.query("SELECT 1 FROM pg_settings WHERE pending_restart").isEmpty(), () -> "the configuration has been reloaded");
+                () -> a.query("SELECT 1 FROM pg_settings WHERE pending_restart").isEmpty(),
+                () -> "the configuration has been reloaded");
         assertThat(reconcile()).isEmpty();
         assertThat(a.server().problems()).isEmpty();
     }

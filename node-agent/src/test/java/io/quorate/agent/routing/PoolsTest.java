@@ -186,7 +186,8 @@ class PoolsTest {
         now.addAndGet(Duration.ofSeconds(2).toNanos());
         assertThat(paused).succeedsWithin(TIMEOUT);
 
-        awaitNews(StatusBuilder.primary("node-a").operation("stopping").build(), update -> update.getSequence() > before);
+        awaitNews(
+                StatusBuilder.primary("node-a").operation("stopping").build(), update -> update.getSequence() > before);
         assertThat(news.getPrimary().getPauseForSwitchover()).isEqualTo(1);
 
         awaitNews(PRIMARY, told -> told.hasPrimary() && told.getPrimary().getPauseForSwitchover() == 0);
@@ -195,18 +196,21 @@ class PoolsTest {
     @Test
     void only_a_writable_node_is_announced_and_other_nodes_relay_it() {
         NodeStatus standby = StatusBuilder.standby("node-b", "node-a").build();
-        WritableNode relayed = PrimaryUpdates.of(standby, cluster.statuses(), state, 1).getPrimary();
+        WritableNode relayed =
+                PrimaryUpdates.of(standby, cluster.statuses(), state, 1).getPrimary();
 
         assertThat(news.getPrimary().getFirstHand()).isTrue();
         assertThat(news.getApiAddressesList()).hasSize(3);
         assertThat(relayed)
                 .isEqualTo(news.getPrimary().toBuilder().setFirstHand(false).build());
-        assertThat(PrimaryUpdates.of(standby, cluster.silent(A).statuses(), state, 0).hasPrimary())
+        assertThat(PrimaryUpdates.of(standby, cluster.silent(A).statuses(), state, 0)
+                        .hasPrimary())
                 .isFalse();
         for (StatusBuilder closed : List.of(
                 StatusBuilder.primary("node-a").refusesClients(),
                 StatusBuilder.primary("node-a").withoutLease())) {
-            assertThat(PrimaryUpdates.of(closed.build(), Map.of(), state, 0).hasPrimary()).isFalse();
+            assertThat(PrimaryUpdates.of(closed.build(), Map.of(), state, 0).hasPrimary())
+                    .isFalse();
         }
     }
 

@@ -90,7 +90,8 @@ class NodeSettingsIT {
         assertThat(show("work_mem")).isEqualTo("7MB");
         assertThat(show("max_connections")).isEqualTo("100");
         assertThat(a.server().problems()).contains("max_connections is 100, and 123 after a restart");
-        ServerStatistics.Configuration configuration = a.server().statistics(LIMIT).configuration();
+        ServerStatistics.Configuration configuration =
+                a.server().statistics(LIMIT).configuration();
         assertThat(configuration.version()).isEqualTo(1);
         assertThat(configuration.pending()).containsExactly(new PendingRestart("max_connections", "100", "123", false));
 
@@ -447,7 +448,8 @@ class NodeSettingsIT {
         a.done(a.server().stopFast(LIMIT));
         a.done(a.server().startFenced(LIMIT));
 
-        String reason = a.failed(a.server().promote(new Timeline(3), new Epoch(3), SyncSet.ASYNCHRONOUS, () -> false, LIMIT));
+        String reason =
+                a.failed(a.server().promote(new Timeline(3), new Epoch(3), SyncSet.ASYNCHRONOUS, () -> false, LIMIT));
 
         assertThat(reason).contains("the lease is no longer safe");
         assertThat(a.processes().all()).isEmpty();
@@ -483,7 +485,8 @@ class NodeSettingsIT {
 
     /** The rules cannot be cluster-wide here, so the other nodes each have their own file. */
     @Test
-    void a_node_without_its_own_hba_rules_refuses_all_clients_and_reports_it() throws IOException, InterruptedException {
+    void a_node_without_its_own_hba_rules_refuses_all_clients_and_reports_it()
+            throws IOException, InterruptedException {
         Files.writeString(a.settings().userHba(), "# none yet\n");
 
         apply(version(1, Map.of(), HbaText.PER_NODE_RULES_MARKER));

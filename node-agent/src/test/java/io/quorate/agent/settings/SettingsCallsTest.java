@@ -69,7 +69,8 @@ final class SettingsCallsTest {
                         change -> assertThat(change.version().settings().parameters())
                                 .containsEntry("work_mem", "64MB"));
         assertThat(agent.notes)
-                .containsExactly(Note.requested(TestCluster.EPOCH, "changes PostgreSQL's settings to version 1", "anna"));
+                .containsExactly(
+                        Note.requested(TestCluster.EPOCH, "changes PostgreSQL's settings to version 1", "anna"));
     }
 
     @Test

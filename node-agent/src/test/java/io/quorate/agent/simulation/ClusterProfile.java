@@ -15,7 +15,8 @@ import java.util.List;
  * @param priorities the priority of each node
  * @param machines the characteristics of the machines that the nodes run on
  */
-record ClusterProfile(int nodes, boolean hasWitness, List<Integer> priorities, ClusterSettings settings, Machines machines) {
+record ClusterProfile(
+        int nodes, boolean hasWitness, List<Integer> priorities, ClusterSettings settings, Machines machines) {
     ClusterProfile {
         priorities = List.copyOf(priorities);
     }

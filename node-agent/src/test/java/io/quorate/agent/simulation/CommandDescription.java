@@ -56,7 +56,9 @@ public record CommandDescription(ClusterState before, ClusterState after) implem
 
     @Override
     public Optional<String> foundCluster(FoundCluster command) {
-        return Optional.of("the cluster is created with members " + names(command.members().stream().map(member -> member.id()).toList()) + " and a lease duration of " + command.settings().leaseDuration().toSeconds() + " s");
+        return Optional.of("the cluster is created with members "
+                + names(command.members().stream().map(member -> member.id()).toList()) + " and a lease duration of "
+                + command.settings().leaseDuration().toSeconds() + " s");
     }
 
     @Override
@@ -77,8 +79,7 @@ public record CommandDescription(ClusterState before, ClusterState after) implem
         }
         boolean isFirst = before.lease().filter(lease -> !lease.isRenewed()).isPresent();
         return isFirst
-                ? Optional.of(
-                        command.holder() + " has renewed for the first time: the lease is now usable")
+                ? Optional.of(command.holder() + " has renewed for the first time: the lease is now usable")
                 : Optional.empty();
     }
 
@@ -95,7 +96,13 @@ public record CommandDescription(ClusterState before, ClusterState after) implem
 
     @Override
     public Optional<String> releaseLease(ReleaseLease command) {
-        return Optional.of(command.holder() + " releases the lease of epoch " + command.epoch() + command.finalPosition().map(end -> ", its final WAL position is " + end).orElse("") + command.successor().map(next -> ", " + next + " has all of it").orElse(""));
+        return Optional.of(command.holder() + " releases the lease of epoch " + command.epoch()
+                + command.finalPosition()
+                        .map(end -> ", its final WAL position is " + end)
+                        .orElse("")
+                + command.successor()
+                        .map(next -> ", " + next + " has all of it")
+                        .orElse(""));
     }
 
     @Override
@@ -106,8 +113,8 @@ public record CommandDescription(ClusterState before, ClusterState after) implem
 
     @Override
     public Optional<String> doubtLease(DoubtLease command) {
-        return Optional.of(
-                "the lease holder of epoch " + command.epoch() + " is suspected, after " + command.renewalsSeen() + " renewals");
+        return Optional.of("the lease holder of epoch " + command.epoch() + " is suspected, after "
+                + command.renewalsSeen() + " renewals");
     }
 
     @Override
@@ -155,7 +162,8 @@ public record CommandDescription(ClusterState before, ClusterState after) implem
         return state.sync()
                 .map(sync -> sync.isAlone()
                         ? "only " + sync.holder() + " can be elected next"
-                        : "the next election needs the promise of " + sync.holder() + ", or of " + sync.promises() + " of " + names(sync.members().keySet()))
+                        : "the next election needs the promise of " + sync.holder() + ", or of " + sync.promises()
+                                + " of " + names(sync.members().keySet()))
                 .orElse("no epoch has been established");
     }
 
@@ -217,7 +225,8 @@ public record CommandDescription(ClusterState before, ClusterState after) implem
 
     @Override
     public Optional<String> releaseCluster(ReleaseCluster command) {
-        return Optional.of("an operator detaches the cluster: the data of " + command.holder() + " will be detached, and no other node may be granted the lease");
+        return Optional.of("an operator detaches the cluster: the data of " + command.holder()
+                + " will be detached, and no other node may be granted the lease");
     }
 
     @Override
@@ -227,12 +236,14 @@ public record CommandDescription(ClusterState before, ClusterState after) implem
 
     @Override
     public Optional<String> finishClusterRelease(FinishClusterRelease command) {
-        return Optional.of("the server of " + command.holder() + " is down, and no node will hold the lease again: its data may now be writable");
+        return Optional.of("the server of " + command.holder()
+                + " is down, and no node will hold the lease again: its data may now be writable");
     }
 
     @Override
     public Optional<String> replaceDatabase(ReplaceDatabase command) {
-        return Optional.of("the data of " + command.replacement().holder() + " is upgraded to PostgreSQL " + command.replacement().majorVersion() + ", which no other node has yet");
+        return Optional.of("the data of " + command.replacement().holder() + " is upgraded to PostgreSQL "
+                + command.replacement().majorVersion() + ", which no other node has yet");
     }
 
     @Override

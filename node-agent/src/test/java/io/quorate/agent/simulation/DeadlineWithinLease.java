@@ -45,7 +45,8 @@ final class DeadlineWithinLease implements Invariant {
         long end = world.events().now() + left;
         long expiry = renewedAt + lease.duration().toNanos();
         if (left > 0 && end > expiry) {
-            throw new Violation(host.id() + " can accept writes for " + (end - expiry) / Dice.MS + " ms beyond the guaranteed end of its lease: " + lease + "; " + host.guard());
+            throw new Violation(host.id() + " can accept writes for " + (end - expiry) / Dice.MS
+                    + " ms beyond the guaranteed end of its lease: " + lease + "; " + host.guard());
         }
     }
 }

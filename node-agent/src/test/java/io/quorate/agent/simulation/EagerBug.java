@@ -45,7 +45,8 @@ public enum EagerBug implements Parts.Eager {
                     SimPostgres server = host.postgres();
                     Optional<NodeId> holder = server.upstream().filter(any -> isHolderSuspected(host));
                     ActionResult<WalPosition> cut = real.stopReceiver(promised, deadline);
-                    holder.ifPresent(node -> server.simProcess().after(100 * Dice.MS, () -> reconnect(server, node, promised)));
+                    holder.ifPresent(
+                            node -> server.simProcess().after(100 * Dice.MS, () -> reconnect(server, node, promised)));
                     return cut;
                 }
             };

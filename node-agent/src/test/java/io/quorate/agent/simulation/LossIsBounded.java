@@ -66,7 +66,8 @@ final class LossIsBounded implements Invariant {
                 continue;
             }
             if (Wal.lsn(write.length()).value() + allowed <= reported) {
-                throw new Violation(server.node + " is promoted and has lost " + write + " of epoch " + write.epoch() + ", more than " + allowed + " bytes before the last reported position: " + server);
+                throw new Violation(server.node + " is promoted and has lost " + write + " of epoch " + write.epoch()
+                        + ", more than " + allowed + " bytes before the last reported position: " + server);
             }
             writes.remove(write);
         }

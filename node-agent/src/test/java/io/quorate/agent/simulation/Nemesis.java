@@ -71,7 +71,8 @@ final class Nemesis {
             case HOST_LOSES_POWER -> during(fault, host::powerOff, host::powerOn);
             case ALL_LOSE_POWER -> {
                 hosts.forEach(Host::powerOff);
-                hosts.forEach(each -> after(world.dice().millis(10, fault.durationNanos() / (double) Dice.MS), each::powerOn));
+                hosts.forEach(each ->
+                        after(world.dice().millis(10, fault.durationNanos() / (double) Dice.MS), each::powerOn));
             }
             case ONE_GUARD_IS_KILLED -> {
                 if (host.guard().arePaired()) {
@@ -106,7 +107,8 @@ final class Nemesis {
             case IS_DOUBTED_FOR_NOTHING ->
                 world.newest().lease().ifPresent(lease -> submit(new DoubtLease(lease.epoch(), lease.renewals())));
             case REPORTS_ARE_LOST -> during(fault, () -> host.loseReports(true), () -> host.loseReports(false));
-            case CONFIRMS_LATE -> during(fault, () -> host.confirmLate(fault.durationNanos() / 4), () -> host.confirmLate(0));
+            case CONFIRMS_LATE ->
+                during(fault, () -> host.confirmLate(fault.durationNanos() / 4), () -> host.confirmLate(0));
             default -> {
                 long longest = fault.durationNanos() + 1_500 * Dice.MS;
                 disturbNetwork(new Fault(Fault.Kind.IS_CUT_OFF, fault.when(), longest, true, 0, 0), host);

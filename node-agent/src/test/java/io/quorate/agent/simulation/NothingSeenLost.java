@@ -68,7 +68,8 @@ final class NothingSeenLost implements Invariant {
     private void require(SimPostgres server, Wal seen) {
         boolean isGuaranteed = world.newest().settings().durability() != Durability.ASYNC;
         if (isGuaranteed && !seen.isPrefixOf(server.disk.wal)) {
-            throw new Violation(server.node + " is primary and has lost " + seen + " of epoch " + seen.epoch() + ", which a client has read: " + server);
+            throw new Violation(server.node + " is primary and has lost " + seen + " of epoch " + seen.epoch()
+                    + ", which a client has read: " + server);
         }
     }
 }

@@ -32,6 +32,8 @@ final class OneWritablePrimary implements Invariant {
 
     private boolean counts(Host host) {
         SimPostgres server = host.postgres();
-        return server.isWritable() && !host.isWakingUp() && !world.overlaps().mayStillBeWritable(server.node, server.disk.epoch);
+        return server.isWritable()
+                && !host.isWakingUp()
+                && !world.overlaps().mayStillBeWritable(server.node, server.disk.epoch);
     }
 }

@@ -41,7 +41,8 @@ final class Overlaps implements Invariant {
 
         @Override
         public String toString() {
-            return begun + " suspicions, " + withPromises + " ended by a renewal after a promise, " + granted + " by a grant";
+            return begun + " suspicions, " + withPromises + " ended by a renewal after a promise, " + granted
+                    + " by a grant";
         }
     }
 
@@ -86,8 +87,8 @@ final class Overlaps implements Invariant {
                     before.get().holder(), before.get().epoch(), world.events().now() + lasts));
             count = count.plus(new Count(0, 0, 1));
         } else if (suspected.isEmpty() && world.newest().lease().isPresent()) {
-            Optional<ReceiverPromise> promise = Optional.of(
-                    ReceiverPromise.duringSuspicion(before.get().epoch(), before.get().renewals()));
+            Optional<ReceiverPromise> promise = Optional.of(ReceiverPromise.duringSuspicion(
+                    before.get().epoch(), before.get().renewals()));
             boolean isPromised = world.hosts().stream()
                     .anyMatch(host -> host.postgres().disk.promise.known().equals(promise));
             count = count.plus(new Count(0, isPromised ? 1 : 0, 0));

@@ -64,7 +64,8 @@ final class Scenario {
         try {
             scenario.run();
         } catch (Violation violation) {
-            throw new Violation(violation.getMessage() + "\n\nuntil then:\n" + scenario.trace.text() + "\n" + scenario.world);
+            throw new Violation(
+                    violation.getMessage() + "\n\nuntil then:\n" + scenario.trace.text() + "\n" + scenario.world);
         } finally {
             ruleAppender.close();
             scenario.world.hosts().forEach(host -> host.agent().ifPresent(SimAgent::kill));
@@ -81,8 +82,10 @@ final class Scenario {
         }
         script.steps().forEach(this::plan);
         advanceUntil(script.lastNanos() + DETECTION_TIME, () -> false);
-        if (!advanceUntil(RECOVERY, () -> SimulationRun.isHealthy(world)) || !trace.missed().isEmpty()) {
-            throw new Violation("the scenario did not finish within 90 s; expected trace lines that never appeared: " + trace.missed());
+        if (!advanceUntil(RECOVERY, () -> SimulationRun.isHealthy(world))
+                || !trace.missed().isEmpty()) {
+            throw new Violation("the scenario did not finish within 90 s; expected trace lines that never appeared: "
+                    + trace.missed());
         }
         advanceUntil(SECOND, () -> false);
         clients.forEach(ScenarioClient::end);

@@ -28,7 +28,8 @@ final class ScenarioActions {
     /** A sentence of the script language and its effect. X and Y stand for a node name or for "the primary". */
     private record Action(Pattern sentence, BiConsumer<ScenarioActions, List<Host>> effect) {
         static Action of(String sentence, BiConsumer<ScenarioActions, List<Host>> effect) {
-            return new Action(Pattern.compile(sentence.replaceAll("\\b[XY]\\b", Matcher.quoteReplacement(NODE))), effect);
+            return new Action(
+                    Pattern.compile(sentence.replaceAll("\\b[XY]\\b", Matcher.quoteReplacement(NODE))), effect);
         }
 
         static Action onHost(String sentence, Consumer<Host> effect) {
@@ -118,7 +119,8 @@ final class ScenarioActions {
 
     /** Rejects an unknown action before the scenario starts. */
     static void requireKnown(String sentence) {
-        if (ACTIONS.stream().noneMatch(action -> action.sentence().matcher(sentence).matches())) {
+        if (ACTIONS.stream()
+                .noneMatch(action -> action.sentence().matcher(sentence).matches())) {
             String allowed = ACTIONS.stream()
                     .map(deed -> "\n  " + deed.sentence().pattern().replace(NODE, "n1"))
                     .collect(Collectors.joining());

@@ -127,8 +127,7 @@ final class ScenarioClient {
                     .orElse("nobody takes its writes");
             trace.add(
                     "client",
-                    name + " has had no answer since "
-                            + trace.time(answeredAt).strip() + ": " + why);
+                    name + " has had no answer since " + trace.time(answeredAt).strip() + ": " + why);
         }
     }
 }

@@ -35,8 +35,9 @@ final class ScenarioTrace {
     void add(String subject, String message) {
         if (isOn) {
             lines.addAll(wrapped(String.format(Locale.ROOT, "%s  %-8s  %s", time(events.now()), subject, message)));
-            List<Trigger> due =
-                    waiting.stream().filter(each -> message.contains(each.text())).toList();
+            List<Trigger> due = waiting.stream()
+                    .filter(each -> message.contains(each.text()))
+                    .toList();
             waiting.removeAll(due);
             due.forEach(each -> each.action().run());
         }

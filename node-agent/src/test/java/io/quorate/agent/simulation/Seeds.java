@@ -42,7 +42,8 @@ final class Seeds {
         try {
             return Long.parseLong(requested);
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("invalid value \"" + requested + "\" for " + PROPERTY + ": expected a number or \"random\"", e);
+            throw new IllegalArgumentException(
+                    "invalid value \"" + requested + "\" for " + PROPERTY + ": expected a number or \"random\"", e);
         }
     }
 

@@ -182,7 +182,8 @@ public final class SimAgent {
     }
 
     private void receive(NodeStatus update) {
-        ReceivedStatus before = receivedStatuses.put(update.node(), new ReceivedStatus(update, host.clock().nanoTime()));
+        ReceivedStatus before = receivedStatuses.put(
+                update.node(), new ReceivedStatus(update, host.clock().nanoTime()));
         seenAt = NEVER;
         if (before == null || !before.status().differsOnlyInDetails(update)) {
             wake();

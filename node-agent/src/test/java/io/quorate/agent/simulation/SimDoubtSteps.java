@@ -1,8 +1,8 @@
 package io.quorate.agent.simulation;
 
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.ReceiverPromise;
+import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.consensus.model.Epoch;
 import java.time.Duration;

@@ -240,7 +240,8 @@ final class SimPostgres {
     }
 
     void follow(NodeId primary, Epoch epoch, Optional<Epoch> name) {
-        boolean isAlreadyFollowing = upstream.equals(Optional.of(primary)) && tag.equals(name) && disk.epoch.equals(epoch);
+        boolean isAlreadyFollowing =
+                upstream.equals(Optional.of(primary)) && tag.equals(name) && disk.epoch.equals(epoch);
         if (!isAlreadyFollowing) {
             stopReceiver();
             upstream = Optional.of(primary);
@@ -456,8 +457,8 @@ final class SimPostgres {
 
     private boolean isSafe(Wal record) {
         long enough = standbys().stream()
-                .filter(standby -> world.parts().countsAllStandbys()
-                        || waitsFor.standbys().contains(standby.standby()))
+                .filter(standby ->
+                        world.parts().countsAllStandbys() || waitsFor.standbys().contains(standby.standby()))
                 .filter(standby -> standby.name().equals(Optional.of(disk.epoch)))
                 .filter(standby -> standby.flushed().orElse(0) >= record.length())
                 .count();

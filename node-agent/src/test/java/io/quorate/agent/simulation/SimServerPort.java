@@ -177,7 +177,9 @@ public final class SimServerPort implements PostgresServer {
         // From here on the server completes the promotion by itself, even if the agent dies.
         server.simProcess().after(dice.millis(50, 600), () -> becomePrimary(timeline));
         boolean isDone = threads.await(
-                () -> server.isWritable() || !server.postmaster().equals(postmaster), POLL_INTERVAL, Duration.ofSeconds(10));
+                () -> server.isWritable() || !server.postmaster().equals(postmaster),
+                POLL_INTERVAL,
+                Duration.ofSeconds(10));
         if (!isDone || !server.isWritable()) {
             boolean unused = kill(Duration.ZERO);
             return abortPromotion(before, "the promotion did not complete");
@@ -397,7 +399,8 @@ public final class SimServerPort implements PostgresServer {
      * responds.
      */
     private boolean answers(Duration deadline) {
-        return threads.await(() -> !server.isRunning() || !server.isStuck(), POLL_INTERVAL, deadline) && server.isRunning();
+        return threads.await(() -> !server.isRunning() || !server.isStuck(), POLL_INTERVAL, deadline)
+                && server.isRunning();
     }
 
     private boolean failsNow() {

@@ -38,6 +38,8 @@ class SimulationIT {
         runs.run(Seeds.first(30_000), COUNT * 3 / 20);
         System.out.println(runs);
 
-        assertThat(runs.suspicions().granted()).as("suspicions that resulted in a grant").isPositive();
+        assertThat(runs.suspicions().granted())
+                .as("suspicions that resulted in a grant")
+                .isPositive();
     }
 }

@@ -50,7 +50,11 @@ final class SimulationRuns {
 
     private String report(SimulationRun.Result end) {
         String faults = end.faults().stream().map(Fault::toString).collect(Collectors.joining("\n"));
-        return "seed " + end.seed() + ": " + end.violation().orElseThrow() + "\n\nfaults needed to reproduce the violation:\n" + faults + "\n\nlast events:\n" + SimulationRun.trace(end.seed(), end.faults(), parts) + "\n\nto repeat the run with all faults: mvn -pl node-agent -am test -Dtest=SimulationTest -Dsimulation.seed=" + end.seed() + " -Dsimulation.seeds=1 -Dsurefire.failIfNoSpecifiedTests=false";
+        return "seed " + end.seed() + ": " + end.violation().orElseThrow()
+                + "\n\nfaults needed to reproduce the violation:\n" + faults + "\n\nlast events:\n"
+                + SimulationRun.trace(end.seed(), end.faults(), parts)
+                + "\n\nto repeat the run with all faults: mvn -pl node-agent -am test -Dtest=SimulationTest -Dsimulation.seed="
+                + end.seed() + " -Dsimulation.seeds=1 -Dsurefire.failIfNoSpecifiedTests=false";
     }
 
     private long elapsed() {

@@ -53,10 +53,12 @@ class StoriesTest {
 
     @Test
     void a_new_scenario_has_an_empty_block_for_its_trace() {
-        ScenarioFile newScenario = new ScenarioFile(Path.of("new.md"), "# New\n\n```\nseed  7\n```\n\n## Trace\n```\n```\n");
+        ScenarioFile newScenario =
+                new ScenarioFile(Path.of("new.md"), "# New\n\n```\nseed  7\n```\n\n## Trace\n```\n```\n");
 
         assertThat(newScenario.script().seed()).isEqualTo(7);
-        assertThat(newScenario.withTrace("a line\n")).isEqualTo("# New\n\n```\nseed  7\n```\n\n## Trace\n```\na line\n```\n");
+        assertThat(newScenario.withTrace("a line\n"))
+                .isEqualTo("# New\n\n```\nseed  7\n```\n\n## Trace\n```\na line\n```\n");
     }
 
     @Test

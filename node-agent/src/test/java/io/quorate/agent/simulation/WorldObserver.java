@@ -96,7 +96,8 @@ final class WorldObserver {
             case PROMOTE, STOP, END, FAULT -> note.operation().toString();
         };
         if (note.isDone().isEmpty()) {
-            String marked = " starts; until it finishes, the data directory is marked as incomplete and PostgreSQL is not started";
+            String marked =
+                    " starts; until it finishes, the data directory is marked as incomplete and PostgreSQL is not started";
             trace.add(note.node().name(), what + marked + describeDiscarded(note));
         } else {
             trace.add(note.node().name(), what + (note.isDone().get() ? " is complete" : " has failed"));
@@ -145,7 +146,9 @@ final class WorldObserver {
             case PRIMARY ->
                 report(
                         host,
-                        "PostgreSQL is promoted: it is writable on timeline " + host.postgres().disk.wal.timeline() + " but does not accept clients yet; " + describeSync(now.waitsFor()));
+                        "PostgreSQL is promoted: it is writable on timeline "
+                                + host.postgres().disk.wal.timeline() + " but does not accept clients yet; "
+                                + describeSync(now.waitsFor()));
             case DOWN -> reportStop(host, before, now);
             default -> report(host, "PostgreSQL is " + now.process());
         }
@@ -183,7 +186,8 @@ final class WorldObserver {
         } else if (before.isStreaming() && !now.isStreaming()) {
             report(
                     host,
-                    "PostgreSQL has lost its replication connection to " + before.upstream().map(NodeId::name).orElse("?"));
+                    "PostgreSQL has lost its replication connection to "
+                            + before.upstream().map(NodeId::name).orElse("?"));
         }
     }
 

@@ -88,7 +88,8 @@ class ApiConnectionLimitTest {
         listen(SHORT);
         ManagedChannel agent = agent("n2");
 
-        List<ManagedChannel> unauthenticatedClients = List.of(unauthenticatedClient(0), unauthenticatedClient(1), unauthenticatedClient(2));
+        List<ManagedChannel> unauthenticatedClients =
+                List.of(unauthenticatedClient(0), unauthenticatedClient(1), unauthenticatedClient(2));
 
         for (ManagedChannel unauthenticatedClient : unauthenticatedClients) {
             awaitClosed(unauthenticatedClient);

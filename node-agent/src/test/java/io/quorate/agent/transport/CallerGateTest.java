@@ -18,10 +18,10 @@ import io.grpc.stub.StreamObserver;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.quorate.agent.api.ApiServer;
-import io.quorate.agent.pki.ClientCertificateFile;
-import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.Caller.Role;
+import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.pki.ClientCertificateFile;
 import io.quorate.agent.pki.JoinToken;
 import io.quorate.agent.pki.MemberIncarnation;
 import io.quorate.agent.pki.NodeIdentity;
@@ -210,7 +210,8 @@ class CallerGateTest {
         assertThatThrownBy(() -> probe(lost))
                 .hasRootCauseMessage(
                         "the certificate of the other side was signed by another authority than this node's ("
-                                + CertificateAuthority.read(directory.resolve("others")).fingerprint()
+                                + CertificateAuthority.read(directory.resolve("others"))
+                                        .fingerprint()
                                 + "): each cluster has one, and all its nodes the same");
     }
 
@@ -234,8 +235,8 @@ class CallerGateTest {
 
     @Test
     void a_join_token_permits_only_joining() throws Exception {
-        JoinToken token =
-                CertificateAuthority.read(secrets).createJoinToken(CLUSTER, new NodeId("n4"), MemberIncarnation.INITIAL, Instant.now());
+        JoinToken token = CertificateAuthority.read(secrets)
+                .createJoinToken(CLUSTER, new NodeId("n4"), MemberIncarnation.INITIAL, Instant.now());
         ManagedChannel invited = open(new JoinTokenTransport(token)::dial);
 
         assertThat(join(invited)).isEqualTo("n4");
@@ -246,7 +247,8 @@ class CallerGateTest {
 
     @Test
     void a_modified_join_token_or_one_sent_without_tls_does_not_authenticate() throws Exception {
-        JoinToken good = CertificateAuthority.read(secrets).createJoinToken(CLUSTER, new NodeId("n4"), MemberIncarnation.INITIAL, Instant.now());
+        JoinToken good = CertificateAuthority.read(secrets)
+                .createJoinToken(CLUSTER, new NodeId("n4"), MemberIncarnation.INITIAL, Instant.now());
         ManagedChannel changed =
                 open(new JoinTokenTransport(JoinToken.parse("n5" + good.text().substring(2)))::dial);
         Metadata shown = new Metadata();
@@ -258,7 +260,9 @@ class CallerGateTest {
                 .hasMessageStartingWith("UNAUTHENTICATED: the invitation for n5 was changed");
         assertThatThrownBy(() -> join(plaintext)).hasMessageStartingWith("UNAUTHENTICATED: n1 takes calls by TLS only");
         acceptsPlaintext.set(true);
-        assertThat(join(plaintext)).as("a token sent without TLS does not identify the caller").isEqualTo("nobody");
+        assertThat(join(plaintext))
+                .as("a token sent without TLS does not identify the caller")
+                .isEqualTo("nobody");
     }
 
     @Test
@@ -345,7 +349,8 @@ class CallerGateTest {
     private static io.netty.handler.ssl.SslContext context(Path authority, Optional<File> access) {
         try {
             SslContextBuilder builder = GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
-                    .trustManager(authority.resolve(CertificateAuthority.CERTIFICATES).toFile());
+                    .trustManager(
+                            authority.resolve(CertificateAuthority.CERTIFICATES).toFile());
             return access.map(file -> builder.keyManager(file, file))
                     .orElse(builder)
                     .build();

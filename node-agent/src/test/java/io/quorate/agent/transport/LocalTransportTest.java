@@ -56,8 +56,7 @@ class LocalTransportTest {
     }
 
     @Test
-    void an_agent_that_has_used_tls_does_not_fall_back_to_plaintext_when_its_secrets_are_missing()
-            throws Exception {
+    void an_agent_that_has_used_tls_does_not_fall_back_to_plaintext_when_its_secrets_are_missing() throws Exception {
         LocalTransport.of(config(false), true);
         Files.move(root.resolve("secrets"), root.resolve("elsewhere"));
 

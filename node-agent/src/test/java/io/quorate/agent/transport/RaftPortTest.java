@@ -6,10 +6,10 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import io.quorate.agent.pki.ClientCertificateFile;
-import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.Caller.Role;
+import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.pki.ClientCertificateFile;
 import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.ports.FreePorts;
@@ -132,8 +132,10 @@ class RaftPortTest {
             }
             // The port allows 50 unauthenticated connections. The oldest was closed because of that limit, before the
             // 10 s idle timeout.
-            assertThat(isClosedByServer(silent.get(0), new byte[0], SHORT_MILLIS)).isTrue();
-            for (String garbage : List.of("GET / HTTP/1.1\r\n\r\n", "\u0016\u007f\u007f\u007f\u007f\0\0\0", "\0\0\0\0")) {
+            assertThat(isClosedByServer(silent.get(0), new byte[0], SHORT_MILLIS))
+                    .isTrue();
+            for (String garbage :
+                    List.of("GET / HTTP/1.1\r\n\r\n", "\u0016\u007f\u007f\u007f\u007f\0\0\0", "\0\0\0\0")) {
                 try (Socket socket = plaintext()) {
                     assertThat(isClosedByServer(socket, garbage.getBytes(StandardCharsets.ISO_8859_1), SILENCE_MILLIS))
                             .as(garbage)
@@ -210,7 +212,10 @@ class RaftPortTest {
 
     private SSLContext of(Role role) throws Exception {
         String text = ClientCertificateFile.of(
-                CertificateAuthority.read(secrets), new Caller("demo", role, "somebody"), ClientCertificateFile.NO_EXPIRY, List.of());
+                CertificateAuthority.read(secrets),
+                new Caller("demo", role, "somebody"),
+                ClientCertificateFile.NO_EXPIRY,
+                List.of());
         File file = Files.writeString(directory.resolve(role + ".pem"), text).toFile();
         return ((JdkSslContext) builder().keyManager(file, file).build()).context();
     }

@@ -2,9 +2,9 @@ package io.quorate.agent.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.pki.ClientCertificateFile;
-import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.Caller;
+import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.pki.ClientCertificateFile;
 import io.quorate.agent.pki.NodeIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,9 +58,11 @@ public record TestCertificateAuthority(Path directory) {
         Instant yesterday = Instant.now().minus(Duration.ofDays(1));
         Path file = Files.writeString(
                 NodeIdentity.fileIn(own),
-                ClientCertificateFile.of(authority(), new Caller(CLUSTER, Caller.Role.NODE, name), yesterday, List.of()));
+                ClientCertificateFile.of(
+                        authority(), new Caller(CLUSTER, Caller.Role.NODE, name), yesterday, List.of()));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
-        return NodeIdentity.open(new CertificateAuthority(authority().trusted(), Optional.empty()), CLUSTER, name, List.of(), own);
+        return NodeIdentity.open(
+                new CertificateAuthority(authority().trusted(), Optional.empty()), CLUSTER, name, List.of(), own);
     }
 
     private CertificateAuthority authority() throws Exception {

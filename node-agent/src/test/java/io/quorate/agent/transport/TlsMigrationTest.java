@@ -83,7 +83,9 @@ class TlsMigrationTest {
     private static void assertAllCanCommunicate(List<Node> nodes) {
         for (Node from : nodes) {
             for (Node to : nodes) {
-                boolean isSkipped = from == to || from.stage() == TlsMigrationStage.SILENT || to.stage() == TlsMigrationStage.SILENT;
+                boolean isSkipped = from == to
+                        || from.stage() == TlsMigrationStage.SILENT
+                        || to.stage() == TlsMigrationStage.SILENT;
                 assertThat(isSkipped || (from.stage().dialsTls() ? to.acceptsTls() : to.acceptsPlaintext()))
                         .as("%s can connect to %s", from, to)
                         .isTrue();
@@ -132,7 +134,9 @@ class TlsMigrationTest {
         }
 
         private TlsMigrationStage stage() {
-            return isUp ? changeover.map(TlsMigration::stage).orElse(TlsMigrationStage.PLAINTEXT) : TlsMigrationStage.SILENT;
+            return isUp
+                    ? changeover.map(TlsMigration::stage).orElse(TlsMigrationStage.PLAINTEXT)
+                    : TlsMigrationStage.SILENT;
         }
 
         private boolean acceptsTls() {

@@ -127,7 +127,8 @@ public record BackupState(
         List<String> parts = new ArrayList<>();
         if (areEnabled) {
             parts.add("last backup: " + backupAge.map(BackupState::ago).orElse("unknown"));
-            parts.add("last verified backup: " + verificationAge.map(BackupState::ago).orElse("none"));
+            parts.add("last verified backup: "
+                    + verificationAge.map(BackupState::ago).orElse("none"));
         }
         dumpAge.ifPresent(age -> parts.add("last dump: " + ago(age)));
         archiveLag.ifPresent(bytes -> parts.add("archive lag: " + ByteText.of(bytes)));

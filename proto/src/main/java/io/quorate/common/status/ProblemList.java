@@ -1,9 +1,9 @@
 package io.quorate.common.status;
 
-import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Hint;
 import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
+import io.quorate.common.ProblemSeverity;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.PauseState;
@@ -74,7 +74,8 @@ public final class ProblemList {
             problems.add(problem("", ProblemCode.NO_PRIMARY, "no primary: the cluster accepts no writes"));
         } else if (!status.getPrimary().isEmpty()) {
             WritablePrimary.clusterObstacle(status)
-                    .ifPresent(why -> problems.add(problem("", ProblemCode.WRITES_BLOCKED, "writes are blocked: " + why)));
+                    .ifPresent(
+                            why -> problems.add(problem("", ProblemCode.WRITES_BLOCKED, "writes are blocked: " + why)));
         }
         return problems;
     }
@@ -98,7 +99,10 @@ public final class ProblemList {
         return missing.isEmpty()
                 ? ProblemCode.STATUS_UNCONFIRMED.hint("")
                 : Hint.of(
-                        "start the agents of " + missing + "; without a majority, " + (isPaused ? "only the paused primary keeps running" : "no node can remain or become the primary"),
+                        "start the agents of " + missing + "; without a majority, "
+                                + (isPaused
+                                        ? "only the paused primary keeps running"
+                                        : "no node can remain or become the primary"),
                         Hint.SHOW_AGENT_STATUS);
     }
 
@@ -113,7 +117,8 @@ public final class ProblemList {
         if (!view.isIn(MemberState.UNREACHABLE)) {
             NodeRemarks.all(member.getStatus()).stream()
                     .filter(remark -> !isListed(status, name, remark.text()))
-                    .forEach(remark -> problems.add(problem(name, remark.id(), ProblemSeverity.NODE, remark.text(), Hint.NONE)));
+                    .forEach(remark ->
+                            problems.add(problem(name, remark.id(), ProblemSeverity.NODE, remark.text(), Hint.NONE)));
         }
         boolean isExplained = !problems.isEmpty()
                 || status.getProblemsList().stream()
@@ -143,10 +148,14 @@ public final class ProblemList {
     private static Optional<Problem> fromState(String name, MemberState state, MemberStatus member) {
         return switch (state) {
             case UNREACHABLE ->
-                Optional.of(problem(name, ProblemCode.NODE_UNREACHABLE, "the node is unreachable" + lastReport(member)));
+                Optional.of(
+                        problem(name, ProblemCode.NODE_UNREACHABLE, "the node is unreachable" + lastReport(member)));
             case STOPPED -> Optional.of(problem(name, ProblemCode.POSTGRES_STOPPED, "PostgreSQL is stopped"));
             case FENCED ->
-                Optional.of(problem(name, ProblemCode.NODE_FENCED, "the node is fenced: it accepts no writes and does not stream WAL"));
+                Optional.of(problem(
+                        name,
+                        ProblemCode.NODE_FENCED,
+                        "the node is fenced: it accepts no writes and does not stream WAL"));
             case RUNNING, STREAMING, CATCHING_UP, CLONING, REWINDING, STARTING -> Optional.empty();
         };
     }

@@ -59,20 +59,22 @@ public final class WritablePrimary {
         }
         String holder = status.getLease().getHolder();
         if (!status.getPrimary().equals(holder)) {
-            return Optional.of("no primary: " + holder + " holds the lease of epoch " + status.getLease().getEpoch() + ", but does not report that it is the primary");
+            return Optional.of("no primary: " + holder + " holds the lease of epoch "
+                    + status.getLease().getEpoch() + ", but does not report that it is the primary");
         }
         if (hasExpired(status)) {
             return Optional.of("the lease of " + holder + " has expired");
         }
         if (!isEstablished(status)) {
-            return Optional.of(
-                    "epoch " + status.getLease().getEpoch() + " is not established yet: " + holder + " does not accept connections");
+            return Optional.of("epoch " + status.getLease().getEpoch() + " is not established yet: " + holder
+                    + " does not accept connections");
         }
         if (refusesClients(status, holder)) {
             return Optional.of(holder + " does not accept connections yet");
         }
         return lacksStandbys(status)
-                ? Optional.of("too few standbys are streaming: " + holder + " acknowledges no commits (durability strict)")
+                ? Optional.of(
+                        "too few standbys are streaming: " + holder + " acknowledges no commits (durability strict)")
                 : Optional.empty();
     }
 

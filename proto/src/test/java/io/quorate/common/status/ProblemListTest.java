@@ -3,9 +3,9 @@ package io.quorate.common.status;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Hint;
 import io.quorate.common.ProblemCode;
+import io.quorate.common.ProblemSeverity;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Problem;
 import io.quorate.proto.v1.StatusSource;
@@ -40,7 +40,8 @@ class ProblemListTest {
 
     @Test
     void a_problem_of_a_later_version_is_passed_on_unchanged() {
-        Problem later = ProblemList.problem("", "of_a_later_version", ProblemSeverity.NOTE, "text", Hint.of("advice", "command"));
+        Problem later = ProblemList.problem(
+                "", "of_a_later_version", ProblemSeverity.NOTE, "text", Hint.of("advice", "command"));
 
         assertThat(ProblemList.notesOf(withoutPrimary(later))).containsExactly(later);
         assertThat(ProblemList.of(withoutPrimary(later)))

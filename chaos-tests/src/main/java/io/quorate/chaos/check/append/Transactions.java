@@ -119,7 +119,8 @@ final class Transactions {
         views.forEach((key, view) -> {
             if (view.isContradiction) {
                 findings.reportViolation(
-                        Anomaly.INTERNAL.label() + ": list " + key + " contradicts the transaction's own earlier operations",
+                        Anomaly.INTERNAL.label() + ": list " + key
+                                + " contradicts the transaction's own earlier operations",
                         attempt);
             } else if (view.before != null) {
                 reads.computeIfAbsent(key, k -> new ArrayList<>())

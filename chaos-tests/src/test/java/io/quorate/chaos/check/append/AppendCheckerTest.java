@@ -103,15 +103,16 @@ class AppendCheckerTest {
 
     @Test
     void a_write_cycle_is_detected() {
-        scenario.concurrently("append 1 1, append 2 1", "append 1 2, append 2 2").ok("read 1 [1 2]", "read 2 [2 1]");
+        scenario.concurrently("append 1 1, append 2 1", "append 1 2, append 2 2")
+                .ok("read 1 [1 2]", "read 2 [2 1]");
 
-        check().isInvalid(
-                        "G0: T2 appended 1 of list 2 behind 2 of T1; T1 appended 2 of list 1 behind 1 of T2", 3L, 2L);
+        check().isInvalid("G0: T2 appended 1 of list 2 behind 2 of T1; T1 appended 2 of list 1 behind 1 of T2", 3L, 2L);
     }
 
     @Test
     void two_transactions_that_read_each_others_appends_are_detected() {
-        scenario.concurrently("append 1 1, read 2 [1]", "append 2 1, read 1 [1]").ok("read 1 [1]", "read 2 [1]");
+        scenario.concurrently("append 1 1, read 2 [1]", "append 2 1, read 1 [1]")
+                .ok("read 1 [1]", "read 2 [1]");
 
         check().isInvalid(
                         "G1c: T1 appended 1 of list 2, which T2 read; T2 appended 1 of list 1, which T1 read", 3L, 2L);

@@ -59,7 +59,10 @@ final class AppendScenario {
     }
 
     void end(Event begun, Stamp stamp, String... steps) {
-        builder.ok(begun, new Transaction(Stream.of(steps).map(AppendScenario::step).toList()), stamp);
+        builder.ok(
+                begun,
+                new Transaction(Stream.of(steps).map(AppendScenario::step).toList()),
+                stamp);
     }
 
     private static Step unread(Step step) {

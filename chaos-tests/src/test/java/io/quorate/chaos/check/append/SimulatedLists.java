@@ -3,8 +3,8 @@ package io.quorate.chaos.check.append;
 import static io.quorate.chaos.check.append.AppendScenario.N1;
 
 import io.quorate.chaos.history.Event;
-import io.quorate.chaos.history.HistoryBuilder;
 import io.quorate.chaos.history.History;
+import io.quorate.chaos.history.HistoryBuilder;
 import io.quorate.chaos.history.Operation.Transaction;
 import io.quorate.chaos.history.Stamp;
 import io.quorate.chaos.history.Step;

@@ -106,8 +106,9 @@ class MemberCommandsTest {
         String[] add = {"member", "add", "n4", "--raft", "h4:1", "--api", "h4:2", "--postgres", "h4:3", "--host", "h4"};
         ClusterctlRunner.Result refused = run(add);
         agent.service().invited(failing(Status.UNAVAILABLE));
-        ClusterctlRunner.Result unreached = run(Stream.concat(Stream.of("--timeout", "1s", "-o", "json"), Stream.of(add))
-                .toArray(String[]::new));
+        ClusterctlRunner.Result unreached =
+                run(Stream.concat(Stream.of("--timeout", "1s", "-o", "json"), Stream.of(add))
+                        .toArray(String[]::new));
 
         assertThat(refused.status()).as(refused.err()).isEqualTo(ExitCode.OK.number());
         assertThat(refused.out()).isEmpty();
@@ -184,10 +185,15 @@ class MemberCommandsTest {
                 .memberChanged(with(ChangeMemberReply.newBuilder()
                         .setMember(maintenanceRequested(false).getMember())
                         .build()))
-                .status(with(Statuses.healthy().addMembers(maintenanceRequested(true)).build()));
+                .status(with(Statuses.healthy()
+                        .addMembers(maintenanceRequested(true))
+                        .build()));
 
         ClusterctlRunner.Result done = run("member", "set", "n3", "--maintenance", "on", "--no-sync", "--no-failover");
-        agent.service().status(with(Statuses.healthy().addMembers(maintenanceRequested(false)).build()));
+        agent.service()
+                .status(with(Statuses.healthy()
+                        .addMembers(maintenanceRequested(false))
+                        .build()));
         ClusterctlRunner.Result waiting = run("--timeout", "400ms", "member", "set", "n3", "--maintenance", "on");
 
         assertThat(done.out()).as(done.err()).isEqualTo("""
@@ -215,7 +221,10 @@ class MemberCommandsTest {
 
     @Test
     void list_shows_what_is_recorded() {
-        agent.service().status(with(Statuses.healthy().addMembers(maintenanceRequested(false)).build()));
+        agent.service()
+                .status(with(Statuses.healthy()
+                        .addMembers(maintenanceRequested(false))
+                        .build()));
 
         assertThat(run("member", "list").out().replaceAll(" +", " "))
                 .startsWith("NAME KIND PRIORITY SYNC MAINTENANCE RAFT API POSTGRES\n")

@@ -157,8 +157,7 @@ class SettingsCommandsTest {
     }
 
     @Test
-    void values_in_a_file_must_be_valid_utf8(@TempDir Path directory)
-            throws IOException {
+    void values_in_a_file_must_be_valid_utf8(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("settings");
         Files.writeString(file, "# B\u00fcro\r\nwork_mem = 'B\u00fcro'\r\n", StandardCharsets.ISO_8859_1);
         ClusterctlRunner.Result refused = run("settings", "edit", "--file", file.toString());

@@ -40,7 +40,8 @@ record Hosts(List<String> names, int port) {
         try {
             return Address.parse((host.contains(":") ? "[" + host + "]" : host) + ":" + port);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("invalid value \"" + host + ":" + port + "\": expected " + Address.RULE, e);
+            throw new IllegalArgumentException(
+                    "invalid value \"" + host + ":" + port + "\": expected " + Address.RULE, e);
         }
     }
 }

@@ -32,7 +32,8 @@ public record ImportSource(String source, String text) {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MAX_BYTES + 1);
             if (bytes.length > MAX_BYTES) {
-                throw new ConfigException(List.of(file + ": file is larger than " + MAX_BYTES + " bytes: expected a Patroni or repmgr configuration file, which is much smaller"));
+                throw new ConfigException(List.of(file + ": file is larger than " + MAX_BYTES
+                        + " bytes: expected a Patroni or repmgr configuration file, which is much smaller"));
             }
             return of(file, bytes);
         } catch (NoSuchFileException e) {

@@ -44,20 +44,25 @@ final class NodeDraft {
                 .replaceAll("[^a-z0-9]+", "-")
                 .replaceAll("^-|-$", "")
                 .replaceAll("^(?=[0-9])", "n");
-        String converted = plain.substring(0, Math.min(plain.length(), MAX_NAME_LENGTH)).replaceAll("-$", "");
+        String converted =
+                plain.substring(0, Math.min(plain.length(), MAX_NAME_LENGTH)).replaceAll("-$", "");
         if (!NodeId.isValid(converted)) {
             notes.problem(entry, "invalid value \"" + original + "\": expected a name that contains letters");
             return Optional.empty();
         }
         if (!converted.equals(original)) {
-            notes.remark(entry, "'" + original + "' is renamed to " + converted + ": a name in Quorate must be " + NodeId.RULE);
+            notes.remark(
+                    entry,
+                    "'" + original + "' is renamed to " + converted + ": a name in Quorate must be " + NodeId.RULE);
         }
         return Optional.of(converted);
     }
 
     void postgres(Entry entry, Address address) {
         if (address.isWildcard()) {
-            notes.problem(entry, "invalid value \"" + address + "\": expected an address that the other nodes can connect to");
+            notes.problem(
+                    entry,
+                    "invalid value \"" + address + "\": expected an address that the other nodes can connect to");
         } else {
             postgres = Optional.of(address);
         }

@@ -60,13 +60,15 @@ final class PatroniCluster {
         Map<String, Entry> own = file.takeBelow(PARAMETERS);
         own.values().stream()
                 .findFirst()
-                .ifPresent(first -> notes.remark(
-                        new Entry(first.source(), first.line(), PARAMETERS, ""),
-                        "in Patroni this section overrides the DCS and applies to this node only. Quorate applies it to all nodes: put parameters that differ between nodes in each node's postgresql.user.conf"));
+                .ifPresent(
+                        first -> notes.remark(
+                                new Entry(first.source(), first.line(), PARAMETERS, ""),
+                                "in Patroni this section overrides the DCS and applies to this node only. Quorate applies it to all nodes: put parameters that differ between nodes in each node's postgresql.user.conf"));
         own.forEach((name, entry) -> {
             String lower = name.toLowerCase(Locale.ROOT);
             if (SHARED_ONLY.contains(lower)) {
-                notes.remark(entry, "not imported, because Patroni ignores this value and reads the parameter from its DCS");
+                notes.remark(
+                        entry, "not imported, because Patroni ignores this value and reads the parameter from its DCS");
             } else {
                 parameters.put(lower, entry);
             }
@@ -76,9 +78,10 @@ final class PatroniCluster {
         List<Entry> clients = lines("postgresql.pg_hba");
         clients.stream()
                 .findFirst()
-                .ifPresent(first -> notes.remark(
-                        new Entry(first.source(), first.line(), "postgresql.pg_hba", ""),
-                        "connections that match none of these rules fall through to each node's pg_hba.user.conf. After an adoption that file has the same rules; with a new data directory it accepts every user with a valid password"));
+                .ifPresent(
+                        first -> notes.remark(
+                                new Entry(first.source(), first.line(), "postgresql.pg_hba", ""),
+                                "connections that match none of these rules fall through to each node's pg_hba.user.conf. After an adoption that file has the same rules; with a new data directory it accepts every user with a valid password"));
         settings.hbaLines(clients);
         settings.identLines(lines("postgresql.pg_ident"));
     }
@@ -108,7 +111,9 @@ final class PatroniCluster {
             int end = entry.name().indexOf("slots." + name) + "slots.".length() + name.length();
             Entry whole = new Entry(entry.source(), entry.line(), entry.name().substring(0, end), "");
             if (nodes.contains(name.replace('_', '-'))) {
-                notes.remark(whole, "not imported, because this slot belongs to a node: Quorate manages the replication slots of its nodes automatically");
+                notes.remark(
+                        whole,
+                        "not imported, because this slot belongs to a node: Quorate manages the replication slots of its nodes automatically");
             } else {
                 settings.slot(
                         whole, () -> new PermanentSlot(name, text(described, "database"), text(described, "plugin")));

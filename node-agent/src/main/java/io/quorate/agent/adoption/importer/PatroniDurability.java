@@ -42,9 +42,10 @@ final class PatroniDurability {
             strict.filter(entry -> isStrict).ifPresent(entry -> strict(entry, count));
         } else {
             mode.or(() -> any)
-                    .ifPresent(entry -> notes.remark(
-                            entry,
-                            "this setting is off, so a Patroni failover may lose writes. Quorate loses none by default, because each commit waits for a standby. To keep asynchronous replication, set 'durability: async' in the agent configuration file before you create the cluster"));
+                    .ifPresent(
+                            entry -> notes.remark(
+                                    entry,
+                                    "this setting is off, so a Patroni failover may lose writes. Quorate loses none by default, because each commit waits for a standby. To keep asynchronous replication, set 'durability: async' in the agent configuration file before you create the cluster"));
         }
         shared.take("maximum_lag_on_failover")
                 .ifPresent(entry -> notes.read(entry, PatroniValues::bytes)
@@ -59,7 +60,8 @@ final class PatroniDurability {
         } else {
             notes.remark(
                     entry,
-                    "the equivalent is 'durability: strict', which requires " + required + " standbys: list the other nodes, such as n2=db2, to have it set");
+                    "the equivalent is 'durability: strict', which requires " + required
+                            + " standbys: list the other nodes, such as n2=db2, to have it set");
         }
     }
 }

@@ -63,7 +63,8 @@ final class PatroniImport {
                                         "setting is missing: expected the cluster name in the file, or the option --cluster NAME")));
         node.read();
         new PatroniDurability(shared, notes, draft, options.standbys().size()).read();
-        Set<String> nodes = options.standbys().stream().map(NodeId::name).collect(Collectors.toCollection(TreeSet::new));
+        Set<String> nodes =
+                options.standbys().stream().map(NodeId::name).collect(Collectors.toCollection(TreeSet::new));
         draft.node().ifPresent(own -> nodes.add(own.id().name()));
         return finish(draft.node(), shared, file, nodes);
     }
@@ -77,7 +78,8 @@ final class PatroniImport {
         Optional<Entry> section =
                 written.values().stream().findFirst().map(first -> new Entry(first.source(), first.line(), STORED, ""));
         if (options.showConfig().isPresent()) {
-            section.ifPresent(entry -> notes.remark(entry, "ignored, because --show-config provides the configuration that is in effect"));
+            section.ifPresent(entry ->
+                    notes.remark(entry, "ignored, because --show-config provides the configuration that is in effect"));
             return YamlEntries.read(options.showConfig().get(), notes);
         }
         notes.remark(
@@ -100,7 +102,8 @@ final class PatroniImport {
 
     private Imported finish(Optional<Imported.Node> node, Entries shared, Entries file, Set<String> nodes)
             throws ConfigException {
-        ClusterSettingsDraft settings = new ClusterSettingsDraft(options.standbys().size(), notes);
+        ClusterSettingsDraft settings =
+                new ClusterSettingsDraft(options.standbys().size(), notes);
         new PatroniCluster(shared, file, notes, settings).readSettings(nodes);
         for (Entries rest : List.of(shared, file)) {
             PatroniReplacements.ALL.addRemarks(rest.remaining(), notes);

@@ -81,30 +81,33 @@ final class PatroniNode {
                 hosts.names().stream().filter(WILDCARD_HOSTS::contains).findFirst();
         boolean isIpv6 = wildcard.filter("::"::equals).isPresent()
                 || known.filter(address -> address.host().contains(":")).isPresent();
-        String host = wildcard
-                .map(all -> isIpv6 ? "::" : "0.0.0.0")
+        String host = wildcard.map(all -> isIpv6 ? "::" : "0.0.0.0")
                 .or(() -> known.map(Address::host).filter(hosts.names()::contains))
                 .orElse(hosts.names().get(0));
         if (wildcard.isEmpty() && hosts.names().size() > 1) {
-            notes.remark(entry, "only " + host + " is imported, because Quorate listens either on one address or on all (0.0.0.0)");
+            notes.remark(
+                    entry,
+                    "only " + host + " is imported, because Quorate listens either on one address or on all (0.0.0.0)");
         }
         return notes.read(entry, value -> hosts.address(host));
     }
 
     private void data() {
-        required("postgresql.data_dir", "the path of the PostgreSQL data directory").ifPresent(entry -> {
-            Path directory = Path.of(entry.text().strip());
-            if (directory.isAbsolute()) {
-                node.set(entry, "postgres.data", directory.toString());
-            } else {
-                Path absolute = Path.of(text.source()).toAbsolutePath().resolveSibling(directory);
-                node.set(entry, "postgres.data", absolute.toString());
-                notes.remark(
-                        entry,
-                        "the relative path was resolved against the directory of this file, whereas Patroni resolves it against its working directory: check that " + absolute.normalize() + " is correct");
-            }
-            node.set(entry, "postgres.adopt", "true");
-        });
+        required("postgresql.data_dir", "the path of the PostgreSQL data directory")
+                .ifPresent(entry -> {
+                    Path directory = Path.of(entry.text().strip());
+                    if (directory.isAbsolute()) {
+                        node.set(entry, "postgres.data", directory.toString());
+                    } else {
+                        Path absolute = Path.of(text.source()).toAbsolutePath().resolveSibling(directory);
+                        node.set(entry, "postgres.data", absolute.toString());
+                        notes.remark(
+                                entry,
+                                "the relative path was resolved against the directory of this file, whereas Patroni resolves it against its working directory: check that "
+                                        + absolute.normalize() + " is correct");
+                    }
+                    node.set(entry, "postgres.adopt", "true");
+                });
     }
 
     private void tags() {

@@ -47,7 +47,8 @@ final class Replacements {
             Optional<String> key = key(name);
             String sentence = key.map(sentences::get).orElse("unknown setting, which has no equivalent in Quorate");
             first.putIfAbsent(sentence, entry);
-            names.computeIfAbsent(sentence, each -> new LinkedHashSet<>()).add(displayName(entry, name, key.orElse(name)));
+            names.computeIfAbsent(sentence, each -> new LinkedHashSet<>())
+                    .add(displayName(entry, name, key.orElse(name)));
         });
         first.forEach((sentence, entry) -> notes.remark(
                 new Entry(entry.source(), entry.line(), joined(names.getOrDefault(sentence, Set.of())), ""), sentence));

@@ -29,12 +29,16 @@ final class RepmgrImport {
         }
         cluster();
         required(file, "node_name", "the node name").ifPresent(node::node);
-        required(file, "conninfo", "the connection string with which other nodes reach this PostgreSQL server, such as 'host=db1 dbname=repmgr'")
+        required(
+                        file,
+                        "conninfo",
+                        "the connection string with which other nodes reach this PostgreSQL server, such as 'host=db1 dbname=repmgr'")
                 .ifPresent(this::address);
-        required(file, "data_directory", "the path of the PostgreSQL data directory").ifPresent(entry -> {
-            node.set(entry, "postgres.data", entry.text());
-            node.set(entry, "postgres.adopt", "true");
-        });
+        required(file, "data_directory", "the path of the PostgreSQL data directory")
+                .ifPresent(entry -> {
+                    node.set(entry, "postgres.data", entry.text());
+                    node.set(entry, "postgres.adopt", "true");
+                });
         file.take("pg_bindir")
                 .filter(entry -> !entry.text().isEmpty())
                 .ifPresent(entry -> node.set(entry, "postgres.binaries", entry.text()));
@@ -55,7 +59,8 @@ final class RepmgrImport {
         if (options.cluster().isEmpty()) {
             notes.remark(
                     text.fileEntry("cluster"),
-                    "repmgr has no cluster name. The cluster will be named " + CLUSTER + ", which cannot be changed later, unless you specify --cluster NAME");
+                    "repmgr has no cluster name. The cluster will be named " + CLUSTER
+                            + ", which cannot be changed later, unless you specify --cluster NAME");
         }
     }
 

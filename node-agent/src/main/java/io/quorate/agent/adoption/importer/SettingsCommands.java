@@ -37,7 +37,8 @@ public final class SettingsCommands {
         return settings.slots().stream()
                 .filter(isWanted)
                 .map(slot -> "--add-slot "
-                        + shellQuote(slot.name() + (slot.isLogical() ? ":" + slot.database() + ":" + slot.plugin() : "")))
+                        + shellQuote(
+                                slot.name() + (slot.isLogical() ? ":" + slot.database() + ":" + slot.plugin() : "")))
                 .toList();
     }
 

@@ -107,7 +107,8 @@ final class YamlEntries {
             if (named == null) {
                 throw problem(
                         line,
-                        "undefined alias *" + parser.getText() + ": expected an anchor &" + parser.getText() + " earlier in the file");
+                        "undefined alias *" + parser.getText() + ": expected an anchor &" + parser.getText()
+                                + " earlier in the file");
             }
             return named;
         }
@@ -140,7 +141,8 @@ final class YamlEntries {
             if (earlier != null) {
                 notes.remark(
                         new Entry(source, line, key, ""),
-                        "duplicate key, first defined at line " + earlier.line() + ": the later value is used, as in Patroni");
+                        "duplicate key, first defined at line " + earlier.line()
+                                + ": the later value is used, as in Patroni");
             }
         }
         merged.forEach(children::putIfAbsent);

@@ -54,11 +54,13 @@ final class ArchivedFiles implements AutoCloseable {
         private static final long serialVersionUID = 1L;
 
         Unreadable(String name, String cause) {
-            super("could not read " + name + " from the archive: " + cause.strip().replaceAll("\\s+", " "));
+            super("could not read " + name + " from the archive: "
+                    + cause.strip().replaceAll("\\s+", " "));
         }
     }
 
-    private ArchivedFiles(ServerContext context, BackupPlan plan, long system, Optional<Path> local, Deadline deadline) {
+    private ArchivedFiles(
+            ServerContext context, BackupPlan plan, long system, Optional<Path> local, Deadline deadline) {
         this.context = context;
         this.plan = plan;
         this.system = system;
@@ -74,7 +76,12 @@ final class ArchivedFiles implements AutoCloseable {
      * @param local the {@code pg_wal} of this system, if this host has its data
      */
     static ArchivedFiles open(
-            ServerContext context, BackupPlan plan, List<Long> systems, long system, Optional<Path> local, Deadline deadline)
+            ServerContext context,
+            BackupPlan plan,
+            List<Long> systems,
+            long system,
+            Optional<Path> local,
+            Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         ArchivedFiles files = new ArchivedFiles(context, plan, system, local, deadline);
         files.close();
@@ -176,7 +183,8 @@ final class ArchivedFiles implements AutoCloseable {
 
     /** Creates a data directory that has only a control file: pgBackRest selects the archive by its version and system identifier. */
     private Path identity() throws IOException, OperationFailed, InterruptedException {
-        ServerFiles empty = new ServerFiles(work.resolve("data"), context.files().state());
+        ServerFiles empty =
+                new ServerFiles(work.resolve("data"), context.files().state());
         if (Files.notExists(empty.data())) {
             for (String directory : List.of("", "global", "pg_wal", "pg_wal/archive_status", "pg_wal/summaries")) {
                 context.writer().makeDirectory(empty.data().resolve(directory));
@@ -190,7 +198,9 @@ final class ArchivedFiles implements AutoCloseable {
                             List.of("-f", "--wal-segsize=1", "-D", empty.data().toString()),
                             deadline);
             context.writer()
-                    .writeForThisRun(empty.control(), NewIdentity.withSystemIdentifier(Files.readAllBytes(empty.control()), system));
+                    .writeForThisRun(
+                            empty.control(),
+                            NewIdentity.withSystemIdentifier(Files.readAllBytes(empty.control()), system));
         }
         return empty.data();
     }

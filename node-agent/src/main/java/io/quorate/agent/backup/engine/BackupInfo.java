@@ -290,7 +290,8 @@ public record BackupInfo(
         }
         for (JsonNode status : statuses) {
             if (!READABLE.contains(status.path("code").asInt())) {
-                throw new IOException("pgbackrest could not read the repository: " + status.path("message").asText().lines().findFirst().orElse(""));
+                throw new IOException("pgbackrest could not read the repository: "
+                        + status.path("message").asText().lines().findFirst().orElse(""));
             }
         }
         return all.path(0);
@@ -328,7 +329,9 @@ public record BackupInfo(
             return Instant.ofEpochSecond(seconds.asLong());
         } catch (DateTimeException e) {
             throw new IOException(
-                    "invalid value " + seconds + " for a backup's " + which + " time in the output of pgbackrest info: expected a timestamp", e);
+                    "invalid value " + seconds + " for a backup's " + which
+                            + " time in the output of pgbackrest info: expected a timestamp",
+                    e);
         }
     }
 }

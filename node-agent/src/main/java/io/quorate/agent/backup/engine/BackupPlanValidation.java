@@ -73,8 +73,7 @@ public final class BackupPlanValidation {
             stanza.noteExisting(Optional.empty(), Instant.now());
             return;
         }
-        Optional<BackupPlan> previous =
-                BackupPlan.errors(before).isEmpty() ? BackupPlan.of(before) : Optional.empty();
+        Optional<BackupPlan> previous = BackupPlan.errors(before).isEmpty() ? BackupPlan.of(before) : Optional.empty();
         // "backup setup --off" leaves archive_command in place.
         boolean isResumed = previous.isEmpty()
                 && before.containsKey(ARCHIVE_COMMAND)
@@ -101,7 +100,8 @@ public final class BackupPlanValidation {
 
     /** Returns a problem if pgBackRest is not installed, or does not support this node's PostgreSQL major version. */
     public Optional<String> programProblem(Deadline deadline) throws InterruptedException {
-        return programProblem(context, DataDirectoryProbe.majorVersion(context.files().data()).orElse(0), deadline);
+        return programProblem(
+                context, DataDirectoryProbe.majorVersion(context.files().data()).orElse(0), deadline);
     }
 
     /** Returns a problem if pgBackRest is not installed, or does not support the given PostgreSQL major version. */
@@ -109,7 +109,8 @@ public final class BackupPlanValidation {
             throws InterruptedException {
         String missing = "pgBackRest is not installed (Debian, Ubuntu: apt install pgbackrest)";
         try {
-            ProgramRun run = context.programs().runExternal(List.of(PgBackRest.PROGRAM, "version"), deadline, line -> {});
+            ProgramRun run =
+                    context.programs().runExternal(List.of(PgBackRest.PROGRAM, "version"), deadline, line -> {});
             Matcher version = VERSION.matcher(run.output());
             return version.find()
                     ? tooOld(version.group(1), postgresVersion)
@@ -123,7 +124,9 @@ public final class BackupPlanValidation {
         String needed = Objects.requireNonNull(NEEDED.floorEntry(majorVersion)).getValue();
         return Arrays.compare(numbers(installed), numbers(needed)) >= 0
                 ? Optional.empty()
-                : Optional.of("pgBackRest " + installed + " is installed, but " + (needed.equals(OLDEST) ? "Quorate" : "PostgreSQL " + majorVersion) + " needs " + needed + " or later");
+                : Optional.of("pgBackRest " + installed + " is installed, but "
+                        + (needed.equals(OLDEST) ? "Quorate" : "PostgreSQL " + majorVersion) + " needs " + needed
+                        + " or later");
     }
 
     private static int[] numbers(String version) {
@@ -141,11 +144,12 @@ public final class BackupPlanValidation {
         List<String> command = List.of("/bin/sh", "-c", "test -d \"$0\" && test -w \"$0\"", directory);
         return context.programs().runExternal(command, deadline, line -> {}).isSuccess()
                 ? Optional.empty()
-                : Optional.of(
-                        directory + " is not a directory that the PostgreSQL user can write to on this node; mount or create it");
+                : Optional.of(directory
+                        + " is not a directory that the PostgreSQL user can write to on this node; mount or create it");
     }
 
-    private Optional<String> stanzaProblem(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+    private Optional<String> stanzaProblem(Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
         PgBackRest tool = new PgBackRest(context, plan);
         List<Long> systems = tool.info(deadline).systems();
         Optional<Long> own = DataDirectoryProbe.systemIdentifier(context.files());

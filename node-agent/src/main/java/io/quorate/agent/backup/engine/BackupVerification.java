@@ -6,8 +6,8 @@ import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,10 +44,11 @@ public final class BackupVerification {
         PgBackRest tool = new PgBackRest(context, plan);
         BackupInfo info = tool.info(deadline);
         StoredBackup newest = info.newest()
-                .orElseThrow(() -> new OperationNotStarted(
-                        "this node finds no backup in the repository: either none exists yet, or the nodes do not share the repository"));
-        String last =
-                info.lastSegment().orElseThrow(() -> new OperationNotStarted("the archive has no WAL for " + newest.label()));
+                .orElseThrow(
+                        () -> new OperationNotStarted(
+                                "this node finds no backup in the repository: either none exists yet, or the nodes do not share the repository"));
+        String last = info.lastSegment()
+                .orElseThrow(() -> new OperationNotStarted("the archive has no WAL for " + newest.label()));
         cleanUp();
         requireDiskSpace(newest);
         try {
@@ -61,7 +62,8 @@ public final class BackupVerification {
             String failure = "could not replay the archived WAL up to " + last;
             server.serve(new WalSupply(plan, Optional.of(last), Optional.empty(), true), failure, deadline);
             if (!server.hasReplayedAll()) {
-                throw new OperationFailed(failure + ": recovery ended at " + server.lastSegment().orElse("the end of the backup"));
+                throw new OperationFailed(
+                        failure + ": recovery ended at " + server.lastSegment().orElse("the end of the backup"));
             }
             phases.accept("reading every table");
             String checks = new PageChecksums(server, directory, tablespaceDirectory(), tool)
@@ -90,8 +92,8 @@ public final class BackupVerification {
     private void requireDiskSpace(StoredBackup backup) throws OperationNotStarted {
         long needed = backup.databaseBytes() + context.settings().reserved().bytes();
         if (Objects.requireNonNull(directory.getParent()).toFile().getUsableSpace() < needed) {
-            throw new OperationNotStarted(
-                    "not enough disk space for a copy of the data in " + directory + ": " + (needed >> 20) + " MB are needed");
+            throw new OperationNotStarted("not enough disk space for a copy of the data in " + directory + ": "
+                    + (needed >> 20) + " MB are needed");
         }
     }
 

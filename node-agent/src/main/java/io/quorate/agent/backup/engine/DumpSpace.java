@@ -31,7 +31,8 @@ final class DumpSpace {
     }
 
     private static boolean isShared(ServerContext context, long device) throws IOException {
-        List<Path> needed = new ArrayList<>(DataVolumes.of(context.files().data()).values());
+        List<Path> needed =
+                new ArrayList<>(DataVolumes.of(context.files().data()).values());
         needed.add(context.files().state());
         needed.add(context.settings().reserved().directory());
         for (Path other : needed) {

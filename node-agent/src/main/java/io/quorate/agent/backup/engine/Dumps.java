@@ -5,8 +5,8 @@ import io.quorate.agent.os.FileTree;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -66,7 +66,8 @@ public final class Dumps {
     public Dumps(ServerContext context, DumpPlan plan) {
         this.context = context;
         this.plan = plan;
-        this.clusterDirectory = Path.of(plan.directory()).resolve(context.settings().cluster());
+        this.clusterDirectory =
+                Path.of(plan.directory()).resolve(context.settings().cluster());
     }
 
     /**
@@ -147,7 +148,10 @@ public final class Dumps {
             throw new OperationNotStarted(plan.directory() + " is not a directory; mount or create it");
         }
         if (isDirectoryRemembered() && !Files.isDirectory(clusterDirectory)) {
-            throw new OperationNotStarted(clusterDirectory + " held the dumps of this cluster and is missing now. Mount " + plan.directory() + ", or, if the dumps were removed on purpose, create " + clusterDirectory + " as the PostgreSQL user");
+            throw new OperationNotStarted(
+                    clusterDirectory + " held the dumps of this cluster and is missing now. Mount " + plan.directory()
+                            + ", or, if the dumps were removed on purpose, create " + clusterDirectory
+                            + " as the PostgreSQL user");
         }
     }
 

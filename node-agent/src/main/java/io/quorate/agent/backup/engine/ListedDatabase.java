@@ -26,7 +26,8 @@ record ListedDatabase(long oid, String hexName, String encoding, boolean accepts
     static List<ListedDatabase> parse(List<String> lines) {
         return lines.stream()
                 .map(line -> line.split(" ", -1))
-                .map(fields -> new ListedDatabase(Long.parseLong(fields[0]), fields[1], fields[2], fields[3].equals("true")))
+                .map(fields ->
+                        new ListedDatabase(Long.parseLong(fields[0]), fields[1], fields[2], fields[3].equals("true")))
                 .toList();
     }
 

@@ -6,8 +6,8 @@ import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
 import java.io.InputStream;
@@ -90,7 +90,11 @@ public final class PgBackRest {
             throws IOException, OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(more);
         all.add("--output=json");
-        return query("info", all, outputFile -> BackupInfo.parse(Files.readString(outputFile)), deadline.atMost(QUERY_TIMEOUT));
+        return query(
+                "info",
+                all,
+                outputFile -> BackupInfo.parse(Files.readString(outputFile)),
+                deadline.atMost(QUERY_TIMEOUT));
     }
 
     /** Returns the contents of the repository, and throws {@link StanzaMissing} if the stanza does not exist. */
@@ -236,7 +240,8 @@ public final class PgBackRest {
      */
     public void makeReady(Set<Long> earlier, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        long present = context.programs().controlData(context.files().data(), deadline).systemIdentifier();
+        long present =
+                context.programs().controlData(context.files().data(), deadline).systemIdentifier();
         long last = infoOfExistingStanza(deadline).contents().system();
         if (last == present) {
             return;
@@ -249,7 +254,8 @@ public final class PgBackRest {
     }
 
     String foreignStanzaMessage(long system) {
-        return "stanza " + plan.stanza() + " belongs to another database system (system identifier " + Long.toUnsignedString(system) + "); choose another name with 'clusterctl backup setup --stanza NAME'";
+        return "stanza " + plan.stanza() + " belongs to another database system (system identifier "
+                + Long.toUnsignedString(system) + "); choose another name with 'clusterctl backup setup --stanza NAME'";
     }
 
     /**
@@ -266,7 +272,8 @@ public final class PgBackRest {
         // Exclude the fence. A restored copy must not have it, because pgBackRest could not write its own signal files
         // there.
         more.addAll(List.of("--type=" + type, "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal"));
-        more.add("--annotation=" + BackupInfo.CREATOR_ANNOTATION + "=" + context.settings().node());
+        more.add("--annotation=" + BackupInfo.CREATOR_ANNOTATION + "="
+                + context.settings().node());
         more.add("--no-expire-auto");
         if (plan.isFromStandby()) {
             List<String> standbyOptions = new ArrayList<>(more);
@@ -422,7 +429,8 @@ public final class PgBackRest {
             throws OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(more);
         all.add("--log-level-console=detail");
-        return context.programs().runExternal(command(host, command, all), deadline, new CopyProgress(phases, System::nanoTime));
+        return context.programs()
+                .runExternal(command(host, command, all), deadline, new CopyProgress(phases, System::nanoTime));
     }
 
     private List<String> command(Optional<RepositoryHost> host, String command, List<String> more) {

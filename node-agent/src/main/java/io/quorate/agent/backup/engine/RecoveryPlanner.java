@@ -6,8 +6,8 @@ import io.quorate.agent.backup.model.RecoveryPlan;
 import io.quorate.agent.backup.model.RecoveryTarget;
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.backup.model.StoredBackup;
-import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -197,7 +197,8 @@ final class RecoveryPlanner {
             cause = "a restore started timeline " + lineage.timelineBefore(resumption.end()) + " at "
                     + resumption.time() + ", and the WAL that leads to it ends before the target";
         } else if (otherSystems(backup, time).anyMatch(other -> wasInUse(other, backup, resumption.time()))) {
-            cause = "the cluster was using other data until " + resumption.time() + ", and that data has no backup that ends before the target";
+            cause = "the cluster was using other data until " + resumption.time()
+                    + ", and that data has no backup that ends before the target";
         } else {
             return;
         }
@@ -296,8 +297,9 @@ final class RecoveryPlanner {
                     .map(match -> new Candidate(system, match, leadingTo(match, system, candidates)))
                     .toList();
         } catch (OperationNotStarted unreadable) {
-            throw new OperationNotStarted("could not search the WAL of database system " + Long.toUnsignedString(system) + ": "
-                    + unreadable.getMessage() + "; --backup LABEL restricts the search to the WAL after one backup");
+            throw new OperationNotStarted("could not search the WAL of database system " + Long.toUnsignedString(system)
+                    + ": " + unreadable.getMessage()
+                    + "; --backup LABEL restricts the search to the WAL after one backup");
         }
     }
 
@@ -353,7 +355,8 @@ final class RecoveryPlanner {
      * Returns the candidates that are ancestors of the lineage, excluding backups of other database systems and of
      * abandoned timelines.
      */
-    private List<StoredBackup> ancestors(List<StoredBackup> candidates, long system, Lineage lineage) throws OperationNotStarted {
+    private List<StoredBackup> ancestors(List<StoredBackup> candidates, long system, Lineage lineage)
+            throws OperationNotStarted {
         List<StoredBackup> ancestors = candidates.stream()
                 .filter(backup -> backup.system() == system)
                 .filter(backup -> backup.walEnd().map(lineage::contains).orElse(true))
@@ -381,7 +384,8 @@ final class RecoveryPlanner {
                 .map(StoredBackup::label)
                 .toList();
         if (skipped.size() == usable.size()) {
-            throw noBackup("all backups from which it can be reached are damaged (" + String.join(", ", skipped) + "); use --backup " + skipped.get(0) + " to restore from the newest one despite its damage");
+            throw noBackup("all backups from which it can be reached are damaged (" + String.join(", ", skipped)
+                    + "); use --backup " + skipped.get(0) + " to restore from the newest one despite its damage");
         }
         skipped.forEach(label -> warnings.add("skipped backup " + label + ", which is damaged"));
         return usable.get(skipped.size());
@@ -405,7 +409,13 @@ final class RecoveryPlanner {
                 && point.time().stream()
                         .flatMap(time -> otherSystems(backup, time.toInstant()))
                         .anyMatch(other -> wasInUse(other, backup, Instant.MAX));
-        return new OperationNotStarted(point + " cannot be restored: " + cause + (isReplaced ? "; the data that replaced this data has no backup that ends before that time" : "") + lastReachable(wal, lineage, backup, gap.orElse(Lineage.END)) + (gap.isEmpty() || skipped.isEmpty() ? "" : "; the later backup " + skipped.get(0) + " is damaged: use --backup " + skipped.get(0) + " to restore from it despite its damage"));
+        return new OperationNotStarted(point + " cannot be restored: " + cause
+                + (isReplaced ? "; the data that replaced this data has no backup that ends before that time" : "")
+                + lastReachable(wal, lineage, backup, gap.orElse(Lineage.END))
+                + (gap.isEmpty() || skipped.isEmpty()
+                        ? ""
+                        : "; the later backup " + skipped.get(0) + " is damaged: use --backup " + skipped.get(0)
+                                + " to restore from it despite its damage"));
     }
 
     private static String gapCause(SystemWal wal, String segment, String last) {
@@ -418,7 +428,8 @@ final class RecoveryPlanner {
             throws IOException, OperationFailed, InterruptedException {
         Lsn from = backup.walEnd().map(WalPosition::lsn).orElse(Lineage.START);
         return wal.last(lineage, from, until, WalRecord::isCommit)
-                .map(commit -> "; the last commit that can be restored is at " + commit.time() + " (--to lsn:" + commit.end() + " --timeline " + lineage.timeline() + " --backup " + backup.label() + ")")
+                .map(commit -> "; the last commit that can be restored is at " + commit.time() + " (--to lsn:"
+                        + commit.end() + " --timeline " + lineage.timeline() + " --backup " + backup.label() + ")")
                 .orElse("; no commit after the backup can be restored (--to " + backup.label() + ")");
     }
 
@@ -428,7 +439,8 @@ final class RecoveryPlanner {
 
     private RecoveryPlan planned(StoredBackup backup, Optional<Lineage> lineage, Optional<RecoveryPlan.Stop> stop) {
         if (backup.isDamaged()) {
-            warnings.add("backup " + backup.label() + " is damaged: the restored data may contain invalid pages," + " and standbys may fail to clone it");
+            warnings.add("backup " + backup.label() + " is damaged: the restored data may contain invalid pages,"
+                    + " and standbys may fail to clone it");
         }
         return new RecoveryPlan(backup, lineage, stop, warnings);
     }

@@ -11,8 +11,8 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.wal.HistoryFiles;
 import io.quorate.agent.postgres.wal.TimelineHistory;
@@ -95,7 +95,8 @@ public final class RestoredData {
         }
         Instant now = Instant.now();
         if (point.time().filter(time -> time.toInstant().isAfter(now)).isPresent()) {
-            throw new OperationNotStarted(point + " is in the future (the time on this node is " + now.truncatedTo(ChronoUnit.SECONDS) + "); specify an earlier time, or latest");
+            throw new OperationNotStarted(point + " is in the future (the time on this node is "
+                    + now.truncatedTo(ChronoUnit.SECONDS) + "); specify an earlier time, or latest");
         }
         BackupInfo info = tool.infoWithFileCheck(deadline);
         Optional<Long> present = DataDirectoryProbe.systemIdentifier(context.files());
@@ -114,13 +115,14 @@ public final class RestoredData {
                         running,
                         system -> wal(info, system, local.of(system), deadline))
                 .plan(phases);
-        return plan.withWarnings(RecoveryReport.unlogged(context.files()).stream().toList());
+        return plan.withWarnings(
+                RecoveryReport.unlogged(context.files()).stream().toList());
     }
 
     private SystemWal wal(BackupInfo info, long system, Optional<ServerFiles> local, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        return new SystemWal(
-                ArchivedFiles.open(context, point.plan(), info.systems(), system, local.map(ServerFiles::wal), deadline));
+        return new SystemWal(ArchivedFiles.open(
+                context, point.plan(), info.systems(), system, local.map(ServerFiles::wal), deadline));
     }
 
     private static Lineage lineageOf(ServerFiles data) throws IOException {
@@ -270,7 +272,9 @@ public final class RestoredData {
         Lsn reached = end.position().lsn();
         if (point.isLatest()
                 && !shutdown.map(last -> reached.isAfter(last.lsn())).orElseGet(server::hasReplayedAll)) {
-            throw new OperationFailed("the archive has a gap: its last segment is " + supply.last().orElse("unknown") + ", but recovery ended at LSN " + reached + "; use --to lsn:" + reached + " to restore everything before the gap");
+            throw new OperationFailed("the archive has a gap: its last segment is "
+                    + supply.last().orElse("unknown") + ", but recovery ended at LSN " + reached + "; use --to lsn:"
+                    + reached + " to restore everything before the gap");
         }
         if (point.time().isPresent() || plan.stop().isPresent()) {
             requireNoPartialDrop(lastCommit(wal, lineage, end), deadline);
@@ -339,7 +343,12 @@ public final class RestoredData {
                         HALF_DROPPED + " AND age(xmax) <= age('" + server.firstTransaction() + "'::xid)", deadline)
                 .orElseThrow(() -> new OperationFailed("could not list the databases in the restored data"));
         if (!dropped.isEmpty()) {
-            throw new OperationFailed("the next commit after the target drops database " + dropped + ", and PostgreSQL cannot stop between the removal of its files and that commit: " + lastCommit.map(time -> "--to '" + time + "' stops just before the preceding commit, which is then lost too").orElse("pass the backup's label to --to, because nothing was committed since"));
+            throw new OperationFailed("the next commit after the target drops database " + dropped
+                    + ", and PostgreSQL cannot stop between the removal of its files and that commit: "
+                    + lastCommit
+                            .map(time -> "--to '" + time
+                                    + "' stops just before the preceding commit, which is then lost too")
+                            .orElse("pass the backup's label to --to, because nothing was committed since"));
         }
     }
 

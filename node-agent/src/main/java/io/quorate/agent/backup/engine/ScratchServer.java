@@ -139,7 +139,8 @@ final class ScratchServer {
      * postgres may have been dropped or may refuse connections.
      */
     private boolean findMaintenanceDatabase(Deadline deadline) throws OperationFailed, InterruptedException {
-        for (String database : List.of(UpstreamConfig.DATABASE, context.settings().applicationDatabase(), "template1")) {
+        for (String database :
+                List.of(UpstreamConfig.DATABASE, context.settings().applicationDatabase(), "template1")) {
             if (client("psql", List.of("-Xqc", "", "--dbname=" + database), line -> {}, deadline)
                     .isSuccess()) {
                 maintenanceDatabase = database;
@@ -181,7 +182,8 @@ final class ScratchServer {
         Map<String, String> settings = new TreeMap<>();
         settings.put("hba_file", work.resolve("hba.conf").toString());
         settings.put("listen_addresses", "");
-        settings.put("unix_socket_directories", context.files().socketDirectory().toString());
+        settings.put(
+                "unix_socket_directories", context.files().socketDirectory().toString());
         settings.put("port", String.valueOf(use.port));
         settings.put("restore_command", "/bin/sh " + script.replace("%", "%%") + " %f \"%p\"");
         settings.put("hot_standby", "off");
@@ -197,8 +199,10 @@ final class ScratchServer {
         settings.put("log_timezone", "UTC");
         settings.put("track_commit_timestamp", control.fields().getOrDefault("track_commit_timestamp setting", "off"));
         // The parameters may have been raised since the backup, so the current data's values count too.
-        Optional<Path> current = Stream.concat(Stream.of(context.files().data()), Staging.displaced(context.files()).stream())
-                .filter(directory -> DataDirectoryProbe.majorVersion(directory).equals(DataDirectoryProbe.majorVersion(data)))
+        Optional<Path> current = Stream.concat(
+                        Stream.of(context.files().data()), Staging.displaced(context.files()).stream())
+                .filter(directory ->
+                        DataDirectoryProbe.majorVersion(directory).equals(DataDirectoryProbe.majorVersion(data)))
                 .findFirst();
         ControlData present = current.isPresent() ? programs.controlData(current.get(), deadline) : control;
         CONTROL_DATA_LABELS.forEach((name, field) -> Stream.of(control, present)
@@ -235,7 +239,9 @@ final class ScratchServer {
     private void await(String failure, Deadline deadline, Deadline.Condition condition)
             throws IOException, OperationFailed, InterruptedException {
         deadline.await(
-                "for the server on the restored data", POLL, () -> processes.postmaster().isEmpty() || condition.holds());
+                "for the server on the restored data",
+                POLL,
+                () -> processes.postmaster().isEmpty() || condition.holds());
         if (processes.postmaster().isEmpty()) {
             throw new OperationFailed(failure + ": " + failureCause());
         }

@@ -148,8 +148,9 @@ final class TargetSearch {
             objection = Optional.of("transaction " + id + " was rolled back" + where
                     + ", so it has no commit: --to lsn:" + record.start() + " stops at the rollback");
         } else if (record.transaction() != (int) id) {
-            objection = Optional.of(
-                    id + " is a subtransaction, which has no commit of its own: specify its top-level transaction with --to xid:" + Integer.toUnsignedString(record.transaction()));
+            objection = Optional.of(id
+                    + " is a subtransaction, which has no commit of its own: specify its top-level transaction with --to xid:"
+                    + Integer.toUnsignedString(record.transaction()));
         }
         return new Match(
                 lineage,

@@ -1,8 +1,8 @@
 package io.quorate.agent.backup.engine;
 
 import io.quorate.agent.backup.model.Lineage;
-import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
 import java.time.Instant;
@@ -34,7 +34,8 @@ final class TimelineChoice {
     /** Returns the lineage of the timeline that the operator has named. */
     Lineage named(Timeline timeline) throws IOException, OperationFailed, InterruptedException {
         if (!wal.timelines().contains(timeline)) {
-            throw new OperationNotStarted("the archive has no WAL of timeline " + timeline + "; " + choices(branches()));
+            throw new OperationNotStarted(
+                    "the archive has no WAL of timeline " + timeline + "; " + choices(branches()));
         }
         return wal.lineage(timeline);
     }

@@ -100,7 +100,9 @@ public record BackupPlan(
             }
         }
         if (!parameters.containsKey(STANZA) && parameters.keySet().stream().anyMatch(NAMES::contains)) {
-            found.add(STANZA + " is missing: expected a stanza name, without which no backups are taken ('clusterctl backup setup' sets all required parameters)");
+            found.add(
+                    STANZA
+                            + " is missing: expected a stanza name, without which no backups are taken ('clusterctl backup setup' sets all required parameters)");
         }
         return found;
     }

@@ -38,7 +38,8 @@ public record DumpPlan(String directory, CronSchedule times, int daily, int week
     private static final String DAILY = PREFIX + "keep_daily";
     private static final String WEEKLY = PREFIX + "keep_weekly";
     private static final String MONTHLY = PREFIX + "keep_monthly";
-    private static final Map<String, String> DEFAULTS = Map.of(TIMES, "0 2 * * *", DAILY, "7", WEEKLY, "4", MONTHLY, "12");
+    private static final Map<String, String> DEFAULTS =
+            Map.of(TIMES, "0 2 * * *", DAILY, "7", WEEKLY, "4", MONTHLY, "12");
 
     /**
      * Parses the dump configuration, or returns empty if dumps are not enabled.
@@ -70,14 +71,16 @@ public record DumpPlan(String directory, CronSchedule times, int daily, int week
         parameters.keySet().stream()
                 .filter(name -> name.startsWith(PREFIX))
                 .filter(name -> !name.equals(DIRECTORY) && !DEFAULTS.containsKey(name))
-                .forEach(name -> found.add("unknown dump parameter " + name + ": expected " + DIRECTORY + " or one of " + DEFAULTS.keySet().stream().sorted().toList()));
+                .forEach(name -> found.add("unknown dump parameter " + name + ": expected " + DIRECTORY + " or one of "
+                        + DEFAULTS.keySet().stream().sorted().toList()));
         String directory = parameters.getOrDefault(DIRECTORY, "/");
         if (!directory.startsWith("/")) {
             found.add("invalid value \"" + directory + "\" for " + DIRECTORY + ": expected an absolute path");
         }
         for (String name : List.of(DAILY, WEEKLY, MONTHLY)) {
             if (!value(parameters, name).matches("[0-9]{1,4}")) {
-                found.add("invalid value \"" + value(parameters, name) + "\" for " + name + ": expected an integer from 0 to 9999");
+                found.add("invalid value \"" + value(parameters, name) + "\" for " + name
+                        + ": expected an integer from 0 to 9999");
             }
         }
         try {

@@ -14,7 +14,10 @@ import java.util.Optional;
  * @param externalHost the repository host, if the agent cannot start backups there
  */
 public record KnownBackups(
-        List<StoredBackup> all, Optional<Verification> verified, Map<String, String> damage, Optional<String> externalHost) {
+        List<StoredBackup> all,
+        Optional<Verification> verified,
+        Map<String, String> damage,
+        Optional<String> externalHost) {
     public KnownBackups {
         all = List.copyOf(all);
         damage = Map.copyOf(damage);

@@ -51,7 +51,9 @@ public final class FreshRestore {
         } catch (OperationFailed e) {
             return ActionResult.failed("restore: " + e.getMessage());
         } catch (StanzaMissing e) {
-            return ActionResult.failed("restore: stanza \"" + point.plan().stanza() + "\" does not exist in " + point.plan().repository().orElse("the repository") + ". Mount the repository, and specify it with --repository and the old cluster with --stanza");
+            return ActionResult.failed("restore: stanza \"" + point.plan().stanza() + "\" does not exist in "
+                    + point.plan().repository().orElse("the repository")
+                    + ". Mount the repository, and specify it with --repository and the old cluster with --stanza");
         } catch (IOException e) {
             return ActionResult.failed("restore: " + e);
         }
@@ -74,11 +76,15 @@ public final class FreshRestore {
         RestoredData restored = new RestoredData(context, point, staging);
         RecoveryPlan plan = restored.plan(system -> Optional.empty(), List.of(), phases, deadline);
         StoredBackup source = plan.backup();
-        phases.accept("starting from backup " + source.label() + ", which ended at " + source.end() + plan.lineage().map(lineage -> ", and following timeline " + lineage.timeline()).orElse(""));
+        phases.accept("starting from backup " + source.label() + ", which ended at " + source.end()
+                + plan.lineage()
+                        .map(lineage -> ", and following timeline " + lineage.timeline())
+                        .orElse(""));
         plan.warnings().forEach(warning -> phases.accept("warning: " + warning));
         restored.fetch(source, List.of(), phases, deadline);
         phases.accept("replaying WAL up to " + point);
-        RecoveryResult result = restored.recover(plan, new RetainedDirectories(context.files()).haveTablespaces(), deadline);
+        RecoveryResult result =
+                restored.recover(plan, new RetainedDirectories(context.files()).haveTablespaces(), deadline);
         context.writer().rename(staging, data);
         List<String> report = new ArrayList<>();
         report.add("restored " + point + " into " + data + "; start the agent, and create the cluster from this data");
@@ -89,7 +95,8 @@ public final class FreshRestore {
         result.warnings().forEach(warning -> report.add("warning: " + warning));
         if (source.isFormer()) {
             report.add(
-                    "the stanza has since been used for other data, and does not accept WAL from the restored data; give the new cluster another stanza" + " with 'clusterctl backup setup --stanza NAME'");
+                    "the stanza has since been used for other data, and does not accept WAL from the restored data; give the new cluster another stanza"
+                            + " with 'clusterctl backup setup --stanza NAME'");
         }
         return report;
     }

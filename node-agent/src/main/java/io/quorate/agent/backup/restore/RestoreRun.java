@@ -17,8 +17,8 @@ import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import io.quorate.agent.postgres.rejoin.WalDescriptions;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.TimelineHistory;
-import io.quorate.agent.upgrade.check.UserFileCopier;
 import io.quorate.agent.upgrade.check.UpgradeCheck;
+import io.quorate.agent.upgrade.check.UserFileCopier;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.staging.ReplacementDirectories;
 import java.io.IOException;
@@ -73,15 +73,19 @@ public final class RestoreRun {
         space.add(context.settings().reserved());
         Optional<String> shortage = space.shortage();
         if (shortage.isPresent()) {
-            return Findings.of(
-                    List.of("not enough disk space for the restored data in addition to the current data: " + shortage.get()));
+            return Findings.of(List.of(
+                    "not enough disk space for the restored data in addition to the current data: " + shortage.get()));
         }
         Optional<Path> copy = new RetainedDirectories(context.files()).copyOf(source.system());
         List<String> obstacles = copy.isPresent() ? versionObstacles(copy.get(), deadline) : List.of();
         if (!obstacles.isEmpty()) {
             return Findings.of(obstacles);
         }
-        phases.accept("starting from backup " + source.label() + " (" + WalDescriptions.size(source.databaseBytes()) + "), which ended at " + source.end() + plan.lineage().map(lineage -> ", and following timeline " + lineage.timeline()).orElse(""));
+        phases.accept("starting from backup " + source.label() + " (" + WalDescriptions.size(source.databaseBytes())
+                + "), which ended at " + source.end()
+                + plan.lineage()
+                        .map(lineage -> ", and following timeline " + lineage.timeline())
+                        .orElse(""));
         phases.accept(expectedLoss(plan));
         if (!keepsEverything(plan)) {
             plan = plan.withWarnings(subscriptions);
@@ -101,7 +105,8 @@ public final class RestoreRun {
         Optional<Integer> version = DataDirectoryProbe.majorVersion(data);
         return version.isEmpty()
                 ? List.of()
-                : UpgradeCheck.versionObstacles(context, version.get(), context.files().data(), deadline);
+                : UpgradeCheck.versionObstacles(
+                        context, version.get(), context.files().data(), deadline);
     }
 
     /** Ensures that recovery can find the target in the WAL, and returns a warning for each subscription. */
@@ -114,7 +119,9 @@ public final class RestoreRun {
                 String unused = session.text("SELECT pg_switch_wal()");
             }
             return session.rows("SELECT DISTINCT quote_ident(subname) FROM pg_subscription ORDER BY 1").stream()
-                    .map(row -> "the publisher of subscription " + row.get(0).orElseThrow() + " will not resend the changes that followed the target; after the restore, drop the" + " subscription, truncate its tables and create it again")
+                    .map(row -> "the publisher of subscription " + row.get(0).orElseThrow()
+                            + " will not resend the changes that followed the target; after the restore, drop the"
+                            + " subscription, truncate its tables and create it again")
                     .toList();
         }
     }
@@ -149,14 +156,17 @@ public final class RestoreRun {
         if (keepsEverything(plan)) {
             return "no transaction in this node's WAL will be lost";
         }
-        String more = ", as will those committed until the backup has been copied; stop the clients now if that matters";
+        String more =
+                ", as will those committed until the backup has been copied; stop the clients now if that matters";
         if (point.isLatest() || plan.stop().isPresent()) {
             return "transactions committed after " + point + " will be lost" + more;
         }
         Instant since =
                 point.time().map(OffsetDateTime::toInstant).orElse(plan.backup().end());
         Duration span = Duration.between(since, Instant.now());
-        return "transactions committed after " + since + " (the last " + (span.toMinutes() < 2 ? span.toSeconds() + " s" : span.toMinutes() + " min") + " so far) will be lost" + more;
+        return "transactions committed after " + since + " (the last "
+                + (span.toMinutes() < 2 ? span.toSeconds() + " s" : span.toMinutes() + " min") + " so far) will be lost"
+                + more;
     }
 
     /** Copies the backup, and returns the problems that only the copy reveals. The copy is removed if there are any. */
@@ -164,8 +174,8 @@ public final class RestoreRun {
             throws IOException, OperationFailed, InterruptedException {
         boolean isUsable = false;
         try {
-            List<String> tablespaceArguments =
-                    new RestoreLayout(context).arguments(new PgBackRest(context, point.plan()).tablespaces(source, deadline));
+            List<String> tablespaceArguments = new RestoreLayout(context)
+                    .arguments(new PgBackRest(context, point.plan()).tablespaces(source, deadline));
             restored.fetch(source, tablespaceArguments, phases, deadline);
             List<String> obstacles = versionObstacles(fresh.data(), deadline);
             isUsable = obstacles.isEmpty();

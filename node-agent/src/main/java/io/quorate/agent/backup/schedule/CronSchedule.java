@@ -31,7 +31,8 @@ public final class CronSchedule {
      * @throws IllegalArgumentException if the text is not a valid schedule, with a message for the operator
      */
     public static CronSchedule parse(String text) {
-        String expected = "invalid schedule '" + text + "': expected five crontab fields, such as '0 2 * * *' for 02:00 every night";
+        String expected = "invalid schedule '" + text
+                + "': expected five crontab fields, such as '0 2 * * *' for 02:00 every night";
         List<String> fields = List.of(text.strip().split("\\s+", -1));
         if (fields.size() != FIELDS) {
             throw new IllegalArgumentException(expected);

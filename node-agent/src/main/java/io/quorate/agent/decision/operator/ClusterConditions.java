@@ -12,7 +12,8 @@ final class ClusterConditions {
                     "the cluster has been created",
                     view -> when(!view.state().isBootstrapped(), "the cluster has not been created yet")))
             .and(Condition.single(
-                    "the cluster is not being detached", view -> view.state().release().map(ClusterRelease::describe)))
+                    "the cluster is not being detached",
+                    view -> view.state().release().map(ClusterRelease::describe)))
             .and(Condition.single(
                     "the cluster is not paused",
                     view -> when(

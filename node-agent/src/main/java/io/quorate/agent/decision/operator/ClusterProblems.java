@@ -98,7 +98,9 @@ final class ClusterProblems {
 
     private static Stream<Finding> noPrimary(ClusterView view, AnswerSource source) {
         ClusterState state = view.state();
-        if (!state.isBootstrapped() || view.primary().isPresent() || state.release().isPresent()) {
+        if (!state.isBootstrapped()
+                || view.primary().isPresent()
+                || state.release().isPresent()) {
             return Stream.empty();
         }
         if (state.lease().isEmpty()) {
@@ -157,8 +159,9 @@ final class ClusterProblems {
                 ProblemCode.NO_LEASE_HOLDER,
                 what + obstacle.map(each -> "; " + each.reason()).orElse(""));
         if (state.pause().blocksLeaseChanges()) {
-            return Stream.of(finding.withHint(
-                    Hint.of("run 'clusterctl resume': the lease is not granted while the cluster is paused", "run 'clusterctl resume'")));
+            return Stream.of(finding.withHint(Hint.of(
+                    "run 'clusterctl resume': the lease is not granted while the cluster is paused",
+                    "run 'clusterctl resume'")));
         }
         return Stream.of(obstacle.map(Obstacle::hint)
                 .filter(hint -> !hint.equals(Hint.NONE))
@@ -184,12 +187,16 @@ final class ClusterProblems {
                 when(
                         ProblemCode.PAUSED,
                         true,
-                        "the cluster is paused" + (by.isEmpty() ? "" : " by " + by) + ": automatic actions, including failover, are disabled");
+                        "the cluster is paused" + (by.isEmpty() ? "" : " by " + by)
+                                + ": automatic actions, including failover, are disabled");
             case RESUMING ->
                 when(
                         ProblemCode.RESUMING,
                         true,
-                        "the cluster is resuming: " + view.holder().map(holder -> holder + " has not armed its guard again yet").orElse("the resume has not completed yet"));
+                        "the cluster is resuming: "
+                                + view.holder()
+                                        .map(holder -> holder + " has not armed its guard again yet")
+                                        .orElse("the resume has not completed yet"));
         };
     }
 
@@ -236,7 +243,8 @@ final class ClusterProblems {
         return when(
                 ProblemCode.EVEN_VOTER_COUNT,
                 voters > 0 && voters % 2 == 0,
-                "the cluster has an even number of voters: " + voters + " voters tolerate no more failures than " + (voters - 1));
+                "the cluster has an even number of voters: " + voters + " voters tolerate no more failures than "
+                        + (voters - 1));
     }
 
     /** Reports agents that do not support the Raft log format that other agents support. */
@@ -245,7 +253,9 @@ final class ClusterProblems {
         return when(
                 ProblemCode.AGENT_OUTDATED,
                 !old.isEmpty(),
-                "the cluster still uses Raft log format " + view.state().formatVersion() + ", because the agent on " + Wording.list(old) + " is not known to support format " + (view.state().formatVersion() + 1));
+                "the cluster still uses Raft log format " + view.state().formatVersion() + ", because the agent on "
+                        + Wording.list(old) + " is not known to support format "
+                        + (view.state().formatVersion() + 1));
     }
 
     private static Stream<Finding> when(ProblemCode code, boolean isTrue, String what) {

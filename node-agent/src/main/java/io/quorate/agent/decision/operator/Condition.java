@@ -13,7 +13,8 @@ import java.util.function.Function;
 record Condition<Q>(String sentence, Function<Q, List<String>> refusals) {
     /** Returns a condition that produces at most one message. */
     static <Q> Condition<Q> single(String sentence, Function<Q, Optional<String>> refusal) {
-        return new Condition<>(sentence, request -> refusal.apply(request).stream().toList());
+        return new Condition<>(
+                sentence, request -> refusal.apply(request).stream().toList());
     }
 
     /**

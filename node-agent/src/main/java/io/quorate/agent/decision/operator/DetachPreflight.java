@@ -18,7 +18,8 @@ public final class DetachPreflight {
             "no member is being added",
             joining -> when(
                     !joining.nodes().isEmpty(),
-                    joining.nodes() + " has not joined yet: wait until it has, or remove it with 'clusterctl member remove'")));
+                    joining.nodes()
+                            + " has not joined yet: wait until it has, or remove it with 'clusterctl member remove'")));
 
     static final List<Conditions<?>> CONDITIONS = List.of(PRIMARY, MEMBERS);
 

@@ -65,6 +65,7 @@ public final class FailoverPreflight {
                 .flatMap(NodeStatus::lsn)
                 .map(lsn -> "its WAL ends at " + lsn)
                 .orElse("its WAL position is unknown");
-        return List.of(old, target + " is reachable; " + position, "writes that exist only on another node will be lost");
+        return List.of(
+                old, target + " is reachable; " + position, "writes that exist only on another node will be lost");
     }
 }

@@ -1,8 +1,8 @@
 package io.quorate.agent.decision.operator;
 
-import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Hint;
 import io.quorate.common.ProblemCode;
+import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Remark;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;

@@ -31,12 +31,14 @@ public final class MemberPreflight {
         int acknowledgements = state.settings().acknowledgements();
         Predicate<Member> mayAcknowledge = member -> member.isData() && member.mayAcknowledge();
         if (count(after, mayAcknowledge) <= acknowledgements) {
-            return Optional.of("every primary needs " + acknowledgements + " synchronous standby(s), but only " + Wording.list(names(after, mayAcknowledge)) + " would remain eligible: " + consequence(state));
+            return Optional.of("every primary needs " + acknowledgements + " synchronous standby(s), but only "
+                    + Wording.list(names(after, mayAcknowledge)) + " would remain eligible: " + consequence(state));
         }
         Predicate<Member> isAvailable = member -> member.canBeSynchronous() && view.streamsFromPrimary(member.id());
         return view.primary().equals(Optional.of(change.node())) || count(after, isAvailable) >= acknowledgements
                 ? Optional.empty()
-                : Optional.of("too few standbys would be streaming without " + change.node() + ": " + consequence(state));
+                : Optional.of(
+                        "too few standbys would be streaming without " + change.node() + ": " + consequence(state));
     }
 
     private static String consequence(ClusterState state) {

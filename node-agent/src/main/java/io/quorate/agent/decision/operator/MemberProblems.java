@@ -5,11 +5,11 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
-import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Hint;
 import io.quorate.common.LegacyText;
 import io.quorate.common.Operation;
 import io.quorate.common.ProblemCode;
+import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Remark;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Member;
@@ -91,13 +91,19 @@ final class MemberProblems {
         Optional<Long> cluster = view.state().systemIdentifier();
         Optional<Long> own = status.systemIdentifier();
         if (own.filter(view.state().previousSystemIdentifiers()::contains).isPresent()) {
-            return when(true, member, ProblemCode.DATA_REPLACED, "the data directory is obsolete, because the cluster's data was replaced by an upgrade or restore");
+            return when(
+                    true,
+                    member,
+                    ProblemCode.DATA_REPLACED,
+                    "the data directory is obsolete, because the cluster's data was replaced by an upgrade or restore");
         }
         return when(
                 cluster.isPresent() && own.isPresent() && !own.equals(cluster),
                 member,
                 ProblemCode.DATA_FOREIGN,
-                "the data directory belongs to another cluster: its system identifier is " + own.map(Long::toUnsignedString).orElse("") + ", but the cluster's is " + cluster.map(Long::toUnsignedString).orElse(""));
+                "the data directory belongs to another cluster: its system identifier is "
+                        + own.map(Long::toUnsignedString).orElse("") + ", but the cluster's is "
+                        + cluster.map(Long::toUnsignedString).orElse(""));
     }
 
     private static Stream<Finding> guardIsDown(ClusterView view, Member member, NodeStatus status) {
@@ -121,7 +127,9 @@ final class MemberProblems {
                 !status.upstream().equals(primary),
                 member,
                 ProblemCode.WRONG_UPSTREAM,
-                "the standby is streaming from " + status.upstream().map(NodeId::name).orElse("an unknown node") + " instead of the primary " + primary.get());
+                "the standby is streaming from "
+                        + status.upstream().map(NodeId::name).orElse("an unknown node") + " instead of the primary "
+                        + primary.get());
     }
 
     private static Finding notStreaming(NodeId node, NodeStatus status) {
@@ -133,7 +141,8 @@ final class MemberProblems {
                             LegacyText.NOT_STREAMING + cause.get().text())
                     .withHint(Remedies.forStandby(node, status.state(), cause.get()));
         }
-        return Finding.of(node, ProblemCode.NOT_STREAMING, describeState(status)).withHint(remedyForState(status));
+        return Finding.of(node, ProblemCode.NOT_STREAMING, describeState(status))
+                .withHint(remedyForState(status));
     }
 
     private static String describeState(NodeStatus status) {
@@ -164,12 +173,16 @@ final class MemberProblems {
                 .map(lag -> Finding.of(
                         member.id(),
                         ProblemCode.REPLICATION_LAG,
-                        "the replication lag is " + lag + " bytes, but an automatic failover may lose at most " + allowed + " bytes"));
+                        "the replication lag is " + lag + " bytes, but an automatic failover may lose at most "
+                                + allowed + " bytes"));
     }
 
     private static Stream<Finding> replayIsPaused(ClusterView view, Member member, NodeStatus status) {
         return when(
-                status.replayPaused(), member, ProblemCode.REPLAY_PAUSED, "WAL replay is paused, so this standby cannot take over");
+                status.replayPaused(),
+                member,
+                ProblemCode.REPLAY_PAUSED,
+                "WAL replay is paused, so this standby cannot take over");
     }
 
     private static Stream<Finding> replayIsDelayed(ClusterView view, Member member, NodeStatus status) {
@@ -232,7 +245,10 @@ final class MemberProblems {
         return status.remarks().notes().stream()
                 .map(note -> Finding.of(member.id(), note)
                         .withHint(Hint.NONE)
-                        .withSeverity(mayMatter && !note.code().isAlwaysNote() ? ProblemSeverity.NODE : ProblemSeverity.NOTE));
+                        .withSeverity(
+                                mayMatter && !note.code().isAlwaysNote()
+                                        ? ProblemSeverity.NODE
+                                        : ProblemSeverity.NOTE));
     }
 
     private static Stream<Finding> when(boolean isTrue, Member member, ProblemCode code, String what) {

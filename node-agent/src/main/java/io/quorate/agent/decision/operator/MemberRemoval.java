@@ -16,12 +16,14 @@ import java.util.TreeSet;
  * @param successor the node that replaces the member; it has the same name if the member returns with empty disks
  */
 public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional<NodeId> successor) {
-    private static final Conditions<MemberRemoval> MEMBER = Conditions.<MemberRemoval>of(Condition.single(
-                    "a node that is replaced under its own name is not reachable",
-                    removal -> when(
-                            removal.successor.equals(Optional.of(removal.node))
-                                    && removal.view.isReachable(removal.node),
-                            removal.node + " is still reachable: only a node that has lost its data needs to be replaced; to replace it anyway, stop its agent first")))
+    private static final Conditions<MemberRemoval> MEMBER = Conditions.<MemberRemoval>of(
+                    Condition.single(
+                            "a node that is replaced under its own name is not reachable",
+                            removal -> when(
+                                    removal.successor.equals(Optional.of(removal.node))
+                                            && removal.view.isReachable(removal.node),
+                                    removal.node
+                                            + " is still reachable: only a node that has lost its data needs to be replaced; to replace it anyway, stop its agent first")))
             .then(Condition.single("the remaining members that are reachable form a majority", MemberRemoval::majority))
             .then(Condition.checkedBy(
                     "the Raft log", "the removed member does not hold the lease, and no election needs its promise"));
@@ -44,6 +46,7 @@ public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional
         unreachable.removeIf(other -> other.equals(self) || view.isReachable(other));
         return when(
                 2 * (remaining.size() - unreachable.size()) <= remaining.size(),
-                "there would be no majority without " + node + ": of the remaining members " + remaining + ", these are unreachable: " + unreachable);
+                "there would be no majority without " + node + ": of the remaining members " + remaining
+                        + ", these are unreachable: " + unreachable);
     }
 }

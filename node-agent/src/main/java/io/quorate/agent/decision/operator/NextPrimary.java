@@ -41,7 +41,8 @@ public record NextPrimary(boolean wouldBeElected, List<String> reasons) {
             return notElected(List.of(node + " currently holds the lease"));
         }
         if (view.state().release().isPresent()) {
-            return notElected(List.of(view.state().release().get().describe() + "; the lease is not granted to any other node"));
+            return notElected(
+                    List.of(view.state().release().get().describe() + "; the lease is not granted to any other node"));
         }
         Set<String> obstacles = new LinkedHashSet<>();
         if (view.state().pause().blocksLeaseChanges()) {
@@ -98,7 +99,8 @@ public record NextPrimary(boolean wouldBeElected, List<String> reasons) {
             boolean wouldBeElected = grant.holder().equals(node);
             return new NextPrimary(
                     wouldBeElected,
-                    List.of(grant.holder() + " would be " + (wouldBeElected ? "elected: " : "preferred: ") + grant.reason()));
+                    List.of(grant.holder() + " would be " + (wouldBeElected ? "elected: " : "preferred: ")
+                            + grant.reason()));
         }
         return notElected(List.of(
                 action.isPresent() && action.get() instanceof ClusterAction.Wait wait

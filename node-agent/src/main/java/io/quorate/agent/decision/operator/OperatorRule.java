@@ -12,19 +12,34 @@ public enum OperatorRule {
             "O02",
             "a failover",
             "requires a reachable target that has the cluster's data, and a primary that is not healthy"),
-    RESTART("O03", "a restart of PostgreSQL", "requires that writes and elections do not depend on the server while it is down"),
-    REINIT("O04", "a rebuild of a standby", "requires a primary that has every write, and another copy of the data during the rebuild"),
-    MEMBERS("O05", "a membership change", "requires a majority of the remaining members, and that no election needs the removed member's promise"),
-    SETTINGS("O06", "a settings change", "requires that it is based on the current settings version, and that a server validates it"),
+    RESTART(
+            "O03",
+            "a restart of PostgreSQL",
+            "requires that writes and elections do not depend on the server while it is down"),
+    REINIT(
+            "O04",
+            "a rebuild of a standby",
+            "requires a primary that has every write, and another copy of the data during the rebuild"),
+    MEMBERS(
+            "O05",
+            "a membership change",
+            "requires a majority of the remaining members, and that no election needs the removed member's promise"),
+    SETTINGS(
+            "O06",
+            "a settings change",
+            "requires that it is based on the current settings version, and that a server validates it"),
     PAUSE("O07", "a pause or a resume", "requires that the cluster is not already in the requested state"),
-    RELEASE("O08", "a detach of the cluster", "requires a primary that has every write, and that no member is still joining"),
+    RELEASE(
+            "O08",
+            "a detach of the cluster",
+            "requires a primary that has every write, and that no member is still joining"),
     UPGRADE(
             "O09",
             "a restore or a change of the major version",
             "requires a primary that has every write, and that all agents support the operation");
 
-    private static final Conditions<Object> STATE = Conditions.of(
-            Condition.checkedBy("the Raft log", "the cluster is not already in the requested state, and no switchover is pending"));
+    private static final Conditions<Object> STATE = Conditions.of(Condition.checkedBy(
+            "the Raft log", "the cluster is not already in the requested state, and no switchover is pending"));
 
     private final String id;
     private final String subject;

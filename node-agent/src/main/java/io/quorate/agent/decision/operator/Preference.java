@@ -20,13 +20,17 @@ record Preference(ClusterView view, Candidacy candidacy) {
             return chosen + " would be preferred: " + member.id() + " is elected only if no other node can be";
         }
         if (candidacy.state().walHistory().compare(best.position(), own.position()) > 0) {
-            return chosen + " would be preferred: it has more WAL than " + member.id() + (view.streamsFromPrimary(member.id()) ? "" : ", which is not streaming");
+            return chosen + " would be preferred: it has more WAL than " + member.id()
+                    + (view.streamsFromPrimary(member.id()) ? "" : ", which is not streaming");
         }
         int priority =
                 Objects.requireNonNull(view.state().members().get(chosen)).priority();
         String reason = priority > member.priority()
                 ? "it has priority " + priority + ", and " + member.id() + " has priority " + member.priority()
                 : "both nodes have priority " + priority + ", and its name sorts first";
-        return chosen + " would be preferred: " + reason + (view.state().lease().isEmpty() ? "" : "; if one of the two has more WAL at the time of the election, that node is elected");
+        return chosen + " would be preferred: " + reason
+                + (view.state().lease().isEmpty()
+                        ? ""
+                        : "; if one of the two has more WAL at the time of the election, that node is elected");
     }
 }

@@ -18,13 +18,15 @@ public final class ReinitPreflight {
                             "the node is not the primary",
                             server -> when(
                                     server.isHolder(),
-                                    server.node() + " is the primary, from which the other nodes are cloned: switch over to another node first")))
+                                    server.node()
+                                            + " is the primary, from which the other nodes are cloned: switch over to another node first")))
             .then(Condition.single(
                     "the primary has every write: it is reachable, and its epoch is established",
                     server -> when(
                             server.view().primary().isEmpty()
                                     || server.view().state().established().isEmpty(),
-                            "no primary is known to have every write, so the data of " + server.node() + " may still be needed")));
+                            "no primary is known to have every write, so the data of " + server.node()
+                                    + " may still be needed")));
 
     private static final Conditions<TargetServer> COPIES = Conditions.<TargetServer>of(Condition.single(
                     "with `strict` durability, enough other standbys remain to acknowledge writes (override: `--last-copy`)",
@@ -33,7 +35,8 @@ public final class ReinitPreflight {
                     "if this standby has a current copy of the data, another standby has one too (override: `--last-copy`)",
                     server -> when(
                             others(server).isEmpty() && server.view().streamsFromPrimary(server.node()),
-                            "the primary would have the only copy of the data until " + server.node() + " is rebuilt: use --last-copy to proceed anyway")));
+                            "the primary would have the only copy of the data until " + server.node()
+                                    + " is rebuilt: use --last-copy to proceed anyway")));
 
     static final List<Conditions<?>> CONDITIONS = List.of(DATA, COPIES);
 
@@ -56,7 +59,8 @@ public final class ReinitPreflight {
         int needed = server.view().state().settings().acknowledgements();
         return when(
                 isStrict && others(server).size() < needed,
-                "writes would block until " + server.node() + " is rebuilt (durability strict): use --last-copy to proceed anyway");
+                "writes would block until " + server.node()
+                        + " is rebuilt (durability strict): use --last-copy to proceed anyway");
     }
 
     private static List<NodeId> others(TargetServer server) {

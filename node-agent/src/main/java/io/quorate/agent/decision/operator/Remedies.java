@@ -56,7 +56,8 @@ public final class Remedies {
                     "end what uses them up on the primary, or raise that setting" + RETRY_NOTE),
             new Remedy(
                     List.of("could not connect to the primary", "timeout expired", "connection refused"),
-                    "look at the way from here to the primary, and at the log of the primary's PostgreSQL" + RETRY_NOTE));
+                    "look at the way from here to the primary, and at the log of the primary's PostgreSQL"
+                            + RETRY_NOTE));
 
     private Remedies() {}
 

@@ -17,11 +17,13 @@ import java.util.Optional;
 public final class RestartPreflight {
     private static final Conditions<TargetServer> IN_PLACE = TargetServer.CONDITIONS;
 
-    private static final Conditions<TargetServer> STANDBY = IN_PLACE.then(Condition.single(
-                    "the node is not the primary (unless `--in-place` is given)",
-                    server -> when(
-                            server.isHolder(),
-                            server.node() + " is the primary: perform a switchover, which also restarts it, or restart it in place")))
+    private static final Conditions<TargetServer> STANDBY = IN_PLACE.then(
+                    Condition.single(
+                            "the node is not the primary (unless `--in-place` is given)",
+                            server -> when(
+                                    server.isHolder(),
+                                    server.node()
+                                            + " is the primary: perform a switchover, which also restarts it, or restart it in place")))
             .then(Condition.single(
                     "the cluster has a primary",
                     server -> when(
@@ -29,7 +31,8 @@ public final class RestartPreflight {
                             "the cluster has no primary, and the election of a new one may need " + server.node())));
 
     private static final Conditions<TargetServer> WRITES = Conditions.of(Condition.single(
-            "commits can proceed without this standby (unless `--let-writes-wait` is given)", RestartPreflight::blockedWritesRefusal));
+            "commits can proceed without this standby (unless `--let-writes-wait` is given)",
+            RestartPreflight::blockedWritesRefusal));
 
     static final List<Conditions<?>> CONDITIONS = List.of(STANDBY, WRITES);
 
@@ -71,6 +74,11 @@ public final class RestartPreflight {
         int needed = sync.members().size() - sync.promises() + 1;
         return when(
                 others.size() < needed,
-                "writes would block while " + node + " restarts: each commit needs " + needed + " of " + Wording.list(sync.members().keySet()) + ", and " + (others.isEmpty() ? "none of the others is streaming" : "the only others that are streaming are " + Wording.list(others)) + " (use --let-writes-wait to restart anyway)");
+                "writes would block while " + node + " restarts: each commit needs " + needed + " of "
+                        + Wording.list(sync.members().keySet()) + ", and "
+                        + (others.isEmpty()
+                                ? "none of the others is streaming"
+                                : "the only others that are streaming are " + Wording.list(others))
+                        + " (use --let-writes-wait to restart anyway)");
     }
 }

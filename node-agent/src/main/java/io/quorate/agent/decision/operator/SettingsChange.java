@@ -13,8 +13,11 @@ public record SettingsChange(ClusterView view, long baseVersion) {
                     "the settings have not changed since they were read",
                     change -> ClusterConditions.when(
                             change.baseVersion != change.version(),
-                            "the settings were changed concurrently: the current version is " + change.version() + ", but this change is based on version " + change.baseVersion)))
-            .then(Condition.checkedBy("each node", "its PostgreSQL server accepts the parameters, and none of them is managed by Quorate"));
+                            "the settings were changed concurrently: the current version is " + change.version()
+                                    + ", but this change is based on version " + change.baseVersion)))
+            .then(Condition.checkedBy(
+                    "each node",
+                    "its PostgreSQL server accepts the parameters, and none of them is managed by Quorate"));
 
     static final List<Conditions<?>> CONDITIONS = List.of(VERSION);
 

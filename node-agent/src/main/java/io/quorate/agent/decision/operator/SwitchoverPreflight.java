@@ -31,7 +31,8 @@ public final class SwitchoverPreflight {
                     "the target is eligible: it runs PostgreSQL with this cluster's data, responds, has a priority above 0, replays WAL without a delay, and its agent reports no obstacle",
                     target -> target.obstacles(obstacle -> true)))
             .and(Condition.single("the target streams from the primary", SwitchoverPreflight::streaming))
-            .and(Condition.single("the target's replication lag does not exceed `max_lag_on_failover`", SwitchoverPreflight::lag));
+            .and(Condition.single(
+                    "the target's replication lag does not exceed `max_lag_on_failover`", SwitchoverPreflight::lag));
 
     static final List<Conditions<?>> CONDITIONS = List.of(PRIMARY, TARGET);
 
@@ -108,8 +109,10 @@ public final class SwitchoverPreflight {
         return fresh(target)
                 .filter(status -> !target.view().streamsFromPrimary(target.node()))
                 .map(status -> status.state() == NodeState.STREAMING
-                        ? target.node() + " is not streaming from the primary but from " + status.upstream().map(NodeId::name).orElse("an unknown node")
-                        : target.node() + " is not streaming: its state is " + Wording.word(status.state()).replace('_', ' '));
+                        ? target.node() + " is not streaming from the primary but from "
+                                + status.upstream().map(NodeId::name).orElse("an unknown node")
+                        : target.node() + " is not streaming: its state is "
+                                + Wording.word(status.state()).replace('_', ' '));
     }
 
     private static Optional<String> lag(Target target) {

@@ -18,7 +18,8 @@ record Target(ClusterView view, Member member) {
                     Eligibility.maintenance(target.node()).message()));
 
     static Target of(ClusterView view, NodeId node) {
-        return new Target(view, Objects.requireNonNull(view.state().members().get(node), "the target must be a cluster member"));
+        return new Target(
+                view, Objects.requireNonNull(view.state().members().get(node), "the target must be a cluster member"));
     }
 
     NodeId node() {

@@ -12,7 +12,8 @@ public record TargetServer(ClusterView view, NodeId node) {
     static final Conditions<TargetServer> CONDITIONS = ClusterConditions.ANY_CHANGE
             .<TargetServer>within(TargetServer::view)
             .and(Condition.single(
-                    "the node is a member that runs PostgreSQL, and maintenance has not been requested for it", TargetServer::refusal));
+                    "the node is a member that runs PostgreSQL, and maintenance has not been requested for it",
+                    TargetServer::refusal));
 
     /** Returns the reason why the cluster does not manage a PostgreSQL server on this node, or empty if it does. */
     public Optional<String> refusal() {

@@ -15,7 +15,10 @@ public final class UpgradePreflight {
                             "all agents support replacing the cluster's data",
                             view -> when(
                                     view.state().formatVersion() < ClusterCommand.REPLACEMENT_FORMAT,
-                                    "the cluster uses Raft log format " + view.state().formatVersion() + ", but this operation requires format " + ClusterCommand.REPLACEMENT_FORMAT + ": first install the current version of Quorate on the nodes that 'clusterctl status' lists")))
+                                    "the cluster uses Raft log format "
+                                            + view.state().formatVersion() + ", but this operation requires format "
+                                            + ClusterCommand.REPLACEMENT_FORMAT
+                                            + ": first install the current version of Quorate on the nodes that 'clusterctl status' lists")))
             .and(Condition.single(
                     "the cluster has a primary with all acknowledged writes: it responds, and its epoch is established",
                     view -> when(

@@ -58,8 +58,10 @@ public final class StandbySelection {
      * disconnects or stalls, and another standby is added after its probation period. Standbys on which no election
      * could rely are used only if there are too few others, because any copy is better than none.
      */
-    public static Map<NodeId, Incarnation> selectForEstablishedEpoch(Collection<ObservedStandby> standbys, int acknowledgements) {
-        Predicate<ObservedStandby> counts = standby -> standby.isSynchronous() ? staysSynchronous(standby) : isReady(standby);
+    public static Map<NodeId, Incarnation> selectForEstablishedEpoch(
+            Collection<ObservedStandby> standbys, int acknowledgements) {
+        Predicate<ObservedStandby> counts =
+                standby -> standby.isSynchronous() ? staysSynchronous(standby) : isReady(standby);
         Map<NodeId, Incarnation> electable = select(standbys, counts.and(ObservedStandby::couldPromise));
         return electable.size() >= acknowledgements ? electable : select(standbys, counts);
     }
@@ -91,7 +93,10 @@ public final class StandbySelection {
 
     private static Set<NodeId> staying(Collection<ObservedStandby> standbys, Set<NodeId> expected) {
         Set<NodeId> staying = new TreeSet<>(expected);
-        standbys.stream().filter(ObservedStandby::mustLeave).map(ObservedStandby::node).forEach(staying::remove);
+        standbys.stream()
+                .filter(ObservedStandby::mustLeave)
+                .map(ObservedStandby::node)
+                .forEach(staying::remove);
         return staying;
     }
 
@@ -119,7 +124,8 @@ public final class StandbySelection {
         return duration.compareTo(Duration.ZERO) > 0;
     }
 
-    private static Map<NodeId, Incarnation> select(Collection<ObservedStandby> standbys, Predicate<ObservedStandby> counts) {
+    private static Map<NodeId, Incarnation> select(
+            Collection<ObservedStandby> standbys, Predicate<ObservedStandby> counts) {
         Map<NodeId, Incarnation> selected = new TreeMap<>();
         standbys.stream().filter(counts).forEach(standby -> selected.put(standby.node(), standby.incarnation()));
         return selected;

@@ -57,7 +57,8 @@ public final class SyncPlan {
         return view.isVerified()
                 && view.established()
                         .filter(record -> isWithin(view.configured(), record))
-                        .filter(record -> record.isAlone() || view.isConfirmedBy(record.members(), requiredCopies(record)))
+                        .filter(record ->
+                                record.isAlone() || view.isConfirmedBy(record.members(), requiredCopies(record)))
                         .isPresent();
     }
 

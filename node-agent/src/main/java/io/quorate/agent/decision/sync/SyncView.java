@@ -54,7 +54,8 @@ public record SyncView(
             throw new IllegalArgumentException(self + " cannot be its own synchronous standby");
         }
         if (acknowledgements < 1) {
-            throw new IllegalArgumentException("invalid value " + acknowledgements + " for acknowledgements: expected at least 1");
+            throw new IllegalArgumentException(
+                    "invalid value " + acknowledgements + " for acknowledgements: expected at least 1");
         }
     }
 

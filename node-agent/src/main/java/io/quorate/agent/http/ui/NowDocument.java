@@ -81,7 +81,9 @@ final class NowDocument {
         NodeRole role = member.isData() ? status.map(NodeStatus::role).orElse(NodeRole.UNKNOWN) : NodeRole.WITNESS;
         json.put("name", member.id().name())
                 .put("role", Wording.word(role))
-                .put("state", status.map(reported -> Wording.word(reported.state())).orElse("unreachable"));
+                .put(
+                        "state",
+                        status.map(reported -> Wording.word(reported.state())).orElse("unreachable"));
         if (member.isData()) {
             json.put("priority", member.priority());
         }

@@ -106,7 +106,8 @@ public final class Page implements Site, AutoCloseable {
         if (before.size() > 1 || !before.stream().allMatch(NUMBER.asMatchPredicate())) {
             return immediate(plainText(
                     MALFORMED,
-                    "invalid value '" + String.join("', '", before) + "' for parameter before: expected an event number"));
+                    "invalid value '" + String.join("', '", before)
+                            + "' for parameter before: expected an event number"));
         }
         if (before.isEmpty()) {
             return Optional.of(share(PATH + "/events.json", SHARED_MS, () -> eventsBefore(Long.MAX_VALUE)));

@@ -2,10 +2,10 @@ package io.quorate.agent.http.ui;
 
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
-import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Hint;
 import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
+import io.quorate.common.ProblemSeverity;
 import io.quorate.common.status.ProblemList;
 import io.quorate.proto.v1.Problem;
 import java.util.Comparator;
@@ -70,7 +70,9 @@ record PageProblem(Problem problem, String what) {
         if (problem.getNote()) {
             return PageSeverity.GOOD;
         }
-        return problem.getSeverity().equals(ProblemSeverity.NO_PRIMARY.severity()) ? PageSeverity.BAD : PageSeverity.WARN;
+        return problem.getSeverity().equals(ProblemSeverity.NO_PRIMARY.severity())
+                ? PageSeverity.BAD
+                : PageSeverity.WARN;
     }
 
     /** Returns the commands that the hint mentions, or otherwise a command that shows more detail. */

@@ -107,15 +107,21 @@ public final class SuspicionMonitor implements AutoCloseable {
         Duration silence = held.isEmpty() ? Duration.ZERO : silence(state, held.get(), lease.observe(count, now), now);
         boolean isOn = state.settings().eagerFailover();
         boolean isSilent = silence.compareTo(SUSPICIOUS) >= 0;
-        boolean isWalStalled =
-                wal.observe(server.map(SuspicionMonitor::progress), now).compareTo(isOn ? WAL_STALL_TIME : WAL_STALL_TIME_SLOW_POLLING) >= 0;
+        boolean isWalStalled = wal.observe(server.map(SuspicionMonitor::progress), now)
+                        .compareTo(isOn ? WAL_STALL_TIME : WAL_STALL_TIME_SLOW_POLLING)
+                >= 0;
         isSuspicious = isOn && isSilent;
 
         boolean isHolder = held.filter(each -> each.holder().equals(self)).isPresent();
-        boolean isIsolated =
-                isOn && isHolder && isWalStalled && couldBeReplaced(state) && silence.compareTo(SuspicionTimeout.MINIMUM) >= 0;
+        boolean isIsolated = isOn
+                && isHolder
+                && isWalStalled
+                && couldBeReplaced(state)
+                && silence.compareTo(SuspicionTimeout.MINIMUM) >= 0;
         isolatedAt = isIsolated || isolatedAt.equals(count) ? count : Optional.empty();
-        boolean isMissed = isPrimaryUnreachable(state, server, isSilent && !isHolder, now) && isWalStalled && hasReplayedAll(server);
+        boolean isMissed = isPrimaryUnreachable(state, server, isSilent && !isHolder, now)
+                && isWalStalled
+                && hasReplayedAll(server);
         Duration sinceSuspicion = suspicion.observe(state.suspectedAtRenewal(), now);
         return new DetectorResult(
                 isHolder ? Duration.ZERO : silence,
@@ -152,7 +158,8 @@ public final class SuspicionMonitor implements AutoCloseable {
                 .orElseThrow();
     }
 
-    private boolean isPrimaryUnreachable(ClusterState state, Optional<ServerObservation> server, boolean isHolderSilent, long now) {
+    private boolean isPrimaryUnreachable(
+            ClusterState state, Optional<ServerObservation> server, boolean isHolderSilent, long now) {
         if (isHolderSilent
                 && server.filter(seen -> seen.process() == ServerProcess.IN_RECOVERY)
                         .isPresent()) {

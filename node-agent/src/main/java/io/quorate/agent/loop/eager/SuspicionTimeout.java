@@ -29,7 +29,8 @@ final class SuspicionTimeout {
      */
     Optional<Duration> currentTimeout(ClusterState state, long now) {
         Optional<Lease> held = state.lease();
-        boolean isRenewed = suspected.flatMap(before -> held.filter(
+        boolean isRenewed = suspected
+                .flatMap(before -> held.filter(
                         lease -> lease.epoch().equals(before.epoch()) && lease.renewals() > before.renewals()))
                 .isPresent();
         suspected = held.filter(Lease::isSuspected);

@@ -83,8 +83,8 @@ final class ArchiveCommand {
         if (!reportsDuplicates(command) || !push.find()) {
             return Optional.empty();
         }
-        return Optional.of(expand(command.substring(0, push.start()), "", name) + "--no-archive-async archive-get " + name
-                + " " + target + expand(command.substring(push.end()), "", name));
+        return Optional.of(expand(command.substring(0, push.start()), "", name) + "--no-archive-async archive-get "
+                + name + " " + target + expand(command.substring(push.end()), "", name));
     }
 
     /**

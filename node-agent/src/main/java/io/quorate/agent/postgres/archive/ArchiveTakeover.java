@@ -104,7 +104,8 @@ public final class ArchiveTakeover {
         Inheritance takeover = inheritance.get();
         Optional<WalPosition> archivedUpTo = markOn(takeover.own.timeline());
         return archivedUpTo.isEmpty()
-                || !wal.firstUnarchivedFrom(archivedUpTo.get(), takeover.segmentBytes).equals(archivedUpTo.get())
+                || !wal.firstUnarchivedFrom(archivedUpTo.get(), takeover.segmentBytes)
+                        .equals(archivedUpTo.get())
                 || takeover.hasPending;
     }
 
@@ -125,8 +126,9 @@ public final class ArchiveTakeover {
         Timeline own = WalSegments.timeline(segment.get());
         if (inheritance.filter(takeover -> takeover.own.timeline().equals(own)).isEmpty()) {
             endTakeover();
-            TimelineHistory history =
-                    own.number() == 1 ? TimelineHistory.first() : context.history().read(own);
+            TimelineHistory history = own.number() == 1
+                    ? TimelineHistory.first()
+                    : context.history().read(own);
             inheritance = Optional.of(new Inheritance(context, history, WalSegments.segmentSize(session)));
         }
         Inheritance left = inheritance.orElseThrow();
@@ -156,7 +158,8 @@ public final class ArchiveTakeover {
                 ? InheritedWal.of(wal.names(), takeover.own, archivedUpTo.get(), takeover.segmentBytes)
                 : InheritedWal.NONE;
         withhold(takeover, former.segments());
-        boolean mayChange = reports.isFormerPrimaryFinishing() && (archivedUpTo.isEmpty() || !former.equals(InheritedWal.NONE));
+        boolean mayChange =
+                reports.isFormerPrimaryFinishing() && (archivedUpTo.isEmpty() || !former.equals(InheritedWal.NONE));
         // Wait until this timeline's own history file is archived. That shows that the archive works, and ensures that
         // a placeholder is never the newest history file in the archive.
         if (mayChange || !wal.isArchived(TimelineHistory.fileName(takeover.own.timeline()))) {
@@ -235,21 +238,28 @@ public final class ArchiveTakeover {
                     ? Result.UNKNOWN
                     : new ArchiveProbe(context, ArchiverState.of(session).command()).find(name, takeover.segmentBytes);
             if (result != Result.PRESENT) {
-                context.writer().write(context.files().archiveGap(), takeover.own.timeline().number() + "\n");
+                context.writer()
+                        .write(
+                                context.files().archiveGap(),
+                                takeover.own.timeline().number() + "\n");
                 return Optional.of(describeGap(name, missing.get(), result));
             }
-            WalPosition next =
-                    new WalPosition(takeover.own.timeline(), new Lsn(missing.get().value() + takeover.segmentBytes));
-            missing =
-                    InheritedWal.of(wal.names(), takeover.own, next, takeover.segmentBytes).missingFrom();
+            WalPosition next = new WalPosition(
+                    takeover.own.timeline(), new Lsn(missing.get().value() + takeover.segmentBytes));
+            missing = InheritedWal.of(wal.names(), takeover.own, next, takeover.segmentBytes)
+                    .missingFrom();
         }
         return Optional.empty();
     }
 
     private static String describeGap(String name, Lsn start, Result result) {
         return result == Result.UNKNOWN
-                ? "could not determine whether WAL from " + start + " on (segment " + name + ") is in the archive, and" + " this node does not have it. Check the archive, or take a new base backup"
-                : "WAL starting at " + start + " is neither in the archive nor on this node: segment " + name + " is " + (result == Result.ABSENT ? "missing" : "incomplete") + ". Recovery from an earlier base backup ends there, unless a previous primary returns with" + " that WAL. Take a new base backup";
+                ? "could not determine whether WAL from " + start + " on (segment " + name + ") is in the archive, and"
+                        + " this node does not have it. Check the archive, or take a new base backup"
+                : "WAL starting at " + start + " is neither in the archive nor on this node: segment " + name + " is "
+                        + (result == Result.ABSENT ? "missing" : "incomplete")
+                        + ". Recovery from an earlier base backup ends there, unless a previous primary returns with"
+                        + " that WAL. Take a new base backup";
     }
 
     private PreviousTimelines former(TimelineHistory own, List<Promotion> promotions) throws IOException {

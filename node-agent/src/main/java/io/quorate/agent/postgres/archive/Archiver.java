@@ -55,7 +55,8 @@ public final class Archiver {
 
     /** Makes the archiver check for files now. An archiver that is not running checks when it starts. */
     void wake(ServerSession session) throws SQLException, InterruptedException {
-        if (DataDirectoryProbe.majorVersion(context.files().data()).orElse(FIRST_WOKEN_BY_RELOAD) >= FIRST_WOKEN_BY_RELOAD) {
+        if (DataDirectoryProbe.majorVersion(context.files().data()).orElse(FIRST_WOKEN_BY_RELOAD)
+                >= FIRST_WOKEN_BY_RELOAD) {
             session.execute("SELECT pg_reload_conf()");
             return;
         }

@@ -34,7 +34,8 @@ public final class FinalArchiveMark {
             }
             WalSegments wal = new WalSegments(context.files().wal());
             Optional<String> any = wal.names().stream().max(String::compareTo);
-            long segmentBytes = any.isEmpty() ? 0 : Files.size(context.files().wal().resolve(any.get()));
+            long segmentBytes =
+                    any.isEmpty() ? 0 : Files.size(context.files().wal().resolve(any.get()));
             if (Long.bitCount(segmentBytes) == 1) {
                 mark.recordFinal(wal.firstUnarchivedFrom(last.get(), segmentBytes));
             }

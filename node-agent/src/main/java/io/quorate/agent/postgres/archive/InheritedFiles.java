@@ -193,7 +193,9 @@ final class InheritedFiles {
         } else if (retries.containsKey(name)) {
             report(
                     name,
-                    "the archive has a file " + name + " that differs from this WAL segment, probably an interrupted" + " copy. Recovery from an earlier base backup ends there. Move that file out of the" + " archive so that the segment can be archived again");
+                    "the archive has a file " + name + " that differs from this WAL segment, probably an interrupted"
+                            + " copy. Recovery from an earlier base backup ends there. Move that file out of the"
+                            + " archive so that the segment can be archived again");
         } else {
             // The previous primary may be writing the file to the archive at this moment.
             retries.put(name, Deadline.in(RETRY));
@@ -229,7 +231,8 @@ final class InheritedFiles {
         } else {
             report(
                     name,
-                    refusal + CONSEQUENCE + "No more copies can be kept in " + copies.directory() + ": check that the archive has the files in that directory, then remove them");
+                    refusal + CONSEQUENCE + "No more copies can be kept in " + copies.directory()
+                            + ": check that the archive has the files in that directory, then remove them");
         }
     }
 

@@ -136,7 +136,10 @@ public final class LateArchiving {
     }
 
     private static boolean isWanted(ServerSession session, boolean isRescued) throws SQLException {
-        return session.row(ARCHIVING_QUERY).get(isRescued ? 3 : 0).filter("t"::equals).isPresent();
+        return session.row(ARCHIVING_QUERY)
+                .get(isRescued ? 3 : 0)
+                .filter("t"::equals)
+                .isPresent();
     }
 
     /**
@@ -154,7 +157,8 @@ public final class LateArchiving {
         Path path = file.directory().resolve(name);
         ProgramRun run = context.programs().archive(ArchiveCommand.expand(command, path.toString(), name), deadline);
         if (!run.isSuccess() && (run.isTimedOut() || !isUnnecessary(session, path, command, run.exitCode()))) {
-            return Optional.of("archive_command " + (run.isTimedOut() ? "timed out for " : "exited with code " + run.exitCode() + " for ") + name);
+            return Optional.of("archive_command "
+                    + (run.isTimedOut() ? "timed out for " : "exited with code " + run.exitCode() + " for ") + name);
         }
         WalSegments segments = new WalSegments(file.directory());
         if (file.isRescued()) {
@@ -207,7 +211,12 @@ public final class LateArchiving {
     }
 
     private static String problem(int count, Waiting first, String failure) {
-        return "could not archive the WAL left over from when this node was primary (files: " + count + ", the first is " + first.name() + "), so recovery from an earlier base backup may end there: " + failure + "; archiving is retried every minute, and " + (first.isRescued() ? "the files are kept in " + first.directory() : "wal_keep_size determines how long the files are kept");
+        return "could not archive the WAL left over from when this node was primary (files: " + count
+                + ", the first is " + first.name() + "), so recovery from an earlier base backup may end there: "
+                + failure + "; archiving is retried every minute, and "
+                + (first.isRescued()
+                        ? "the files are kept in " + first.directory()
+                        : "wal_keep_size determines how long the files are kept");
     }
 
     private static List<String> eventsFor(int done) {

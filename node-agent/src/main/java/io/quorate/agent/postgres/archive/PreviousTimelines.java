@@ -44,10 +44,11 @@ final class PreviousTimelines {
      */
     WalPosition toOwnHistory(WalPosition archivedUpTo) {
         return promotion(archivedUpTo.timeline())
-                .filter(promotion ->
-                        !own.includes(promotion.timeline()) && promotion.timeline().isAfter(promotion.parentTimeline()))
+                .filter(promotion -> !own.includes(promotion.timeline())
+                        && promotion.timeline().isAfter(promotion.parentTimeline()))
                 .map(made -> toOwnHistory(new WalPosition(
-                        made.parentTimeline(), archivedUpTo.lsn().isAfter(made.forkLsn()) ? made.forkLsn() : archivedUpTo.lsn())))
+                        made.parentTimeline(),
+                        archivedUpTo.lsn().isAfter(made.forkLsn()) ? made.forkLsn() : archivedUpTo.lsn())))
                 .orElse(archivedUpTo);
     }
 

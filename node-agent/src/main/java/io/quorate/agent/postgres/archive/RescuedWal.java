@@ -56,7 +56,8 @@ public final class RescuedWal {
         try {
             deleteHeld();
             List<String> names = wal.unarchived().stream()
-                    .filter(name -> name.matches(WalSegments.NAME) && InheritedWal.isEntirelyInHistory(sourceHistory, name, segmentBytes))
+                    .filter(name -> name.matches(WalSegments.NAME)
+                            && InheritedWal.isEntirelyInHistory(sourceHistory, name, segmentBytes))
                     .toList();
             Deadline copying = deadline.atMost(COPY_TIMEOUT);
             for (String name : names) {
@@ -73,8 +74,8 @@ public final class RescuedWal {
         try {
             Files.createLink(held.resolve(name), file);
         } catch (FileSystemException otherVolume) {
-            long freeBytes =
-                    held.toFile().getUsableSpace() - context.settings().reserved().bytes();
+            long freeBytes = held.toFile().getUsableSpace()
+                    - context.settings().reserved().bytes();
             if (copying.hasPassed() || freeBytes < 2 * Files.size(file)) {
                 throw new IOException("not enough disk space or time to copy " + name + " to " + root, otherVolume);
             }
@@ -95,8 +96,10 @@ public final class RescuedWal {
                 for (String name : new WalSegments(held).names()) {
                     if (!wal.exists(name) && isComplete(held.resolve(name))) {
                         new WalSegments(directory.get()).enqueue(context.writer(), name);
-                        context.writer().rename(held.resolve(name), directory.get().resolve(name));
-                    } else if (wal.exists(name) && isComplete(context.files().wal().resolve(name))) {
+                        context.writer()
+                                .rename(held.resolve(name), directory.get().resolve(name));
+                    } else if (wal.exists(name)
+                            && isComplete(context.files().wal().resolve(name))) {
                         // pg_rewind keeps the segments since the last common checkpoint, but not their status files.
                         wal.enqueue(context.writer(), name);
                     }
@@ -141,7 +144,8 @@ public final class RescuedWal {
      * directory, so that WAL of the previous system is not archived after a restore.
      */
     Optional<Path> directory() {
-        return DataDirectoryProbe.systemIdentifier(context.files()).map(system -> root.resolve(Long.toUnsignedString(system)));
+        return DataDirectoryProbe.systemIdentifier(context.files())
+                .map(system -> root.resolve(Long.toUnsignedString(system)));
     }
 
     private void warn(IOException failure) {

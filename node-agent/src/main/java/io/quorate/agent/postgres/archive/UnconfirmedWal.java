@@ -36,8 +36,8 @@ final class UnconfirmedWal {
     /** Keeps a copy of the segment. Returns false if the limit is reached or disk space is low. */
     boolean keep(Path segment) throws IOException {
         context.writer().makeDirectory(directory);
-        long free =
-                directory.toFile().getUsableSpace() - context.settings().reserved().bytes();
+        long free = directory.toFile().getUsableSpace()
+                - context.settings().reserved().bytes();
         if (count() >= MAX_SEGMENTS || free < 2 * Files.size(segment)) {
             return false;
         }

@@ -75,7 +75,8 @@ public final class ForeignSettings {
                 .map(row -> new ForeignSetting(
                         row.get(0).orElse(""), row.get(1).orElse(""), "the running server's command line"))
                 .filter(setting -> setting.refusal().isPresent())
-                .map(setting -> setting + " stays in effect until this node is restarted ('clusterctl restart'): " + setting.refusal().orElse(""))
+                .map(setting -> setting + " stays in effect until this node is restarted ('clusterctl restart'): "
+                        + setting.refusal().orElse(""))
                 .toList();
     }
 
@@ -91,7 +92,8 @@ public final class ForeignSettings {
      * Overrides values below their required minimum after a failed server start. Returns true if another start attempt
      * is worthwhile.
      */
-    public boolean enforceMinimumsForStart(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+    public boolean enforceMinimumsForStart(Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
         List<ForeignSetting> configured = new ArrayList<>();
         for (String name : FileSettings.parametersWithMinimum()) {
             configured.add(new ForeignSetting(name, context.programs().configured(name, deadline), "configuration"));

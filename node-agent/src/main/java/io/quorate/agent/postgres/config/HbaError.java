@@ -17,7 +17,8 @@ public record HbaError(Optional<String> file, int line, String error) {
      * error and a type, and is excluded.
      */
     private static final String QUERY = "SELECT "
-            + ConfigFileBytes.bytes("NULLIF(to_jsonb(r) ->> 'file_name', current_setting('hba_file'))") + ", line_number, "
+            + ConfigFileBytes.bytes("NULLIF(to_jsonb(r) ->> 'file_name', current_setting('hba_file'))")
+            + ", line_number, "
             + ConfigFileBytes.bytes("error") + " FROM pg_hba_file_rules r WHERE error IS NOT NULL AND type IS NULL";
 
     public static List<HbaError> all(ServerSession session) throws SQLException {

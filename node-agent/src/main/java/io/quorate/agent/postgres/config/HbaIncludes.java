@@ -89,7 +89,10 @@ final class HbaIncludes {
             if (written.startsWith("@") && value.length() > 1 && value.charAt(1) != '/') {
                 return "@" + absolute(value.substring(1));
             }
-            if (tokenCount == 2 && INCLUDE_DIRECTIVES.contains(firstToken) && !value.isBlank() && !value.startsWith("/")) {
+            if (tokenCount == 2
+                    && INCLUDE_DIRECTIVES.contains(firstToken)
+                    && !value.isBlank()
+                    && !value.startsWith("/")) {
                 return absolute(value);
             }
         }

@@ -146,7 +146,8 @@ public final class HbaLines {
         try {
             return line.file().resolveSibling(RawText.readable(HbaIncludes.unquoted(token)));
         } catch (InvalidPathException inThisLocale) {
-            throw new IOException(line.location() + " refers to a file whose name is not valid in this locale", inThisLocale);
+            throw new IOException(
+                    line.location() + " refers to a file whose name is not valid in this locale", inThisLocale);
         }
     }
 

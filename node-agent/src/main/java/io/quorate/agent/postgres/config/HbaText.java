@@ -30,7 +30,8 @@ public final class HbaText {
      * The rules that reject all remaining connections, so that later rules have no effect. They terminate the rules of
      * an adopted server, which accepted no other clients.
      */
-    public static final List<String> REJECT_ALL_RULES = List.of("host all all all reject", "host replication all all reject");
+    public static final List<String> REJECT_ALL_RULES =
+            List.of("host all all all reject", "host replication all all reject");
 
     /**
      * A marker among the cluster-wide rules. It means that each node has additional rules of its own, which cannot be
@@ -106,7 +107,8 @@ public final class HbaText {
      */
     static String open(String sharedLines, String userLines) {
         List<String> shared = ConfigText.lines(sharedLines);
-        boolean isUneditedDefault = shared.contains(PER_NODE_RULES_MARKER + "\n") && userLines.equals(DEFAULT_USER_LINES);
+        boolean isUneditedDefault =
+                shared.contains(PER_NODE_RULES_MARKER + "\n") && userLines.equals(DEFAULT_USER_LINES);
         String effectiveUserLines = shared.containsAll(CLOSED) || isUneditedDefault ? "" : userLines;
         return closed()
                 + (sharedLines.isEmpty() ? "" : "# The same on all nodes.\n" + sharedLines)

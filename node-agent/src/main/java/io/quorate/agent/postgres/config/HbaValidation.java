@@ -24,7 +24,8 @@ public final class HbaValidation {
     }
 
     /** Returns PostgreSQL's error messages for the given rules. */
-    public List<String> problems(ServerSession session, List<String> lines) throws IOException, SQLException, OperationFailed {
+    public List<String> problems(ServerSession session, List<String> lines)
+            throws IOException, SQLException, OperationFailed {
         for (int i = 0; i < TRIES; i++) {
             String before = RawText.read(context.files().hba());
             String candidate = HbaText.withUnreachableRules(before, lines);
@@ -37,11 +38,13 @@ public final class HbaValidation {
                     isUndisturbed = context.live().replaceHba(candidate, before);
                 }
                 if (isUndisturbed) {
-                    return errorsWithin(lines, errors, ConfigText.lines(candidate).size() - lines.size());
+                    return errorsWithin(
+                            lines, errors, ConfigText.lines(candidate).size() - lines.size());
                 }
             }
         }
-        throw new OperationFailed("could not validate the rules, because pg_hba.conf kept changing concurrently; try again");
+        throw new OperationFailed(
+                "could not validate the rules, because pg_hba.conf kept changing concurrently; try again");
     }
 
     /**

@@ -253,7 +253,10 @@ public final class LiveSettings {
                 limit = longest.atMost(RELOAD_TIMEOUT);
             }
             if (limit.hasPassed()) {
-                throw new OperationFailed("PostgreSQL did not apply the changed configuration: " + ConfigFileErrors.of(session).stream().limit(MAX_REPORTED_ERRORS).collect(Collectors.joining("; ")));
+                throw new OperationFailed("PostgreSQL did not apply the changed configuration: "
+                        + ConfigFileErrors.of(session).stream()
+                                .limit(MAX_REPORTED_ERRORS)
+                                .collect(Collectors.joining("; ")));
             }
             Thread.sleep(POLL.toMillis());
         }
@@ -278,7 +281,11 @@ public final class LiveSettings {
         List<HbaError> errors = HbaError.all(session);
         if (!errors.isEmpty()) {
             int before = HbaText.linesBeforeUsers(RawText.read(files.hba()));
-            throw new OperationFailed("cannot accept client connections because of invalid pg_hba.conf rules: " + errors.stream().limit(MAX_REPORTED_ERRORS).map(error -> location(error, before) + ": " + error.error()).collect(Collectors.joining("; ")));
+            throw new OperationFailed("cannot accept client connections because of invalid pg_hba.conf rules: "
+                    + errors.stream()
+                            .limit(MAX_REPORTED_ERRORS)
+                            .map(error -> location(error, before) + ": " + error.error())
+                            .collect(Collectors.joining("; ")));
         }
     }
 

@@ -57,7 +57,10 @@ public final class ManagedFiles {
             context.live().writeFloors(context.live().floors());
             context.shared().createIfMissing();
             new ServedTls(context).prepareStart();
-            context.writer().write(context.files().config(), new ManagedConfig(context.settings(), context.files()).text(version));
+            context.writer()
+                    .write(
+                            context.files().config(),
+                            new ManagedConfig(context.settings(), context.files()).text(version));
         }
         boolean unused = writeIdent();
         context.live().reset();
@@ -85,7 +88,8 @@ public final class ManagedFiles {
         SettingsVersion recorded = context.shared().recorded();
         if (recorded.number() > 0) {
             PostgresSettings clusterWide = recorded.settings();
-            boolean unused = context.writer().writeChanged(context.files().settingsCopy(), SettingsCopy.text(clusterWide));
+            boolean unused =
+                    context.writer().writeChanged(context.files().settingsCopy(), SettingsCopy.text(clusterWide));
             for (ForeignSetting removed :
                     removeFromAutoConfig(setting -> clusterWide.parameters().containsKey(setting.name()))) {
                 LOG.atInfo()
@@ -103,7 +107,8 @@ public final class ManagedFiles {
      * @param changed receives each setting that was written to the file outside Quorate
      */
     boolean restoreConfig(Consumer<ForeignSetting> changed) throws IOException {
-        Optional<Integer> version = DataDirectoryProbe.majorVersion(context.files().data());
+        Optional<Integer> version =
+                DataDirectoryProbe.majorVersion(context.files().data());
         Path file = context.files().config();
         if (version.isEmpty()) {
             return false;
@@ -134,7 +139,8 @@ public final class ManagedFiles {
         return context.writer()
                 .writeChanged(
                         context.files().ident(),
-                        HbaText.ident(context.account().osUsers(), context.settings().superuser(), lines));
+                        HbaText.ident(
+                                context.account().osUsers(), context.settings().superuser(), lines));
     }
 
     /** Writes the password file that the server and PostgreSQL's programs use to connect to other nodes. */
@@ -142,7 +148,8 @@ public final class ManagedFiles {
         // An operation and a periodic check may run concurrently.
         synchronized (context.live()) {
             context.writer().makeDirectory(context.files().state());
-            context.writer().writeChanged(context.files().passwords(), context.secrets().passFile());
+            context.writer()
+                    .writeChanged(context.files().passwords(), context.secrets().passFile());
         }
     }
 

@@ -26,7 +26,8 @@ public final class OwnedSettings {
                     "unix_socket_directories",
                     "unix_socket_group",
                     "unix_socket_permissions"),
-            "acknowledged writes might not survive a crash; to speed up a bulk load, set synchronous_commit=off in its" + " sessions",
+            "acknowledged writes might not survive a crash; to speed up a bulk load, set synchronous_commit=off in its"
+                    + " sessions",
             Set.of("data_sync_retry", "fsync", "full_page_writes", "restart_after_crash", "wal_log_hints"),
             "the agents choose the synchronous standbys; set synchronous_commit=local in a session whose commits need not wait",
             Set.of("synchronous_standby_names"),
@@ -50,7 +51,8 @@ public final class OwnedSettings {
             Set.of("wal_receiver_timeout", "wal_retrieve_retry_interval", "wal_sender_timeout"),
             "commits wait for the status reports of the standbys",
             Set.of("wal_receiver_status_interval"),
-            "Quorate copies replication slots to the standbys itself; use 'clusterctl settings set --add-slot' to create a slot that survives a" + " failover",
+            "Quorate copies replication slots to the standbys itself; use 'clusterctl settings set --add-slot' to create a slot that survives a"
+                    + " failover",
             Set.of("sync_replication_slots", "synchronized_standby_slots"));
 
     private OwnedSettings() {}

@@ -23,7 +23,8 @@ import java.util.Set;
 public final class PreviousConfigFiles {
     private static final String CONFIG = "config_file";
     private static final Set<String> LOCATION_OPTIONS = Set.of(StartOptions.DIRECTORY, CONFIG);
-    private static final String START_ONCE = "; if the data directory was moved, start and stop the server once in its new location";
+    private static final String START_ONCE =
+            "; if the data directory was moved, start and stop the server once in its new location";
 
     private final ServerFiles files;
     private final Path options;
@@ -143,7 +144,10 @@ public final class PreviousConfigFiles {
         }
         return new Source(
                 defaultSource,
-                line.file() + " sets " + line.content().name() + " = '" + RawText.readable(value) + "', " + (value.startsWith("/") ? "which is not readable on this machine" : "which is relative to the directory in which the server was started"));
+                line.file() + " sets " + line.content().name() + " = '" + RawText.readable(value) + "', "
+                        + (value.startsWith("/")
+                                ? "which is not readable on this machine"
+                                : "which is relative to the directory in which the server was started"));
     }
 
     /**
@@ -160,7 +164,8 @@ public final class PreviousConfigFiles {
             // A relative path is accepted if the server was started from the data directory or its parent.
             boolean isOwn = value.isEmpty() || value.equals(".") || files.data().endsWith(RawText.readable(value));
             return new Source(
-                    own, isOwn ? "" : options + " refers to the relative directory " + RawText.readable(value) + START_ONCE);
+                    own,
+                    isOwn ? "" : options + " refers to the relative directory " + RawText.readable(value) + START_ONCE);
         }
         if (Files.isDirectory(directory.get())) {
             // If the directory is another data directory, this one is a copy of it.

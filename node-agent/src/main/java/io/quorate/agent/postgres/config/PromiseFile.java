@@ -58,11 +58,13 @@ public final class PromiseFile {
     public void requireAllowed(Upstream upstream) throws IOException, OperationFailed {
         StoredPromise stored = read();
         if (stored.isCorrupt()) {
-            throw new OperationFailed(
-                    "cannot stream from node " + upstream.node() + ": this node's promise file " + file + " is corrupt, and blocks every epoch until the agent next stops the WAL receiver");
+            throw new OperationFailed("cannot stream from node " + upstream.node() + ": this node's promise file "
+                    + file + " is corrupt, and blocks every epoch until the agent next stops the WAL receiver");
         }
         if (!stored.promise().allows(upstream)) {
-            throw new OperationFailed("cannot stream from node " + upstream.node() + " as primary of epoch " + upstream.epoch() + ": this node has promised not to accept WAL from a primary before epoch " + stored.promise());
+            throw new OperationFailed("cannot stream from node " + upstream.node() + " as primary of epoch "
+                    + upstream.epoch() + ": this node has promised not to accept WAL from a primary before epoch "
+                    + stored.promise());
         }
     }
 

@@ -83,7 +83,9 @@ public final class RequiredMinimums {
                 .report(
                         "minimums",
                         ProblemCode.SETTINGS_RAISED,
-                        List.of("raised parameters for this start to match the primary's values: " + raised + "; use 'clusterctl settings' and 'clusterctl restart' to give all nodes the same values"));
+                        List.of(
+                                "raised parameters for this start to match the primary's values: " + raised
+                                        + "; use 'clusterctl settings' and 'clusterctl restart' to give all nodes the same values"));
         return true;
     }
 

@@ -62,7 +62,8 @@ public final class ServedTls {
         ConfiguredTls configured = configured();
         boolean hasChanged = context.writer()
                 .writeChangedForThisRun(
-                        context.files().tls(), configured.defaults(context.settings().certificate(), data));
+                        context.files().tls(),
+                        configured.defaults(context.settings().certificate(), data));
         TlsFaults overridden = overridden();
         Optional<Path> lockout = configured
                 .certificate(data)
@@ -82,7 +83,8 @@ public final class ServedTls {
      * support, because it would then reject all settings.
      */
     void writeForValidation(ServerFiles candidate) throws IOException {
-        ConfiguredTls unused = writeForValidation(candidate, context.settings().certificate().filter(own -> !cannotEncrypt()));
+        ConfiguredTls unused =
+                writeForValidation(candidate, context.settings().certificate().filter(own -> !cannotEncrypt()));
     }
 
     private boolean cannotEncrypt() {
@@ -108,8 +110,8 @@ public final class ServedTls {
     /** Overrides the TLS settings that caused a failed start. Returns true if another attempt is worthwhile. */
     public boolean overrideInvalidSettings(Deadline deadline) throws InterruptedException {
         try {
-            TlsValidation.Result verdict =
-                    new TlsValidation(context, "start").validate(context.shared().current(), deadline);
+            TlsValidation.Result verdict = new TlsValidation(context, "start")
+                    .validate(context.shared().current(), deadline);
             if (verdict.faults().isNone() || !put(verdict)) {
                 return false;
             }
@@ -121,7 +123,9 @@ public final class ServedTls {
                             verdict.faults().messages());
             return true;
         } catch (IOException | OperationFailed notKnown) {
-            LOG.atDebug().setCause(notKnown).log("could not determine whether the TLS settings prevent PostgreSQL from starting");
+            LOG.atDebug()
+                    .setCause(notKnown)
+                    .log("could not determine whether the TLS settings prevent PostgreSQL from starting");
             return false;
         }
     }
@@ -135,7 +139,8 @@ public final class ServedTls {
      */
     public boolean review(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        TlsValidation.Result verdict = new TlsValidation(context, "review").validate(context.shared().current(), deadline);
+        TlsValidation.Result verdict =
+                new TlsValidation(context, "review").validate(context.shared().current(), deadline);
         TlsFaults before = overridden();
         TlsFaults now =
                 verdict.isLockout() ? verdict.faults() : verdict.faults().within(before);
@@ -147,7 +152,8 @@ public final class ServedTls {
         verdict.faults().reasons().forEach((part, reason) -> {
             if (!now.has(part)) {
                 problems.add(
-                        "PostgreSQL is still using previously loaded settings for TLS, but would not start with the current" + " ones: " + reason);
+                        "PostgreSQL is still using previously loaded settings for TLS, but would not start with the current"
+                                + " ones: " + reason);
             }
         });
         context.problems().report(TOPIC, ProblemCode.TLS_SETTINGS_INVALID, problems);
@@ -171,7 +177,8 @@ public final class ServedTls {
         List<ForeignSetting> bySystem = new ManagedFiles(context)
                 .removeFromAutoConfig(setting -> verdict.faults().covers(setting.name()));
         for (ForeignSetting setting : bySystem) {
-            String message = "reset " + (setting.name().equals(TlsPart.SECRET) ? setting.name() : setting) + ", because it prevents PostgreSQL from starting or from accepting connections; set it again after fixing the cause";
+            String message = "reset " + (setting.name().equals(TlsPart.SECRET) ? setting.name() : setting)
+                    + ", because it prevents PostgreSQL from starting or from accepting connections; set it again after fixing the cause";
             warn(message);
             context.problems().reportTemporarily(ProblemCode.SETTING_REVERTED.remark(message));
         }
@@ -190,7 +197,9 @@ public final class ServedTls {
 
     private ConfiguredTls configured() throws IOException {
         return ConfiguredTls.read(
-                context.settings().userConfig(), context.files().settings(), context.files().data());
+                context.settings().userConfig(),
+                context.files().settings(),
+                context.files().data());
     }
 
     private TlsFaults overridden() throws IOException {

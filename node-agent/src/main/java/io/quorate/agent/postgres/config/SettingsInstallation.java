@@ -53,7 +53,8 @@ public final class SettingsInstallation {
             LOG.atWarn()
                     .addKeyValue("node", context.settings().node())
                     .addKeyValue("reason", e.getMessage())
-                    .log("could not install the latest cluster-wide parameters; PostgreSQL starts with an older version");
+                    .log(
+                            "could not install the latest cluster-wide parameters; PostgreSQL starts with an older version");
         }
     }
 

@@ -86,7 +86,8 @@ public final class SettingsRules {
         List<Refusal> refusals = new ArrayList<>();
         checkParameters(settings.parameters(), standbys, refusals);
         if (settings.parameters().containsKey(DELAY)) {
-            refusals.add(Refusal.of(DELAY, DELAY + " cannot be set cluster-wide: a delayed standby cannot take over as primary"));
+            refusals.add(Refusal.of(
+                    DELAY, DELAY + " cannot be set cluster-wide: a delayed standby cannot take over as primary"));
         }
         settings.hbaLines().forEach(line -> checkLine(line, refusals));
         checkSlots(settings, standbys, refusals);
@@ -126,7 +127,8 @@ public final class SettingsRules {
                 parameters.getOrDefault("synchronous_commit", "on").toLowerCase(Locale.ROOT))) {
             refusals.add(Refusal.of(
                     "synchronous_commit",
-                    "synchronous_commit cannot be lower than \"on\" for the whole server: a failover would lose acknowledged writes;" + " set it only for a role or session that can tolerate the loss"));
+                    "synchronous_commit cannot be lower than \"on\" for the whole server: a failover would lose acknowledged writes;"
+                            + " set it only for a role or session that can tolerate the loss"));
         }
         requireAtLeast(parameters, "max_wal_senders", standbys + SPARE_SENDERS, "the standbys", refusals);
         requireAtLeast(parameters, "superuser_reserved_connections", AGENT_SESSIONS, "the agents", refusals);
@@ -157,22 +159,32 @@ public final class SettingsRules {
         String type = fields.get(0);
         if (type.equals("local")) {
             refusals.add(new Refusal(
-                    Optional.empty(), "invalid pg_hba.conf rule '" + line + "': the Unix-domain socket is reserved for the agent; clients connect by TCP"));
+                    Optional.empty(),
+                    "invalid pg_hba.conf rule '" + line
+                            + "': the Unix-domain socket is reserved for the agent; clients connect by TCP"));
         } else if (!HBA_TYPES.contains(type)) {
             refusals.add(new Refusal(
-                    Optional.empty(), "invalid pg_hba.conf rule '" + line + "': expected a line that begins with host, hostssl or hostnossl"));
+                    Optional.empty(),
+                    "invalid pg_hba.conf rule '" + line
+                            + "': expected a line that begins with host, hostssl or hostnossl"));
         } else if (line.endsWith("\\")) {
-            refusals.add(new Refusal(Optional.empty(), "invalid pg_hba.conf rule '" + line + "': line continuation is not supported"));
+            refusals.add(new Refusal(
+                    Optional.empty(), "invalid pg_hba.conf rule '" + line + "': line continuation is not supported"));
         } else if (line.contains(UpstreamConfig.REPLICATION_ROLE)) {
             refusals.add(new Refusal(
                     Optional.empty(),
-                    "invalid pg_hba.conf rule '" + line + "': role " + UpstreamConfig.REPLICATION_ROLE + " is reserved for replication between nodes"));
+                    "invalid pg_hba.conf rule '" + line + "': role " + UpstreamConfig.REPLICATION_ROLE
+                            + " is reserved for replication between nodes"));
         } else if (line.contains(ServerSessions.AGENT_ROLE)) {
             refusals.add(new Refusal(
-                    Optional.empty(), "invalid pg_hba.conf rule '" + line + "': role " + ServerSessions.AGENT_ROLE + " is reserved for the agents"));
+                    Optional.empty(),
+                    "invalid pg_hba.conf rule '" + line + "': role " + ServerSessions.AGENT_ROLE
+                            + " is reserved for the agents"));
         } else if (tokens(line).containsAll(Set.of("trust", "replication"))) {
             refusals.add(new Refusal(
-                    Optional.empty(), "invalid pg_hba.conf rule '" + line + "': replication without a password would allow any client to impersonate a standby"));
+                    Optional.empty(),
+                    "invalid pg_hba.conf rule '" + line
+                            + "': replication without a password would allow any client to impersonate a standby"));
         }
     }
 
@@ -180,8 +192,12 @@ public final class SettingsRules {
         settings.slots().stream()
                 .map(PermanentSlot::name)
                 .filter(UpstreamConfig::isOurSlot)
-                .forEach(name -> refusals.add(new Refusal(
-                        Optional.empty(), "slot " + name + " cannot be set: names with this prefix are reserved for replication between nodes")));
+                .forEach(
+                        name -> refusals.add(
+                                new Refusal(
+                                        Optional.empty(),
+                                        "slot " + name
+                                                + " cannot be set: names with this prefix are reserved for replication between nodes")));
         Map<String, String> parameters = settings.parameters();
         requireAtLeast(
                 Map.of(SLOTS, parameters.getOrDefault(SLOTS, ManagedConfig.DEFAULT_SLOTS)),
@@ -193,11 +209,15 @@ public final class SettingsRules {
                 refusals);
         if (settings.hasLogicalSlots()
                 && !parameters.getOrDefault("wal_level", LOGICAL).equalsIgnoreCase(LOGICAL)) {
-            refusals.add(Refusal.of("wal_level", "wal_level must be logical, because there are logical replication slots"));
+            refusals.add(
+                    Refusal.of("wal_level", "wal_level must be logical, because there are logical replication slots"));
         }
         if (settings.hasLogicalSlots() && parameters.containsKey(FEEDBACK)) {
-            refusals.add(Refusal.of(
-                    FEEDBACK, FEEDBACK + " cannot be set while there are logical replication slots: they require it, so it is always on"));
+            refusals.add(
+                    Refusal.of(
+                            FEEDBACK,
+                            FEEDBACK
+                                    + " cannot be set while there are logical replication slots: they require it, so it is always on"));
         }
     }
 
@@ -207,10 +227,13 @@ public final class SettingsRules {
             refusals.add(
                     new Refusal(
                             Optional.empty(),
-                            "invalid pg_ident.conf mapping '" + line + "': expected MAP SYSTEM-USER DATABASE-USER, each in quotes if it contains a comma or a space"));
+                            "invalid pg_ident.conf mapping '" + line
+                                    + "': expected MAP SYSTEM-USER DATABASE-USER, each in quotes if it contains a comma or a space"));
         } else if (parsed.get().map().equals(IdentLine.OWN_MAP)) {
             refusals.add(new Refusal(
-                    Optional.empty(), "invalid pg_ident.conf mapping '" + line + "': map " + IdentLine.OWN_MAP + " is reserved for the agents"));
+                    Optional.empty(),
+                    "invalid pg_ident.conf mapping '" + line + "': map " + IdentLine.OWN_MAP
+                            + " is reserved for the agents"));
         }
     }
 

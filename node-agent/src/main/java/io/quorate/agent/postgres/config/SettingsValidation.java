@@ -62,7 +62,8 @@ public final class SettingsValidation {
     public List<String> problemsWith(PostgresPrograms programs, int majorVersion, Path data, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         synchronized (context.shared()) {
-            ServerFiles candidate = new ServerFiles(context.files().data(), context.files().validationDirectory());
+            ServerFiles candidate =
+                    new ServerFiles(context.files().data(), context.files().validationDirectory());
             Path config = candidate.config();
             context.writer().makeDirectory(candidate.state());
             ServerFiles used = new ServerFiles(data, context.files().state());
@@ -74,25 +75,31 @@ public final class SettingsValidation {
 
     private List<String> read(PostgresSettings settings, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        ServerFiles candidate = new ServerFiles(context.files().data(), context.files().validationDirectory());
+        ServerFiles candidate =
+                new ServerFiles(context.files().data(), context.files().validationDirectory());
         Path shared = candidate.settings();
         Path config = candidate.config();
         String text = SettingsText.of(new SettingsVersion(0, settings, "", 0));
         int version = DataDirectoryProbe.majorVersion(context.files().data())
-                .orElseThrow(() -> new OperationFailed("could not validate the settings: this node has no data directory"));
+                .orElseThrow(
+                        () -> new OperationFailed("could not validate the settings: this node has no data directory"));
         context.writer().makeDirectory(candidate.state());
         context.writer().writeForThisRun(shared, text);
         new ServedTls(context).writeForValidation(candidate);
-        context.writer().writeForThisRun(config, new ManagedConfig(context.settings(), context.files()).text(version, candidate));
+        context.writer()
+                .writeForThisRun(
+                        config, new ManagedConfig(context.settings(), context.files()).text(version, candidate));
         ProgramRun run = context.programs().readConfiguration(config, "wal_level", deadline);
         if (!run.isSuccess()) {
             return errors(run, shared);
         }
         List<String> problems = new ArrayList<>();
         if (settings.hasLogicalSlots() && !run.output().strip().endsWith(SettingsRules.LOGICAL)) {
-            problems.add("logical replication slots require wal_level=logical; set it and restart the cluster before adding a slot");
+            problems.add(
+                    "logical replication slots require wal_level=logical; set it and restart the cluster before adding a slot");
         }
-        if (!tlsParameters(settings).equals(tlsParameters(context.shared().recorded().settings()))
+        if (!tlsParameters(settings)
+                        .equals(tlsParameters(context.shared().recorded().settings()))
                 && value(config, ENCRYPTION, deadline).equals("on")) {
             addUnreadable(config, problems, deadline);
             if (problems.isEmpty()) {
@@ -139,7 +146,8 @@ public final class SettingsValidation {
      *     any other file, such as the user's, is kept
      */
     private static List<String> errors(ProgramRun run, Path candidate) {
-        Pattern location = Pattern.compile(" in file " + Pattern.quote('"' + candidate.toString() + '"') + " line [0-9]+");
+        Pattern location =
+                Pattern.compile(" in file " + Pattern.quote('"' + candidate.toString() + '"') + " line [0-9]+");
         List<String> errors = new ArrayList<>();
         run.output().lines().forEach(line -> {
             Matcher matcher = LOG_MESSAGE.matcher(line);

@@ -131,7 +131,8 @@ record TlsFaults(Map<TlsPart, String> reasons) {
     /** Returns the reasons of the faults that involve any of the given parameters. */
     List<String> reasonsOf(Set<String> names) {
         return Stream.of(TlsPart.values())
-                .filter(part -> has(part) && part.fallbackValues().keySet().stream().anyMatch(names::contains))
+                .filter(part ->
+                        has(part) && part.fallbackValues().keySet().stream().anyMatch(names::contains))
                 .map(reasons::get)
                 .toList();
     }
@@ -141,7 +142,8 @@ record TlsFaults(Map<TlsPart, String> reasons) {
         List<String> messages = new ArrayList<>();
         for (TlsPart part : TlsPart.values()) {
             if (has(part)) {
-                messages.add("PostgreSQL cannot start with the configured settings for TLS: " + reasons.get(part) + "; " + part.consequence());
+                messages.add("PostgreSQL cannot start with the configured settings for TLS: " + reasons.get(part) + "; "
+                        + part.consequence());
             }
         }
         return messages;

@@ -82,7 +82,9 @@ enum TlsPart {
     /** Returns true if a PostgreSQL error message is about TLS. */
     static boolean isTlsError(String serverError) {
         return fromError(serverError).isPresent()
-                || MENTIONS_TLS.matcher(PATHS.matcher(serverError).replaceAll("")).find();
+                || MENTIONS_TLS
+                        .matcher(PATHS.matcher(serverError).replaceAll(""))
+                        .find();
     }
 
     /** Returns the group that a PostgreSQL error message refers to, or empty if the message is not recognized. */

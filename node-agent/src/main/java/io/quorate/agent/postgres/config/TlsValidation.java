@@ -69,7 +69,8 @@ final class TlsValidation {
      */
     TlsValidation(ServerContext context, String name) {
         this.context = context;
-        this.candidate = new ServerFiles(context.files().data(), context.files().validationDirectory().resolve(name));
+        this.candidate = new ServerFiles(
+                context.files().data(), context.files().validationDirectory().resolve(name));
         this.scratch = candidate.state().resolve("data");
     }
 
@@ -101,9 +102,10 @@ final class TlsValidation {
 
     private Result validate(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         Path data = context.files().data();
-        ConfiguredTls configured =
-                new ServedTls(context).writeForValidation(candidate, context.settings().certificate());
-        Path certificate = context.settings().certificate().orElse(context.files().fallbackCertificate());
+        ConfiguredTls configured = new ServedTls(context)
+                .writeForValidation(candidate, context.settings().certificate());
+        Path certificate =
+                context.settings().certificate().orElse(context.files().fallbackCertificate());
         TlsFaults faults = TlsFaults.NONE;
         Optional<String> startError = startError(faults, configured, certificate, deadline);
         while (startError.isPresent()) {
@@ -138,7 +140,9 @@ final class TlsValidation {
     }
 
     static String lockoutMessage(Path certificate) {
-        return "certificate " + certificate + " uses a signature algorithm (such as Ed25519) with which SCRAM password authentication fails; use a" + " certificate signed with RSA or ECDSA";
+        return "certificate " + certificate
+                + " uses a signature algorithm (such as Ed25519) with which SCRAM password authentication fails; use a"
+                + " certificate signed with RSA or ECDSA";
     }
 
     /**
@@ -147,12 +151,17 @@ final class TlsValidation {
     private Optional<String> startError(TlsFaults faults, ConfiguredTls configured, Path certificate, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         int version = DataDirectoryProbe.majorVersion(context.files().data())
-                .orElseThrow(() -> new OperationFailed("could not validate the TLS settings: this node has no data directory"));
-        if (faults.has(TlsPart.CERTIFICATE) && certificate.equals(context.files().fallbackCertificate())) {
+                .orElseThrow(() ->
+                        new OperationFailed("could not validate the TLS settings: this node has no data directory"));
+        if (faults.has(TlsPart.CERTIFICATE)
+                && certificate.equals(context.files().fallbackCertificate())) {
             createFallbackCertificate();
         }
         context.writer().writeForThisRun(candidate.tlsOverrides(), faults.text(configured, certificate));
-        context.writer().writeForThisRun(candidate.config(), new ManagedConfig(context.settings(), context.files()).text(version, candidate));
+        context.writer()
+                .writeForThisRun(
+                        candidate.config(),
+                        new ManagedConfig(context.settings(), context.files()).text(version, candidate));
         writeAutoConfig(faults);
         ProgramRun run = context.programs()
                 .tryStart(
@@ -161,8 +170,7 @@ final class TlsValidation {
                         version < FIRST_WITH_LATE_VALUE ? MINIMAL_SERVER_OPTIONS : LATE_VALUE,
                         deadline);
         if (run.isTimedOut() && configured.values().containsKey(TlsPart.SECRET) && !faults.has(TlsPart.CERTIFICATE)) {
-            return Optional.of(
-                    "ssl_passphrase_command timed out before returning the passphrase of the private key");
+            return Optional.of("ssl_passphrase_command timed out before returning the passphrase of the private key");
         }
         if (run.isTimedOut()) {
             throw new OperationFailed("PostgreSQL timed out while loading its settings for TLS: " + run.summary());

@@ -83,7 +83,8 @@ public final class UserFiles {
         StringBuilder kept = new StringBuilder();
         for (String line : ConfigText.lines(text)) {
             // Continuation lines are commented out as well.
-            kept.append(line.isBlank() || line.startsWith("#") ? "" : CLUSTER_WIDE_PREFIX).append(line);
+            kept.append(line.isBlank() || line.startsWith("#") ? "" : CLUSTER_WIDE_PREFIX)
+                    .append(line);
         }
         return kept.toString();
     }
@@ -126,8 +127,8 @@ public final class UserFiles {
     public void requireReadable() throws IOException, OperationFailed {
         Path config = settings.userConfig();
         if (Files.isReadable(config) && readRejectingUtf16(config).startsWith(UTF8_BOM)) {
-            throw new OperationFailed(
-                    config + " begins with a byte order mark, which PostgreSQL reads as part of the" + " first line; save it as UTF-8 without a byte order mark");
+            throw new OperationFailed(config + " begins with a byte order mark, which PostgreSQL reads as part of the"
+                    + " first line; save it as UTF-8 without a byte order mark");
         }
     }
 
@@ -186,7 +187,8 @@ public final class UserFiles {
                         .map(String::strip)
                         .anyMatch(line -> !line.isEmpty() && !line.startsWith("#"));
         return areNeeded && !areThere
-                ? Optional.of(file + " has no rules, but each node needs its own; copy the rules from another" + " node, or no client can connect while this node is the primary")
+                ? Optional.of(file + " has no rules, but each node needs its own; copy the rules from another"
+                        + " node, or no client can connect while this node is the primary")
                 : Optional.empty();
     }
 
@@ -205,7 +207,8 @@ public final class UserFiles {
         List<String> problems = new ArrayList<>(overridden(settings.userConfig()));
         if (ConfigTree.linesOf(settings.userConfig()).stream()
                 .anyMatch(line -> line.content().name().equals("unix_socket_directories"))) {
-            problems.add("the server's Unix-domain socket is in " + files.socketDirectory() + ", and only the server's operating system user can access it");
+            problems.add("the server's Unix-domain socket is in " + files.socketDirectory()
+                    + ", and only the server's operating system user can access it");
         }
         return problems;
     }
@@ -223,7 +226,9 @@ public final class UserFiles {
             Path directory = line.included().orElse(line.file());
             if (isBeside && Files.notExists(directory) && Files.isWritable(Path.of(directoryOf(line.file())))) {
                 writer.makeDirectory(directory);
-                made.add(line.file() + ":" + line.number() + " includes the directory " + directory + ", which did not exist and was created empty; if the file was copied from elsewhere, copy that directory as well");
+                made.add(
+                        line.file() + ":" + line.number() + " includes the directory " + directory
+                                + ", which did not exist and was created empty; if the file was copied from elsewhere, copy that directory as well");
             }
         }
         return made;
@@ -233,7 +238,8 @@ public final class UserFiles {
     public static List<String> overridden(Path config) throws IOException {
         return ConfigTree.linesOf(config).stream()
                 .filter(line -> OwnedSettings.includes(line.content().name()))
-                .map(line -> "setting '" + line.content().name() + "' in " + line.file() + " has no effect: the parameter is managed by Quorate")
+                .map(line -> "setting '" + line.content().name() + "' in " + line.file()
+                        + " has no effect: the parameter is managed by Quorate")
                 .distinct()
                 .toList();
     }

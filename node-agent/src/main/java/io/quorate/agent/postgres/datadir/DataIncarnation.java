@@ -73,7 +73,9 @@ public final class DataIncarnation {
             problems.report(
                     TOPIC,
                     ProblemCode.INCARNATION_UNKNOWN,
-                    List.of("could not determine the incarnation of the data directory, so the cluster cannot rely on its data: " + e + " (" + files.incarnation() + ")"));
+                    List.of(
+                            "could not determine the incarnation of the data directory, so the cluster cannot rely on its data: "
+                                    + e + " (" + files.incarnation() + ")"));
             return Optional.empty();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -101,7 +103,8 @@ public final class DataIncarnation {
         try {
             DirectoryIdentity present = DirectoryIdentity.of(files);
             return entry.identity().equals(present)
-                    || (entry.identity().mayBeSameAs(present) && !isDifferentCreationTime(entry.createdAt(), creationTime(files)));
+                    || (entry.identity().mayBeSameAs(present)
+                            && !isDifferentCreationTime(entry.createdAt(), creationTime(files)));
         } catch (NoSuchFileException incomplete) {
             return false;
         } catch (InterruptedException e) {
@@ -128,7 +131,8 @@ public final class DataIncarnation {
      * @param next the files of the other directory, at its current path
      */
     public synchronized void transferTo(ServerFiles next) throws IOException, InterruptedException {
-        Optional<IncarnationRecord> present = known.isPresent() || Files.notExists(files.incarnation()) ? known : recorded();
+        Optional<IncarnationRecord> present =
+                known.isPresent() || Files.notExists(files.incarnation()) ? known : recorded();
         if (present.isPresent()) {
             record(new IncarnationRecord(present.get().id(), creationTime(next), DirectoryIdentity.of(next)));
         }
@@ -164,9 +168,12 @@ public final class DataIncarnation {
     }
 
     private String begin(DirectoryIdentity identity, String why) throws IOException, InterruptedException {
-        IncarnationRecord entry = new IncarnationRecord(String.format("%016x", random.nextLong()), creationTime(files), identity);
+        IncarnationRecord entry =
+                new IncarnationRecord(String.format("%016x", random.nextLong()), creationTime(files), identity);
         record(entry);
-        LOG.atInfo().addKeyValue("incarnation", entry.id()).log("starting a new incarnation of data directory {}: {}", files.data(), why);
+        LOG.atInfo()
+                .addKeyValue("incarnation", entry.id())
+                .log("starting a new incarnation of data directory {}: {}", files.data(), why);
         return entry.id();
     }
 

@@ -22,12 +22,15 @@ final class MajorVersionPrograms {
      * @return empty if the programs are not installed, or if the known directory has no version number
      */
     static Optional<Path> find(Path known, int majorVersion) {
-        return expectedDirectory(known, majorVersion).filter(directory -> Files.isExecutable(directory.resolve("postgres")));
+        return expectedDirectory(known, majorVersion)
+                .filter(directory -> Files.isExecutable(directory.resolve("postgres")));
     }
 
     /** Returns the directory in which the programs of the given major version would be installed. */
     static Optional<Path> expectedDirectory(Path known, int majorVersion) {
         Matcher place = VERSIONED_DIRECTORY.matcher(known.toString());
-        return place.matches() ? Optional.of(Path.of(place.group(1) + majorVersion + place.group(2))) : Optional.empty();
+        return place.matches()
+                ? Optional.of(Path.of(place.group(1) + majorVersion + place.group(2)))
+                : Optional.empty();
     }
 }

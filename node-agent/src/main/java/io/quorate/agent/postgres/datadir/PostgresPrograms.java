@@ -69,19 +69,26 @@ public final class PostgresPrograms {
      *
      * @throws OperationNotStarted if those programs are not installed
      */
-    public PostgresPrograms forMajorVersion(int number, Deadline deadline) throws OperationFailed, InterruptedException {
+    public PostgresPrograms forMajorVersion(int number, Deadline deadline)
+            throws OperationFailed, InterruptedException {
         PostgresPrograms all = new PostgresPrograms(settings, account, files, Optional.of(number));
         boolean isFound = MajorVersionPrograms.find(settings.binaries(), number).isPresent();
         if (!isFound && !all.version(deadline).matches(number + "\\D.*")) {
-            throw new OperationNotStarted(
-                    "PostgreSQL " + number + " is not installed on " + settings.node() + ": " + MajorVersionPrograms.expectedDirectory(settings.binaries(), number).map(path -> "its programs were not found in " + path + " (Debian, Ubuntu: apt install postgresql-" + number + ")").orElse("postgres.binaries is " + settings.binaries() + ", which contains no version number: specify a directory such as /usr/lib/postgresql/" + number + "/bin"));
+            throw new OperationNotStarted("PostgreSQL " + number + " is not installed on " + settings.node() + ": "
+                    + MajorVersionPrograms.expectedDirectory(settings.binaries(), number)
+                            .map(path -> "its programs were not found in " + path
+                                    + " (Debian, Ubuntu: apt install postgresql-" + number + ")")
+                            .orElse("postgres.binaries is " + settings.binaries()
+                                    + ", which contains no version number: specify a directory such as /usr/lib/postgresql/"
+                                    + number + "/bin"));
         }
         return all;
     }
 
     /** Returns the directory of the programs. Without a data directory, this is the configured one. */
     public Path directory() {
-        return majorVersion.or(() -> DataDirectoryProbe.majorVersion(files.data()))
+        return majorVersion
+                .or(() -> DataDirectoryProbe.majorVersion(files.data()))
                 .flatMap(number -> MajorVersionPrograms.find(settings.binaries(), number))
                 .orElse(settings.binaries());
     }
@@ -138,7 +145,8 @@ public final class PostgresPrograms {
      * also connects to the old server, whose data directory has been renamed unless it only checks.
      */
     private int oldestServerVersion(String tool) {
-        return majorVersion.filter(number -> !tool.equals("pg_upgrade"))
+        return majorVersion
+                .filter(number -> !tool.equals("pg_upgrade"))
                 .or(() -> DataDirectoryProbe.majorVersion(files.data()))
                 .or(() -> Staging.displaced(files).flatMap(DataDirectoryProbe::majorVersion))
                 .orElse(0);
@@ -267,7 +275,8 @@ public final class PostgresPrograms {
         command.addAll(PlainLog.options(""));
         command.addAll(options);
         try {
-            return programs.run(command, Map.of(), deadline.atMost(TEST_START_TIMEOUT).remaining());
+            return programs.run(
+                    command, Map.of(), deadline.atMost(TEST_START_TIMEOUT).remaining());
         } catch (IOException e) {
             throw new OperationFailed("could not start postgres from " + directory(), e);
         }

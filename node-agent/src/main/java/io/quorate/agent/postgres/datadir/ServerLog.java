@@ -108,7 +108,8 @@ public final class ServerLog {
 
     private static String tail(Path file, long size) {
         try {
-            return "the server log (" + file + ") ends with: " + since(file, size, TAIL).strip().replace("\n", " | ");
+            return "the server log (" + file + ") ends with: "
+                    + since(file, size, TAIL).strip().replace("\n", " | ");
         } catch (IOException e) {
             return "could not read the server log (" + file + "): " + e.getMessage();
         }

@@ -53,7 +53,8 @@ public final class SettingsCopy {
             return Optional.of(parse(Files.readString(file)));
         } catch (IllegalArgumentException | IOException e) {
             throw new IOException(
-                    "could not read the cluster-wide settings in " + file + ": " + e.getMessage() + "; correct the file, or remove it to start without these settings",
+                    "could not read the cluster-wide settings in " + file + ": " + e.getMessage()
+                            + "; correct the file, or remove it to start without these settings",
                     e);
         }
     }

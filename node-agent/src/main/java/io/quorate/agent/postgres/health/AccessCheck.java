@@ -3,8 +3,8 @@ package io.quorate.agent.postgres.health;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.ConfigFileBytes;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.session.RefusedByServer;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
@@ -101,15 +101,18 @@ final class AccessCheck {
         Row server = new Row(session.row(SERVER));
         usesReservedConnections = server.number(0) > server.number(1) - server.number(2);
         if (server.number(0) >= server.number(1) - server.number(2)) {
-            issues.add(
-                    HealthCondition.CONNECTIONS_EXHAUSTED.issue(server.number(0) + " connections are open, and max_connections is " + server.number(1) + ", of which " + server.number(2) + " are reserved"));
+            issues.add(HealthCondition.CONNECTIONS_EXHAUSTED.issue(
+                    server.number(0) + " connections are open, and max_connections is " + server.number(1)
+                            + ", of which " + server.number(2) + " are reserved"));
         }
         readConfiguration(session, server.text(3));
         if (nextLogin.filter(Deadline::hasPassed).isPresent()) {
             tryLogin(deadline);
         }
         Row application = new Row(session.row(
-                APPLICATION, context.settings().applicationRole(), context.settings().applicationDatabase()));
+                APPLICATION,
+                context.settings().applicationRole(),
+                context.settings().applicationDatabase()));
         refusals(session, application).forEach(why -> issues.add(HealthCondition.CONNECTIONS_REFUSED.issue(why)));
         readOnlySource(application)
                 .map(source -> HealthCondition.READ_ONLY.issue(

@@ -4,8 +4,8 @@ import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.ConfigFileBytes;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.session.RefusedByServer;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
@@ -95,8 +95,9 @@ public final class HealthProbe implements AutoCloseable {
         if (!refusal.isOutOfConnections() && !refusal.isForSession()) {
             throw refusal;
         }
-        HealthCondition condition =
-                refusal.isOutOfConnections() ? HealthCondition.CONNECTIONS_EXHAUSTED : HealthCondition.CONNECTIONS_REFUSED;
+        HealthCondition condition = refusal.isOutOfConnections()
+                ? HealthCondition.CONNECTIONS_EXHAUSTED
+                : HealthCondition.CONNECTIONS_REFUSED;
         return HealthReport.UNCHECKED.and(List.of(condition.issue(String.valueOf(refusal.getMessage()))));
     }
 

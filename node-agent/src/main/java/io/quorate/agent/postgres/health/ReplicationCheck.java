@@ -66,7 +66,8 @@ final class ReplicationCheck {
                 .findFirst();
         boolean isOverdue = hasLasted(stalled.map(row -> row.text(0)).stream().toList(), LONGEST_STALL);
         return stalled.filter(row -> isOverdue)
-                .map(row -> HealthCondition.REPLAY_STALLED.issue("WAL replay on the standby has not advanced beyond " + row.text(0) + " for more than " + LONGEST_STALL.toSeconds() + " s; " + cause(row)));
+                .map(row -> HealthCondition.REPLAY_STALLED.issue("WAL replay on the standby has not advanced beyond "
+                        + row.text(0) + " for more than " + LONGEST_STALL.toSeconds() + " s; " + cause(row)));
     }
 
     private static String cause(Row replay) {

@@ -39,7 +39,8 @@ final class WraparoundCheck {
      */
     private static final String AGES = "SELECT current_setting('server_version_num'),"
             + " current_setting('autovacuum_freeze_max_age'), current_setting('autovacuum_multixact_freeze_max_age'),"
-            + " x.age, " + ConfigFileBytes.bytes("x.datname::text") + ", m.age, " + ConfigFileBytes.bytes("m.datname::text")
+            + " x.age, " + ConfigFileBytes.bytes("x.datname::text") + ", m.age, "
+            + ConfigFileBytes.bytes("m.datname::text")
             + ", (SELECT age(oldest_xid) FROM pg_control_checkpoint()),"
             + " current_setting('block_size')::int / 20 * 4 * 32"
             + " FROM (SELECT datname, age(datfrozenxid) AS age FROM pg_database"

@@ -48,9 +48,10 @@ public final class CommitWaits {
     private static final String STATE_QUERY = "SELECT current_setting('synchronous_standby_names'), current_setting('"
             + EpochSetting.NAME + "', true), clock_timestamp()::text, pg_postmaster_start_time()::text";
 
-    private static final String TERMINATE_OLDER_SENDERS = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity"
-            + " WHERE backend_type = 'walsender' AND application_name ~* '" + StandbyName.PATTERN
-            + "' AND backend_start <= ?::timestamptz";
+    private static final String TERMINATE_OLDER_SENDERS =
+            "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity"
+                    + " WHERE backend_type = 'walsender' AND application_name ~* '" + StandbyName.PATTERN
+                    + "' AND backend_start <= ?::timestamptz";
 
     private final ServerContext context;
     private Optional<Confirmation> confirmed = Optional.empty();
@@ -70,7 +71,8 @@ public final class CommitWaits {
             throws IOException, SQLException, OperationFailed, InterruptedException {
         SessionState before = SessionState.in(session);
         if (session.isTrue("SELECT pg_is_in_recovery()")) {
-            throw new OperationFailed("the server is in recovery; its synchronous standbys are set when it is promoted");
+            throw new OperationFailed(
+                    "the server is in recovery; its synchronous standbys are set when it is promoted");
         }
         if (!before.epoch().equals(epoch)) {
             throw new OperationFailed("the server is primary in epoch " + before.epoch() + ", not in epoch " + epoch);
@@ -93,7 +95,8 @@ public final class CommitWaits {
             throws IOException, SQLException, OperationFailed, InterruptedException {
         SessionState before = SessionState.in(session);
         context.live().writeEpoch(epoch);
-        applyAndConfirm(session, before, new Confirmation(before.serverStart(), epoch, SyncList.text(epoch, set)), deadline);
+        applyAndConfirm(
+                session, before, new Confirmation(before.serverStart(), epoch, SyncList.text(epoch, set)), deadline);
     }
 
     /** Restores the previous epoch and the blocking list after a promotion attempt that changed nothing. */
@@ -130,13 +133,16 @@ public final class CommitWaits {
             try (ServerSession fresh = context.sessions().openNew(deadline.atMost(CONNECTION_TIMEOUT))) {
                 SessionState shown = SessionState.in(fresh);
                 if (!shown.serverStart().equals(wanted.serverStart())) {
-                    throw new OperationFailed("the server was restarted while synchronous_standby_names was being changed");
+                    throw new OperationFailed(
+                            "the server was restarted while synchronous_standby_names was being changed");
                 }
                 if (shown.list().equals(wanted.list()) && shown.epoch().equals(wanted.epoch())) {
                     return shown.time();
                 }
                 if (limit.hasPassed()) {
-                    throw new OperationFailed("new connections still show synchronous_standby_names = '" + shown.list() + "' in epoch " + shown.epoch() + " instead of '" + wanted.list() + "' in epoch " + wanted.epoch());
+                    throw new OperationFailed(
+                            "new connections still show synchronous_standby_names = '" + shown.list() + "' in epoch "
+                                    + shown.epoch() + " instead of '" + wanted.list() + "' in epoch " + wanted.epoch());
                 }
             }
             Thread.sleep(POLL.toMillis());
@@ -151,7 +157,8 @@ public final class CommitWaits {
             throws SQLException, OperationFailed, InterruptedException {
         while (!session.text(TERMINATE_OLDER_SENDERS, moment).equals("0")) {
             if (deadline.hasPassed()) {
-                throw new OperationFailed("WAL senders that may still use an older synchronous_standby_names did not exit");
+                throw new OperationFailed(
+                        "WAL senders that may still use an older synchronous_standby_names did not exit");
             }
             Thread.sleep(POLL.toMillis());
         }

@@ -31,7 +31,8 @@ public final class ControlFileWatch {
      */
     public Optional<WalPosition> endOfWal(Deadline deadline) throws InterruptedException {
         try {
-            if (!DataDirectoryProbe.mayBeShutDown(Files.readAllBytes(context.files().control()))) {
+            if (!DataDirectoryProbe.mayBeShutDown(
+                    Files.readAllBytes(context.files().control()))) {
                 return Optional.empty();
             }
         } catch (IOException unreadable) {
@@ -51,7 +52,8 @@ public final class ControlFileWatch {
                 // Two changes may have the same modification time, so a file that was just written is read again next
                 // time.
                 boolean isSettled = changed.toInstant().plus(SETTLED).isBefore(Instant.now());
-                last = Optional.of(context.programs().controlData(context.files().data(), deadline));
+                last = Optional.of(
+                        context.programs().controlData(context.files().data(), deadline));
                 readAt = Optional.of(changed).filter(time -> isSettled);
             }
             return last;

@@ -52,7 +52,8 @@ public final class CrossingRecord {
             ServerContext context, ServerSession own, Upstream upstream, WalPosition end, Deadline deadline)
             throws IOException, SQLException, OperationFailed {
         Lsn replayed = Lsn.parse(own.text("SELECT COALESCE(pg_last_wal_replay_lsn(), '0/0')::text"));
-        CrossingRecord found = new CrossingRecord(context, new WalFiles(context.files().wal(), WalSegments.segmentSize(own)));
+        CrossingRecord found =
+                new CrossingRecord(context, new WalFiles(context.files().wal(), WalSegments.segmentSize(own)));
         if (!found.wal.hasFilledSegmentFrom(new WalPosition(end.timeline(), replayed))) {
             return found;
         }

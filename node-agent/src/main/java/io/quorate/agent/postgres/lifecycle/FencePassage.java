@@ -145,14 +145,16 @@ final class FencePassage {
                 .map(WalPosition::timeline)
                 .orElseThrow(() -> new OperationFailed("the promoted server did not report its timeline"));
         if (!taken.equals(timeline)) {
-            throw new OperationFailed(
-                    "the promotion selected timeline " + taken + " instead of " + timeline + ", so the server is killed");
+            throw new OperationFailed("the promotion selected timeline " + taken + " instead of " + timeline
+                    + ", so the server is killed");
         }
     }
 
     void killServer() {
         if (!context.processes().killAll(KILL_TIMEOUT)) {
-            LOG.atError().addKeyValue("node", context.settings().node()).log("could not kill the server after its promotion failed");
+            LOG.atError()
+                    .addKeyValue("node", context.settings().node())
+                    .log("could not kill the server after its promotion failed");
         }
     }
 }

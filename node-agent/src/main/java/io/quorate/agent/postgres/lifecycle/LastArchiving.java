@@ -97,10 +97,14 @@ final class LastArchiving {
                 .addKeyValue("node", context.settings().node())
                 .addKeyValue(
                         "archive_command", command.map(LastArchiving::describe).orElse("not running"))
-                .log("PostgreSQL has written its shutdown checkpoint but has not exited; requesting an immediate shutdown");
+                .log(
+                        "PostgreSQL has written its shutdown checkpoint but has not exited; requesting an immediate shutdown");
         Deadline deadline = Deadline.in(EXIT_TIMEOUT);
         ProgramRun unused = context.programs()
-                .run("pg_ctl", List.of("stop", "-D", context.files().data().toString(), "-m", "immediate", "-W"), deadline);
+                .run(
+                        "pg_ctl",
+                        List.of("stop", "-D", context.files().data().toString(), "-m", "immediate", "-W"),
+                        deadline);
         while (!deadline.hasPassed() && !context.processes().all().isEmpty()) {
             Thread.sleep(POLL.toMillis());
         }
@@ -108,6 +112,7 @@ final class LastArchiving {
 
     /** Describes the process without its command line, which may contain a password. */
     private static String describe(ProcessHandle command) {
-        return "running as process " + command.pid() + command.info().startInstant().map(start -> " since " + start).orElse("");
+        return "running as process " + command.pid()
+                + command.info().startInstant().map(start -> " since " + start).orElse("");
     }
 }

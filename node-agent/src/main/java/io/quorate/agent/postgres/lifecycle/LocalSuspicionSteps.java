@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.ReceiverPromise;
+import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationFailed;

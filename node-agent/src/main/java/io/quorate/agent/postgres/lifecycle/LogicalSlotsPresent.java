@@ -34,7 +34,9 @@ public final class LogicalSlotsPresent {
     }
 
     static String remedy(List<String> slots) {
-        return "logical replication slots (" + String.join(", ", slots) + ") prevent the kind of start that PostgreSQL needs to lower the value;" + " remove the slots from the settings, restart, and add them again";
+        return "logical replication slots (" + String.join(", ", slots)
+                + ") prevent the kind of start that PostgreSQL needs to lower the value;"
+                + " remove the slots from the settings, restart, and add them again";
     }
 
     /**
@@ -61,7 +63,8 @@ public final class LogicalSlotsPresent {
             boolean isNew =
                     !numbers.getOrDefault(name, "").equals(recorded.parameters().get(name));
             if (!slots.isEmpty() && (isNew || !isKnown)) {
-                problems.add(name + " cannot be lowered from " + value + " to " + numbers.get(name) + ": " + remedy(List.copyOf(slots)));
+                problems.add(name + " cannot be lowered from " + value + " to " + numbers.get(name) + ": "
+                        + remedy(List.copyOf(slots)));
             }
         });
         return problems;

@@ -67,7 +67,9 @@ final class LoweredPromotion {
                                 List.of(LogicalSlotsPresent.remedy(slots)));
                 return false;
             }
-            Lsn redo = context.programs().controlData(context.files().data(), deadline).redo();
+            Lsn redo = context.programs()
+                    .controlData(context.files().data(), deadline)
+                    .redo();
             return look.replayLsn()
                     .filter(replayed -> replayed.bytesSince(redo) <= NOTHING_TO_REPLAY)
                     .isPresent();
@@ -145,7 +147,10 @@ final class LoweredPromotion {
         @Override
         public void requestPromotion() throws OperationFailed, InterruptedException {
             String unused = context.programs()
-                    .output("pg_ctl", List.of("promote", "-D", context.files().data().toString(), "-W"), deadline);
+                    .output(
+                            "pg_ctl",
+                            List.of("promote", "-D", context.files().data().toString(), "-W"),
+                            deadline);
         }
 
         @Override

@@ -52,7 +52,8 @@ public final class PausedRecovery {
         LOG.atWarn()
                 .addKeyValue("node", context.settings().node())
                 .addKeyValue("lacking", lacking)
-                .log("PostgreSQL must be restarted: WAL replay is paused because these parameters are higher on the primary");
+                .log(
+                        "PostgreSQL must be restarted: WAL replay is paused because these parameters are higher on the primary");
         try (ServerSession session = context.sessions().open(Deadline.in(limit))) {
             session.execute("SELECT pg_wal_replay_resume()");
         } catch (SQLException e) {

@@ -54,7 +54,10 @@ final class PlainLogRetry {
                         TOPIC,
                         ProblemCode.SERVER_LOG_REDIRECTED,
                         isRepeated
-                                ? List.of("PostgreSQL logs to " + context.files().log() + ", in English, until it is restarted, because" + " the previous start failed without an error message that the agent could read")
+                                ? List.of(
+                                        "PostgreSQL logs to " + context.files().log()
+                                                + ", in English, until it is restarted, because"
+                                                + " the previous start failed without an error message that the agent could read")
                                 : List.of());
     }
 }

@@ -70,7 +70,8 @@ final class PromotableStandby {
     private static void awaitReplay(ServerSession session, BooleanSupplier isLeaseSafe, ServerWork work)
             throws SQLException, OperationFailed, InterruptedException {
         AtomicReference<Lsn> last = new AtomicReference<>();
-        Deadline stallTimeout = work.extend(Deadline.afterStall(REPLAY_STALL_TIMEOUT, () -> Optional.ofNullable(last.get())));
+        Deadline stallTimeout =
+                work.extend(Deadline.afterStall(REPLAY_STALL_TIMEOUT, () -> Optional.ofNullable(last.get())));
         // Intentionally delayed WAL is replayed immediately when a promotion is requested. Such a standby is promoted
         // only if an operator names it.
         for (SessionObservation observation = requirePromotable(session);
@@ -78,7 +79,9 @@ final class PromotableStandby {
                 observation = requirePromotable(session)) {
             observation.replayLsn().ifPresent(last::set);
             if (stallTimeout.hasPassed()) {
-                throw new OperationFailed("not promoted: WAL replay has been stalled at " + observation.replayLsn().map(Lsn::toString).orElse("an unknown position") + " for " + REPLAY_STALL_TIMEOUT.toSeconds() + " s");
+                throw new OperationFailed("not promoted: WAL replay has been stalled at "
+                        + observation.replayLsn().map(Lsn::toString).orElse("an unknown position") + " for "
+                        + REPLAY_STALL_TIMEOUT.toSeconds() + " s");
             }
             if (!isLeaseSafe.getAsBoolean()) {
                 throw new OperationFailed("not promoted: the lease is no longer safe");

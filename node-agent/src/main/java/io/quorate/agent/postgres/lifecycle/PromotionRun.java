@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.ServerError;
 import io.quorate.agent.postgres.Promoted;
+import io.quorate.agent.postgres.ServerError;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -187,7 +187,8 @@ public final class PromotionRun {
             LOG.atInfo()
                     .addKeyValue("node", context.settings().node())
                     .addKeyValue("reason", e.getMessage())
-                    .log("could not reload synchronous_standby_names after a failed promotion; the server may have exited");
+                    .log(
+                            "could not reload synchronous_standby_names after a failed promotion; the server may have exited");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -214,7 +215,8 @@ public final class PromotionRun {
             LOG.atInfo()
                     .addKeyValue("node", context.settings().node())
                     .addKeyValue("reason", e.getMessage())
-                    .log("could not run a checkpoint after the promotion; rewinds against this node wait for the next one");
+                    .log(
+                            "could not run a checkpoint after the promotion; rewinds against this node wait for the next one");
         }
     }
 }

@@ -184,7 +184,8 @@ public final class ServerStart {
      * not even the agent's, so PostgreSQL accepts lower values than the previous primary had; see
      * {@link RequiredMinimums}.
      */
-    void runWithoutHotStandby(Epoch epoch, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+    void runWithoutHotStandby(Epoch epoch, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
         killOrphans(deadline);
         prepare(deadline);
         new RequiredMinimums(context).waive();
@@ -196,7 +197,8 @@ public final class ServerStart {
                     .await(
                             "for the recovery to begin",
                             POLL,
-                            () -> requireAlive(process, logSize) && StartPhase.isStandbyWithoutHotStandby(context.files()));
+                            () -> requireAlive(process, logSize)
+                                    && StartPhase.isStandbyWithoutHotStandby(context.files()));
         }
     }
 
@@ -215,7 +217,9 @@ public final class ServerStart {
             watch.check();
             Thread.sleep(POLL.toMillis());
         }
-        throw new OperationFailed("the rewound server did not reach a consistent state before the deadline (last response: " + lastResponse + "); " + serverLog.describeTailSince(logSize));
+        throw new OperationFailed(
+                "the rewound server did not reach a consistent state before the deadline (last response: "
+                        + lastResponse + "); " + serverLog.describeTailSince(logSize));
     }
 
     private ServerSession open(Deadline deadline) throws SQLException {
@@ -242,7 +246,8 @@ public final class ServerStart {
 
     private static void requireRecovery(ServerSession session) throws SQLException, OperationFailed {
         if (!SessionObservation.of(session).isInRecovery()) {
-            throw new OperationFailed("a server that accepts writes is already running on this node; it is left untouched");
+            throw new OperationFailed(
+                    "a server that accepts writes is already running on this node; it is left untouched");
         }
     }
 
@@ -259,7 +264,11 @@ public final class ServerStart {
     private void requireCompleteData() throws IOException, OperationFailed {
         DataDirectory state = DataDirectoryProbe.state(context.files(), context.rejoin());
         if (state != DataDirectory.PRESENT) {
-            throw new OperationFailed("the data directory " + context.files().data() + " is " + state + context.rejoin().operation().map(name -> " (" + name + ")").orElse("") + " and cannot be started; clone it from the primary");
+            throw new OperationFailed("the data directory " + context.files().data() + " is " + state
+                    + context.rejoin()
+                            .operation()
+                            .map(name -> " (" + name + ")")
+                            .orElse("") + " and cannot be started; clone it from the primary");
         }
     }
 
@@ -269,7 +278,8 @@ public final class ServerStart {
      */
     private void killOrphans(Deadline deadline) throws OperationFailed {
         if (!context.processes().all().isEmpty() && !context.processes().killAll(deadline.remaining())) {
-            throw new OperationFailed("could not kill the processes of a previous server in this data directory: " + context.processes().all());
+            throw new OperationFailed("could not kill the processes of a previous server in this data directory: "
+                    + context.processes().all());
         }
     }
 
@@ -353,7 +363,8 @@ public final class ServerStart {
             }
             Thread.sleep(POLL.toMillis());
         }
-        throw new OperationFailed("PostgreSQL did not replay all local WAL before the deadline (last response: " + lastResponse + "); " + serverLog.describeTailSince(logSize));
+        throw new OperationFailed("PostgreSQL did not replay all local WAL before the deadline (last response: "
+                + lastResponse + "); " + serverLog.describeTailSince(logSize));
     }
 
     /**
@@ -367,10 +378,12 @@ public final class ServerStart {
         while (!sessionEnd.hasPassed()) {
             SessionObservation observation = SessionObservation.of(session);
             if (!observation.isInRecovery()) {
-                throw new OperationFailed("a server that accepts writes is already running on this node; it is left untouched");
+                throw new OperationFailed(
+                        "a server that accepts writes is already running on this node; it is left untouched");
             }
             if (observation.isReplayPaused()) {
-                throw new OperationFailed("WAL replay is paused; run SELECT pg_wal_replay_resume(), or increase the" + " parameters that the server log names (such as max_connections)");
+                throw new OperationFailed("WAL replay is paused; run SELECT pg_wal_replay_resume(), or increase the"
+                        + " parameters that the server log names (such as max_connections)");
             }
             if (observation.isLocalReplayFinished()
                     && observation.replayLsn().isPresent()

@@ -73,7 +73,8 @@ public final class ServerStop {
                     .log("PostgreSQL did not shut down cleanly and is killed");
         }
         if (!context.processes().killAll(KILL_TIMEOUT)) {
-            throw new OperationFailed("could not kill these server processes: " + context.processes().all());
+            throw new OperationFailed("could not kill these server processes: "
+                    + context.processes().all());
         }
     }
 
@@ -95,7 +96,10 @@ public final class ServerStop {
         }
         StoppingSessions sessions = StoppingSessions.of(context, deadline);
         context.programs()
-                .output("pg_ctl", List.of("stop", "-D", context.files().data().toString(), "-m", "fast", "-W"), deadline);
+                .output(
+                        "pg_ctl",
+                        List.of("stop", "-D", context.files().data().toString(), "-m", "fast", "-W"),
+                        deadline);
         try (ServerWork work = ServerWork.of(context, "shutdown")) {
             Deadline stall = work.extend(deadline.extendedBy(sessions.progress()));
             while (!isDown() && !isShutDown(stall)) {
@@ -109,7 +113,8 @@ public final class ServerStop {
 
     /** Returns true if no server process is left. The postmaster is checked first, because it is cheap to find. */
     private boolean isDown() {
-        return context.processes().postmaster().isEmpty() && context.processes().all().isEmpty();
+        return context.processes().postmaster().isEmpty()
+                && context.processes().all().isEmpty();
     }
 
     /**
@@ -122,7 +127,8 @@ public final class ServerStop {
             lastControl = control;
             shutDownData = Optional.empty();
             if (DataDirectoryProbe.mayBeShutDown(control)) {
-                shutDownData = Optional.of(context.programs().controlData(context.files().data(), deadline))
+                shutDownData = Optional.of(
+                                context.programs().controlData(context.files().data(), deadline))
                         .filter(ControlData::isCleanlyShutDown);
             }
         }

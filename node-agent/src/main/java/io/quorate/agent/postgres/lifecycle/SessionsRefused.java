@@ -24,7 +24,8 @@ final class SessionsRefused extends OperationFailed {
      * Throws if new settings caused the rejection. Does nothing if it has another cause, or if there are no earlier
      * settings to return to.
      */
-    static void throwIfCausedBySettings(SQLException refusal, SettingsFiles settings) throws IOException, SessionsRefused {
+    static void throwIfCausedBySettings(SQLException refusal, SettingsFiles settings)
+            throws IOException, SessionsRefused {
         boolean isForSettings = refusal.getSQLState() != null && STATES.contains(refusal.getSQLState());
         if (isForSettings && !settings.current().equals(settings.started())) {
             throw new SessionsRefused(refusal);

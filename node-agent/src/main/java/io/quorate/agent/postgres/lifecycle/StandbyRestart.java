@@ -44,12 +44,13 @@ final class StandbyRestart {
                 .addKeyValue("sessions", stuckSessions)
                 .log("killing and restarting the standby, because these sessions did not terminate");
         if (!context.processes().killAll(KILL_TIMEOUT)) {
-            throw new OperationFailed("could not kill the server after these sessions did not terminate: " + stuckSessions);
+            throw new OperationFailed(
+                    "could not kill the server after these sessions did not terminate: " + stuckSessions);
         }
         WalPosition now = new ServerStart(context).run(Deadline.in(REPLAY_STALL_TIMEOUT));
         if (before.filter(end -> end.isAfter(now.lsn())).isPresent()) {
-            throw new OperationFailed(
-                    "the server had WAL up to " + before.get() + ", but has reached only " + now.lsn() + " after the restart; this node does not count in an election until it has replayed the rest");
+            throw new OperationFailed("the server had WAL up to " + before.get() + ", but has reached only " + now.lsn()
+                    + " after the restart; this node does not count in an election until it has replayed the rest");
         }
         return now;
     }

@@ -64,7 +64,8 @@ final class StartSettings {
         if (new SlotCopies(context).removeUnusableSlots(String.valueOf(failure.getMessage()))) {
             return true;
         }
-        if (skipMissingLibrary(String.valueOf(failure.getMessage()), deadline) || new ServedTls(context).overrideInvalidSettings(deadline)) {
+        if (skipMissingLibrary(String.valueOf(failure.getMessage()), deadline)
+                || new ServedTls(context).overrideInvalidSettings(deadline)) {
             return true;
         }
         // Raise only once, because a value set with ALTER SYSTEM stays lower however often it is raised.

@@ -35,7 +35,8 @@ final class StoppingSessions {
     private Set<Long> left = Set.of();
     private boolean hasPolled;
     private long changes;
-    private final Deadline stallTimeout = Deadline.afterStall(EXIT_STALL_LIMIT, exitsOr(new ProcessWork(this::remaining)));
+    private final Deadline stallTimeout =
+            Deadline.afterStall(EXIT_STALL_LIMIT, exitsOr(new ProcessWork(this::remaining)));
     private Deadline nextPoll = Deadline.in(POLL_INTERVAL);
 
     private StoppingSessions(ServerContext context, Map<Long, String> known) {

@@ -59,7 +59,8 @@ public final class UpstreamProbe {
         // Read this position before the upstream's, so that the upstream certainly has everything that it has sent to
         // this standby.
         WalPosition end = position();
-        boolean hasUnreplayedWal = observation.replayLsn().filter(end.lsn()::isAfter).isPresent();
+        boolean hasUnreplayedWal =
+                observation.replayLsn().filter(end.lsn()::isAfter).isPresent();
         Optional<UpstreamAnswer> busy = whileBusy(observation, end);
         if (busy.isPresent() && !hasUnreplayedWal) {
             return busy.get();
@@ -104,19 +105,24 @@ public final class UpstreamProbe {
     }
 
     private String foreignSystem(String system) {
-        return upstream.host() + ":" + upstream.port() + " is not a server of this cluster: its system identifier is " + system;
+        return upstream.host() + ":" + upstream.port() + " is not a server of this cluster: its system identifier is "
+                + system;
     }
 
     /** Explains why a standby that is still replaying, or has paused, does not stream. */
     private Optional<UpstreamAnswer> whileBusy(SessionObservation observation, WalPosition end) {
         if (observation.isReplayPaused()) {
-            return Optional.of(
-                    answer(end, Verdict.NOT_KNOWN, "WAL replay is paused on the standby; run SELECT pg_wal_replay_resume() there"));
+            return Optional.of(answer(
+                    end,
+                    Verdict.NOT_KNOWN,
+                    "WAL replay is paused on the standby; run SELECT pg_wal_replay_resume() there"));
         }
         return observation.isLocalReplayFinished()
                 ? Optional.empty()
                 : Optional.of(answer(
-                        end, Verdict.NOT_KNOWN, "the standby requests more WAL only after it has replayed its local WAL"));
+                        end,
+                        Verdict.NOT_KNOWN,
+                        "the standby requests more WAL only after it has replayed its local WAL"));
     }
 
     private WalPosition position() throws SQLException {
@@ -137,13 +143,18 @@ public final class UpstreamProbe {
             upstreamEnd = StandbyPosition.of(session);
             upstreamHistory = history(session, upstreamEnd.timeline());
         }
-        Optional<Divergence> divergence = Divergence.between(localHistory(end.timeline()), end, upstreamHistory, upstreamEnd.lsn());
-        if (divergence.isPresent() && isOneIncompleteRecord(divergence.get(), observation, upstreamHistory, segmentBytes)) {
+        Optional<Divergence> divergence =
+                Divergence.between(localHistory(end.timeline()), end, upstreamHistory, upstreamEnd.lsn());
+        if (divergence.isPresent()
+                && isOneIncompleteRecord(divergence.get(), observation, upstreamHistory, segmentBytes)) {
             WalPosition fork = divergence.get().fork();
             incompleteRecord = Optional.of(fork);
             crossesSegments = new WalFiles(context.files().wal(), segmentBytes).isIncompleteAcrossSegments(fork, end);
             return crossesSegments || end.lsn().isAfter(upstreamEnd.lsn())
-                    ? answer(end, Verdict.INCOMPLETE_RECORD, "the standby's WAL ends in an incomplete record at " + fork.lsn())
+                    ? answer(
+                            end,
+                            Verdict.INCOMPLETE_RECORD,
+                            "the standby's WAL ends in an incomplete record at " + fork.lsn())
                     : requestWal(end, fork.lsn(), upstreamHistory, upstreamEnd, segmentBytes);
         }
         if (divergence.isPresent() || !upstreamHistory.includes(end.timeline())) {
@@ -158,14 +169,18 @@ public final class UpstreamProbe {
      * requires that no more of the old timeline can arrive.
      */
     private boolean isOneIncompleteRecord(
-            Divergence divergence, SessionObservation observation, TimelineHistory upstreamHistory, long segmentBytes) throws IOException {
+            Divergence divergence, SessionObservation observation, TimelineHistory upstreamHistory, long segmentBytes)
+            throws IOException {
         WalPosition fork = divergence.fork();
-        boolean isOldStreamClosed =
-                observation.receiver().isStopped() || observation.receiver().upstream().equals(Optional.of(upstream.node()));
+        boolean isOldStreamClosed = observation.receiver().isStopped()
+                || observation.receiver().upstream().equals(Optional.of(upstream.node()));
         return isOldStreamClosed
                 && !divergence.hasOwnTimeline()
                 && !fork.timeline().equals(upstreamHistory.timeline())
-                && observation.replayLsn().filter(lsn -> !lsn.isAfter(fork.lsn())).isPresent()
+                && observation
+                        .replayLsn()
+                        .filter(lsn -> !lsn.isAfter(fork.lsn()))
+                        .isPresent()
                 && new WalFiles(context.files().wal(), segmentBytes)
                         .isIncomplete(fork, divergence.end().lsn());
     }
@@ -174,7 +189,12 @@ public final class UpstreamProbe {
         return answer(
                 end,
                 Verdict.DIVERGED,
-                "the standby's WAL ends at " + end.lsn() + " on timeline " + end.timeline() + ", which is not in the timeline history of " + upstream.node() + divergence.map(Divergence::fork).map(fork -> ": they diverged at " + fork.lsn() + " on timeline " + fork.timeline()).orElse(""));
+                "the standby's WAL ends at " + end.lsn() + " on timeline " + end.timeline()
+                        + ", which is not in the timeline history of " + upstream.node()
+                        + divergence
+                                .map(Divergence::fork)
+                                .map(fork -> ": they diverged at " + fork.lsn() + " on timeline " + fork.timeline())
+                                .orElse(""));
     }
 
     /** Requests the segment that contains {@code next}, where the standby has to continue. */
@@ -213,7 +233,8 @@ public final class UpstreamProbe {
             return answer(
                     end,
                     Verdict.READY,
-                    upstream.node() + " is able to send the required WAL; the server log on this node, " + context.files().log() + ", shows why it is not received");
+                    upstream.node() + " is able to send the required WAL; the server log on this node, "
+                            + context.files().log() + ", shows why it is not received");
         } catch (SQLException refusal) {
             return answer(end, Verdict.FITS, UpstreamRefusal.describe(upstream, refusal));
         }
@@ -224,7 +245,8 @@ public final class UpstreamProbe {
     }
 
     private ServerSession open() throws SQLException, OperationFailed {
-        return context.sessions().openUpstreamReplication(upstream, context.secrets().replicationPassword(), deadline);
+        return context.sessions()
+                .openUpstreamReplication(upstream, context.secrets().replicationPassword(), deadline);
     }
 
     /** Returns this standby's timeline history. If the history file is missing, only the ancestors are unknown. */

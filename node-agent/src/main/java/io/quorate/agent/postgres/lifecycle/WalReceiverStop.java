@@ -107,7 +107,8 @@ public final class WalReceiverStop {
             if (isSleeping && isSettled(observation) && observation.replayLsn().isPresent()) {
                 WalPosition end = position();
                 // This position excludes WAL received on a timeline that replay has not reached yet.
-                if (observation.receivedLsn()
+                if (observation
+                        .receivedLsn()
                         .filter(received -> received.isAfter(end.lsn()))
                         .isEmpty()) {
                     return Optional.of(end);
@@ -185,11 +186,13 @@ public final class WalReceiverStop {
             }
             if (observation.receiver().isStopped() && observation.isReplayDelayed()) {
                 throw new OperationFailed(
-                        "WAL replay is delayed (recovery_min_apply_delay), and the amount of WAL left to replay is unknown because" + " the server was restarted; this node does not count in an election until it has replayed that WAL");
+                        "WAL replay is delayed (recovery_min_apply_delay), and the amount of WAL left to replay is unknown because"
+                                + " the server was restarted; this node does not count in an election until it has replayed that WAL");
             }
             Thread.sleep(POLL.toMillis());
         }
-        throw new OperationFailed("the WAL receiver did not exit, or local WAL was not fully replayed, before the deadline");
+        throw new OperationFailed(
+                "the WAL receiver did not exit, or local WAL was not fully replayed, before the deadline");
     }
 
     /**
@@ -202,7 +205,8 @@ public final class WalReceiverStop {
     private Optional<WalPosition> received(SessionObservation observation) throws SQLException {
         WalPosition reported = position();
         boolean isReceived = observation.receivedLsn().equals(Optional.of(reported.lsn()));
-        boolean isAhead = observation.replayLsn().filter(reported.lsn()::isAfter).isPresent();
+        boolean isAhead =
+                observation.replayLsn().filter(reported.lsn()::isAfter).isPresent();
         return isReceived && isAhead ? Optional.of(reported) : Optional.empty();
     }
 

@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.local;
 
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
+import io.quorate.agent.postgres.config.ConfigFileErrors;
 import io.quorate.agent.postgres.config.ServedTls;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
-import io.quorate.agent.postgres.config.ConfigFileErrors;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.monitor.PendingRestarts;

@@ -5,7 +5,6 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.RejoinSteps;
@@ -13,28 +12,29 @@ import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.ServerStatistics;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
+import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.archive.FinalArchiveMark;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
 import io.quorate.agent.postgres.lifecycle.Attempts;
 import io.quorate.agent.postgres.lifecycle.ClientAdmission;
 import io.quorate.agent.postgres.lifecycle.CommitWaits;
 import io.quorate.agent.postgres.lifecycle.LocalSuspicionSteps;
 import io.quorate.agent.postgres.lifecycle.PromotionRun;
-import io.quorate.agent.postgres.lifecycle.WalReceiverStop;
 import io.quorate.agent.postgres.lifecycle.ServerStart;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
 import io.quorate.agent.postgres.lifecycle.UninterruptibleSessions;
 import io.quorate.agent.postgres.lifecycle.UpstreamProbe;
 import io.quorate.agent.postgres.lifecycle.UpstreamSwitch;
+import io.quorate.agent.postgres.lifecycle.WalReceiverStop;
 import io.quorate.agent.postgres.monitor.DataDirectoryOwnership;
-import io.quorate.agent.postgres.monitor.ServerStatisticsQuery;
 import io.quorate.agent.postgres.monitor.ServerObserver;
+import io.quorate.agent.postgres.monitor.ServerStatisticsQuery;
 import io.quorate.agent.postgres.progress.Checkpoints;
 import io.quorate.agent.postgres.rejoin.CloneRun;
 import io.quorate.agent.postgres.rejoin.IncompleteClone;
@@ -83,7 +83,8 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
      *
      * @param own the ownership of the data directory; {@code processes} must use the same instance
      */
-    public LocalPostgresServer(ServerConfig settings, ServerAccount account, ServerProcesses processes, DataDirectoryOwnership own) {
+    public LocalPostgresServer(
+            ServerConfig settings, ServerAccount account, ServerProcesses processes, DataDirectoryOwnership own) {
         this(settings, account, processes, own, UnfinishedRejoin.Hook.NONE);
     }
 
@@ -178,7 +179,9 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         return attempt("start", deadline, limit -> {
             own.acquire();
             killLeftoverProgramsOnce(limit);
-            boolean mayBeRecorded = isHolder; // Read this before the system identifier, because belongTo writes them in the opposite order.
+            boolean mayBeRecorded =
+                    isHolder; // Read this before the system identifier, because belongTo writes them in the opposite
+            // order.
             ReplacementDirectories.settleAll(context, own.clusterSystem(), mayBeRecorded);
             FinalArchiveMark.record(context);
             return new ServerStart(context).run(limit);
@@ -239,7 +242,10 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ActionResult<Void> reconcileSlots(Set<NodeId> standbys, Duration deadline) {
-        return inSession("synchronize replication slots", deadline, (session, limit) -> StandbySlots.reconcile(session, standbys, limit));
+        return inSession(
+                "synchronize replication slots",
+                deadline,
+                (session, limit) -> StandbySlots.reconcile(session, standbys, limit));
     }
 
     @Override

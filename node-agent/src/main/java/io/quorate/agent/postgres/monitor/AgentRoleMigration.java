@@ -31,9 +31,11 @@ final class AgentRoleMigration {
         if (isUpToDate) {
             return;
         }
-        boolean isOurs =
-                Files.exists(context.files().ident()) && Files.exists(context.files().hba());
-        if (isOurs && (isReloadPending || !isRoleIn(Files.readAllBytes(context.files().ident())))) {
+        boolean isOurs = Files.exists(context.files().ident())
+                && Files.exists(context.files().hba());
+        if (isOurs
+                && (isReloadPending
+                        || !isRoleIn(Files.readAllBytes(context.files().ident())))) {
             isReloadPending = true;
             try {
                 // First write the pg_hba.conf rules that keep other clients from using the role.
@@ -44,7 +46,8 @@ final class AgentRoleMigration {
                         .addKeyValue("node", context.settings().node())
                         .addKeyValue("pg_ident", areMapsNew)
                         .addKeyValue("pg_hba", areLinesNew)
-                        .log("added the agents' own role to the authentication files of a server that an earlier agent version started");
+                        .log(
+                                "added the agents' own role to the authentication files of a server that an earlier agent version started");
             } catch (OperationFailed e) {
                 return;
             }

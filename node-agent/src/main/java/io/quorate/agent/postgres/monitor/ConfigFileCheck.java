@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.monitor;
 
 import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.config.ConfigFileErrors;
 import io.quorate.agent.postgres.config.HbaValidation;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.ConfigFileErrors;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.common.ProblemCode;
@@ -35,8 +35,8 @@ public final class ConfigFileCheck {
 
     public void check(ServerSession session) throws IOException, SQLException {
         List<String> errors = new ArrayList<>(ConfigFileErrors.of(session).stream()
-                .map(error ->
-                        error + ": PostgreSQL keeps running without this line, but would fail to restart; correct the line")
+                .map(error -> error
+                        + ": PostgreSQL keeps running without this line, but would fail to restart; correct the line")
                 .toList());
         errors.addAll(hbaProblems(session));
         context.problems().report(TOPIC, ProblemCode.CONFIGURATION_INVALID, errors);
@@ -55,7 +55,8 @@ public final class ConfigFileCheck {
                         .problems(session, List.of(RawText.readable(lines).split("\n", -1)));
                 validatedRules = lines;
             } catch (OperationFailed busy) {
-                LOG.atDebug().log("could not validate the pg_hba.conf rules; retrying at the next check: {}", busy.getMessage());
+                LOG.atDebug().log(
+                        "could not validate the pg_hba.conf rules; retrying at the next check: {}", busy.getMessage());
             }
         }
         return ruleProblems();

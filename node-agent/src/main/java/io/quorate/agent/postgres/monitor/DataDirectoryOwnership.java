@@ -8,8 +8,8 @@ import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.DataIncarnation;
-import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
@@ -74,7 +74,8 @@ public final class DataDirectoryOwnership {
      * @param mayAdopt whether data that existed before this node's first start may become the cluster's data
      */
     public static DataDirectoryOwnership in(Path data, Path state, boolean mayAdopt) {
-        DataDirectoryOwnership own = new DataDirectoryOwnership(data, state, mayAdopt, () -> new DataDirectoryProcesses(data));
+        DataDirectoryOwnership own =
+                new DataDirectoryOwnership(data, state, mayAdopt, () -> new DataDirectoryProcesses(data));
         try {
             Optional<String> unused = own.check();
         } catch (IOException | UncheckedIOException e) {
@@ -172,7 +173,8 @@ public final class DataDirectoryOwnership {
         // The next agent checks the data before it knows about the upgrade.
         storeSystem(isPreviousSystem(present) ? present : clusterSystem);
         boolean isOwn = isUnused() || belongsToCluster(present);
-        Optional<String> foreignReason = isOwn || mayBeAdopted(present) ? Optional.empty() : Optional.of(describeForeignData(present));
+        Optional<String> foreignReason =
+                isOwn || mayBeAdopted(present) ? Optional.empty() : Optional.of(describeForeignData(present));
         isForeign = !isOwn;
         isUnadoptable = foreignReason.isPresent();
         if (!foreignReason.orElse("").equals(lastWarning)) {
@@ -218,7 +220,8 @@ public final class DataDirectoryOwnership {
         if (isLost && !isFenceLossLogged) {
             LOG.atWarn()
                     .log(
-                            "the fence in {} is missing, and will be restored. If this standby accepted writes in the meantime, rebuild it" + " with clusterctl reinit",
+                            "the fence in {} is missing, and will be restored. If this standby accepted writes in the meantime, rebuild it"
+                                    + " with clusterctl reinit",
                             files.data());
         }
         isFenceLossLogged = isLost;
@@ -231,7 +234,10 @@ public final class DataDirectoryOwnership {
     }
 
     private boolean isOtherSystem(Optional<Long> present) {
-        return present.isPresent() && clusterSystem.isPresent() && !present.equals(clusterSystem) && !isPreviousSystem(present);
+        return present.isPresent()
+                && clusterSystem.isPresent()
+                && !present.equals(clusterSystem)
+                && !isPreviousSystem(present);
     }
 
     /**
@@ -267,7 +273,8 @@ public final class DataDirectoryOwnership {
         fence.restore();
         if (!processFinder.get().all().isEmpty()) {
             fence.removePermanently();
-            throw new OperationNotStarted("a server has just been started in " + files.data() + " outside Quorate, and is left untouched. If it is read-only, restart it");
+            throw new OperationNotStarted("a server has just been started in " + files.data()
+                    + " outside Quorate, and is left untouched. If it is read-only, restart it");
         }
         isForeign = false;
     }
@@ -309,20 +316,26 @@ public final class DataDirectoryOwnership {
         String origin;
         String hint = "";
         if (isOtherSystem(present)) {
-            origin = "has the system identifier " + Long.toUnsignedString(present.orElseThrow()) + ", but this cluster's is " + Long.toUnsignedString(clusterSystem.orElseThrow());
+            origin = "has the system identifier " + Long.toUnsignedString(present.orElseThrow())
+                    + ", but this cluster's is " + Long.toUnsignedString(clusterSystem.orElseThrow());
         } else if (DataDirectoryProbe.exists(files.detachRecord())) {
             origin = "was detached from Quorate";
-            hint = "to use it in the cluster again, stop its server and run 'quorate-agent detach-data --undo'; otherwise ";
+            hint =
+                    "to use it in the cluster again, stop its server and run 'quorate-agent detach-data --undo'; otherwise ";
         } else if (hasHadData()) {
-            origin = "has no Quorate fence: it was detached by an earlier Quorate version, or was placed there manually";
+            origin =
+                    "has no Quorate fence: it was detached by an earlier Quorate version, or was placed there manually";
             hint =
                     "to continue with this data on all nodes, as after a restore, create the cluster again from it (see 'backup' in the manual); otherwise ";
         } else {
             origin = "existed before Quorate was set up";
             hint = mayAdopt && isServerRunning
                     ? "to use it in the cluster, stop that server and disable the service that starts it; otherwise "
-                    : "to use it in the cluster, follow the advice of 'quorate-agent adopt-check', set postgres.adopt to true and" + " restart the agent; otherwise ";
+                    : "to use it in the cluster, follow the advice of 'quorate-agent adopt-check', set postgres.adopt to true and"
+                            + " restart the agent; otherwise ";
         }
-        return "the data directory " + files.data() + " " + origin + ". It is left untouched" + (isServerRunning ? ", as is the server running in it" : "") + ": " + hint + "set postgres.data to another directory, or move this one away";
+        return "the data directory " + files.data() + " " + origin + ". It is left untouched"
+                + (isServerRunning ? ", as is the server running in it" : "") + ": " + hint
+                + "set postgres.data to another directory, or move this one away";
     }
 }

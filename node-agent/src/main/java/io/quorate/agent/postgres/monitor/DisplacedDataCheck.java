@@ -39,7 +39,10 @@ final class DisplacedDataCheck {
         }
         if (!isLost) {
             isLost = true;
-            String problem = "the data directory " + context.files().data() + " was renamed, removed or hidden by a mount while its server was running, so the server must not continue; the data is in " + elsewhere.get() + ". Unless another node is primary and this node is cloned from it, stop the agent and move the data back";
+            String problem = "the data directory " + context.files().data()
+                    + " was renamed, removed or hidden by a mount while its server was running, so the server must not continue; the data is in "
+                    + elsewhere.get()
+                    + ". Unless another node is primary and this node is cloned from it, stop the agent and move the data back";
             context.problems().report(TOPIC, ProblemCode.DATA_DIRECTORY_MOVED, List.of(problem));
             LOG.atWarn().addKeyValue("node", context.settings().node()).log(problem);
         }

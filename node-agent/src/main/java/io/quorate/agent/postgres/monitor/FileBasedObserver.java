@@ -48,7 +48,9 @@ final class FileBasedObserver {
                 isPrimary ? ServerProcess.REFUSING_PRIMARY : ServerProcess.REFUSING,
                 Optional.of(postmaster),
                 controlData.filter(data -> isPrimary).map(FileBasedObserver::lastKnown),
-                isPrimary ? ReceiverState.STOPPED : new ReceiverState(context.live().upstream(), true, false),
+                isPrimary
+                        ? ReceiverState.STOPPED
+                        : new ReceiverState(context.live().upstream(), true, false),
                 EpochSetting.lastIn(context.files().epoch()),
                 context.live().isAdmissionOpen(),
                 writesHang);

@@ -2,12 +2,12 @@ package io.quorate.agent.postgres.monitor;
 
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.config.RequiredMinimums;
+import io.quorate.agent.postgres.datadir.ConfigFileBytes;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
-import io.quorate.agent.postgres.datadir.ConfigFileBytes;
 import io.quorate.agent.postgres.repair.PreloadedLibraries;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.SlotCopies;

@@ -58,7 +58,8 @@ final class ServerObservationReader {
     ServerObservationReader(ServerContext context, DataDirectoryOwnership own) {
         this.context = context;
         this.own = own;
-        this.sessions = new ObservationSessions(context.sessions(), context.settings().timeouts());
+        this.sessions =
+                new ObservationSessions(context.sessions(), context.settings().timeouts());
         this.slow = new SlowServer(context);
         this.startPhase = new StartPhase(context.files());
         this.writes = new WriteWatch(context, slow);
@@ -82,7 +83,11 @@ final class ServerObservationReader {
         // time.
         Optional<String> foreignReason = own.check();
         Optional<Long> postmaster = context.processes().postmaster();
-        context.problems().report(OWNER, ProblemCode.DATA_UNMANAGED, foreignReason.stream().toList());
+        context.problems()
+                .report(
+                        OWNER,
+                        ProblemCode.DATA_UNMANAGED,
+                        foreignReason.stream().toList());
         if (displacement.isLost(facts.dataDirectory())) {
             forgetServer();
             return facts.with(ServerProcess.DISPLACED, postmaster, Optional.empty(), UNKNOWN_RECEIVER);
@@ -110,7 +115,8 @@ final class ServerObservationReader {
         slow.forget();
     }
 
-    private ServerObservation observeRunningServer(DirectoryFacts facts, long postmaster, long generation, Deadline deadline)
+    private ServerObservation observeRunningServer(
+            DirectoryFacts facts, long postmaster, long generation, Deadline deadline)
             throws IOException, InterruptedException {
         slow.watch(postmaster);
         try {
@@ -204,7 +210,8 @@ final class ServerObservationReader {
                         ProblemCode.POSTGRES_QUERY_FAILED,
                         isReportedElsewhere
                                 ? List.of()
-                                : List.of("PostgreSQL is running, but rejects the health query: " + refusal.get().getMessage() + "; see the server log for details"));
+                                : List.of("PostgreSQL is running, but rejects the health query: "
+                                        + refusal.get().getMessage() + "; see the server log for details"));
         return !sessions.hasSessionHung();
     }
 

@@ -55,7 +55,8 @@ public final class ServerObserver implements AutoCloseable {
         this.recovery = new RecoveryWatch(context);
         this.serverLog = new ServerLog(context.files());
         this.retainedData = RetainedDataReport.of(context);
-        this.streamingError = new StreamingErrorReporter(serverLog, context.problems(), StreamingErrorReporter.INTERVAL);
+        this.streamingError =
+                new StreamingErrorReporter(serverLog, context.problems(), StreamingErrorReporter.INTERVAL);
         this.worker = Executors.newSingleThreadExecutor(DaemonThreads.named("postgres-observer"));
     }
 

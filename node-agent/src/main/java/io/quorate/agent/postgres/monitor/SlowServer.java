@@ -45,8 +45,8 @@ final class SlowServer {
     void watch(long postmaster) {
         if (watched.filter(server -> server.postmaster() == postmaster).isEmpty()) {
             forget();
-            ServerProgress progress =
-                    new ServerProgress(postmaster, context.files(), context.settings().timeouts());
+            ServerProgress progress = new ServerProgress(
+                    postmaster, context.files(), context.settings().timeouts());
             watched = Optional.of(new Watched(postmaster, progress));
         }
     }

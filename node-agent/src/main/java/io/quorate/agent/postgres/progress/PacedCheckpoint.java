@@ -103,7 +103,8 @@ final class PacedCheckpoint implements AutoCloseable {
      * session is closed.
      */
     void run(long dirtyBytes) throws IOException, SQLException, OperationFailed, InterruptedException {
-        boolean hasNewName = DataDirectoryProbe.majorVersion(context.files().data()).orElse(0) >= VERSION_WITH_BACKUP_START;
+        boolean hasNewName =
+                DataDirectoryProbe.majorVersion(context.files().data()).orElse(0) >= VERSION_WITH_BACKUP_START;
         String start = hasNewName
                 ? "SELECT pg_backup_start('quorate checkpoint', false)"
                 : "SELECT pg_start_backup('quorate checkpoint', false, false)";

@@ -33,7 +33,8 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
      * @param paths the paths of the primary's tablespaces
      * @throws OperationNotStarted if one of the paths is not usable on this node
      */
-    public static CloneLayout of(ServerFiles files, String node, Collection<String> paths) throws IOException, OperationNotStarted {
+    public static CloneLayout of(ServerFiles files, String node, Collection<String> paths)
+            throws IOException, OperationNotStarted {
         String suffix = CLONED + DataDirectorySwap.timestamp();
         Optional<Path> link = walLink(files);
         Optional<Path> wal = link.isPresent() ? Optional.of(newWalDirectory(link.get(), suffix)) : Optional.empty();
@@ -65,7 +66,8 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
     private static Path newWalDirectory(Path target, String suffix) throws IOException, OperationNotStarted {
         if (!Files.isDirectory(target)) {
             throw new OperationNotStarted(
-                    "pg_wal is a symbolic link to " + target + ", which is not a directory; mount its volume, or remove the link to keep the WAL in the data directory");
+                    "pg_wal is a symbolic link to " + target
+                            + ", which is not a directory; mount its volume, or remove the link to keep the WAL in the data directory");
         }
         Path parent = target.getParent();
         boolean canUseSibling = parent != null
@@ -91,7 +93,9 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
         boolean canBeMade = Files.notExists(location) && parent != null && Files.isWritable(parent);
         boolean isWritableDirectory = Files.isDirectory(location) && Files.isWritable(location);
         if (!canBeMade && !isWritableDirectory) {
-            throw new OperationNotStarted("the primary has a tablespace in " + location + ", which on this node is not a directory that the PostgreSQL user can write to; mount or create it");
+            throw new OperationNotStarted(
+                    "the primary has a tablespace in " + location
+                            + ", which on this node is not a directory that the PostgreSQL user can write to; mount or create it");
         }
         return location;
     }

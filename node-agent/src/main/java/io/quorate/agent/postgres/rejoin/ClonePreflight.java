@@ -7,8 +7,8 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.WalSegments;
@@ -41,8 +41,9 @@ final class ClonePreflight {
     /** The minimum number of WAL segments that come with a clone. */
     private static final int SEGMENTS = 2;
 
-    private static final String TABLESPACE_PATHS = "SELECT place FROM pg_tablespace, pg_tablespace_location(oid) AS place"
-            + " WHERE place LIKE '/%' ORDER BY 1";
+    private static final String TABLESPACE_PATHS =
+            "SELECT place FROM pg_tablespace, pg_tablespace_location(oid) AS place"
+                    + " WHERE place LIKE '/%' ORDER BY 1";
 
     private final ServerContext context;
     private final Upstream upstream;
@@ -80,7 +81,8 @@ final class ClonePreflight {
             List<String> tablespacePaths = source.run(session -> session.rows(TABLESPACE_PATHS).stream()
                     .map(row -> row.get(0).orElseThrow())
                     .toList());
-            CloneLayout layout = CloneLayout.of(context.files(), context.settings().node().name(), tablespacePaths);
+            CloneLayout layout =
+                    CloneLayout.of(context.files(), context.settings().node().name(), tablespacePaths);
             new IncompleteClone(context).remove();
             requireDiskSpace(layout);
             return layout;
@@ -103,7 +105,8 @@ final class ClonePreflight {
         try (ServerSession session = context.sessions().open(deadline.atMost(CONNECT))) {
             SessionObservation look = SessionObservation.of(session);
             if (!look.isInRecovery()) {
-                throw new OperationNotStarted("a server that accepts writes is running in the data directory; it is left untouched");
+                throw new OperationNotStarted(
+                        "a server that accepts writes is running in the data directory; it is left untouched");
             }
             return look.receiver().isConnected();
         } catch (SQLException e) {
@@ -137,7 +140,8 @@ final class ClonePreflight {
         space.add(context.settings().reserved());
         Optional<String> shortage = space.shortage();
         if (shortage.isPresent()) {
-            throw new OperationNotStarted("not enough disk space for a clone in addition to the current data: " + shortage.get());
+            throw new OperationNotStarted(
+                    "not enough disk space for a clone in addition to the current data: " + shortage.get());
         }
     }
 }

@@ -184,7 +184,8 @@ public final class CloneRun {
 
     private void killUnfinished(Deadline deadline) throws OperationFailed {
         if (!context.processes().killAll(deadline.atMost(STOP_TIMEOUT).remaining())) {
-            throw new OperationFailed("could not kill the server in the unfinished data directory: processes " + context.processes().all());
+            throw new OperationFailed("could not kill the server in the unfinished data directory: processes "
+                    + context.processes().all());
         }
     }
 

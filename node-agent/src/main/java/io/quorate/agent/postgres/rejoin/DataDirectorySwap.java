@@ -44,7 +44,9 @@ public final class DataDirectorySwap {
         boolean isMountPoint = Files.exists(data)
                 && !Files.getAttribute(data, "unix:dev").equals(Files.getAttribute(parent, "unix:dev"));
         if (isMountPoint) {
-            throw new OperationFailed("the data directory " + data + " is a mount point, so it cannot be replaced by another" + " directory; use a subdirectory, such as " + data.resolve("data"));
+            throw new OperationFailed(
+                    "the data directory " + data + " is a mount point, so it cannot be replaced by another"
+                            + " directory; use a subdirectory, such as " + data.resolve("data"));
         }
         if (!Files.isWritable(parent)) {
             throw new OperationFailed(

@@ -57,7 +57,9 @@ public final class DiskSpaceCheck {
             long free = volume.directory.toFile().getUsableSpace();
             if (free > 0 && free < volume.bytes && !mayCompress(volume.directory)) {
                 return Optional.of(
-                        WalDescriptions.size(volume.bytes) + " are needed in " + volume.directory + ", but only " + WalDescriptions.size(free) + " are free; remove unneeded files there, such as retained data directories, or enlarge the volume");
+                        WalDescriptions.size(volume.bytes) + " are needed in " + volume.directory + ", but only "
+                                + WalDescriptions.size(free)
+                                + " are free; remove unneeded files there, such as retained data directories, or enlarge the volume");
             }
         }
         return Optional.empty();

@@ -51,8 +51,7 @@ record DivergenceSummary(
     }
 
     String text() {
-        Divergence.WalRange last =
-                divergence.ranges().get(divergence.ranges().size() - 1);
+        Divergence.WalRange last = divergence.ranges().get(divergence.ranges().size() - 1);
         String example = "pg_waldump " + String.join(" ", WalDump.arguments(last, Path.of(".")));
         StringBuilder text = new StringBuilder(HEAD + example + ADVICE);
         line(text, "format", 1);
@@ -98,7 +97,9 @@ record DivergenceSummary(
                     new Divergence(position(only(values, "fork")), position(only(values, "end")), stretches),
                     number(values, "missing_segments"),
                     contents(values),
-                    details.equals(COMPLETE) ? Optional.empty() : Optional.of(details.replaceFirst("^incomplete: ", ""))));
+                    details.equals(COMPLETE)
+                            ? Optional.empty()
+                            : Optional.of(details.replaceFirst("^incomplete: ", ""))));
         } catch (IllegalArgumentException notOfThisForm) {
             return Optional.empty();
         }
@@ -154,7 +155,8 @@ record DivergenceSummary(
         if (parts.length != 3) {
             throw new IllegalArgumentException(text);
         }
-        return new Divergence.WalRange(new Timeline(Long.parseLong(parts[0])), Lsn.parse(parts[1]), Lsn.parse(parts[2]));
+        return new Divergence.WalRange(
+                new Timeline(Long.parseLong(parts[0])), Lsn.parse(parts[1]), Lsn.parse(parts[2]));
     }
 
     private static String position(WalPosition position) {

@@ -101,15 +101,19 @@ final class DivergentWal {
 
     /** Fails if the copies exceed the quota or the free space. Returns true if older copies must be removed first. */
     private boolean requireDiskSpace(long needed, Divergence divergence) throws IOException, OperationFailed {
-        String what = "the WAL that only this node has, from " + divergence.fork() + " to " + divergence.end() + ", takes " + needed + " bytes in whole segments";
+        String what = "the WAL that only this node has, from " + divergence.fork() + " to " + divergence.end()
+                + ", takes " + needed + " bytes in whole segments";
         if (needed > retained.quota()) {
             throw new CloneRequired(
-                    what + ", but postgres.divergent_wal_quota allows retaining only " + retained.quota() + " bytes. Nothing was discarded; raise the quota, or let the node be cloned, which retains the whole data directory");
+                    what + ", but postgres.divergent_wal_quota allows retaining only " + retained.quota()
+                            + " bytes. Nothing was discarded; raise the quota, or let the node be cloned, which retains the whole data directory");
         }
-        long free = DiskSpaceCheck.free(context.files().state(), context.settings().reserved());
+        long free =
+                DiskSpaceCheck.free(context.files().state(), context.settings().reserved());
         if (free < needed && free + retained.removable(needed) < needed) {
-            throw new OperationFailed(
-                    what + ", but there is not enough disk space to retain it in " + context.files().divergent() + " (" + free + " bytes are free). Nothing was discarded; remove older copies or other files there");
+            throw new OperationFailed(what + ", but there is not enough disk space to retain it in "
+                    + context.files().divergent() + " (" + free
+                    + " bytes are free). Nothing was discarded; remove older copies or other files there");
         }
         return free < needed;
     }
@@ -129,7 +133,9 @@ final class DivergentWal {
         DivergenceSummary summary = described(first, copying, names, deadline);
         context.writer().write(copying.resolve(DivergenceSummary.FILE), summary.text());
         Path directory = retained.finishCopies(copying);
-        retained.index().recordRetained(String.valueOf(directory.getFileName()), RetainedRejoinData.bytesBelow(directory), summary);
+        retained.index()
+                .recordRetained(
+                        String.valueOf(directory.getFileName()), RetainedRejoinData.bytesBelow(directory), summary);
         return directory;
     }
 
@@ -145,7 +151,8 @@ final class DivergentWal {
                 .log("a rewind is about to discard {}; copies are in {}", description, directory);
     }
 
-    private DivergenceSummary undescribed(String cause, ControlData control, Divergence divergence, int segmentsPresent) {
+    private DivergenceSummary undescribed(
+            String cause, ControlData control, Divergence divergence, int segmentsPresent) {
         long missing = Math.max(0, divergence.segmentCount(control.walSegmentBytes()) - segmentsPresent);
         return new DivergenceSummary(
                 context.settings().node().name(),
@@ -199,7 +206,8 @@ final class DivergentWal {
 
     private List<Path> segments(Divergence divergence, long segmentBytes) throws IOException {
         List<Path> segments = new ArrayList<>();
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(context.files().wal())) {
+        try (DirectoryStream<Path> files =
+                Files.newDirectoryStream(context.files().wal())) {
             for (Path file : files) {
                 if (divergence.touches(String.valueOf(file.getFileName()), segmentBytes)) {
                     segments.add(file);
@@ -211,6 +219,8 @@ final class DivergentWal {
 
     TimelineHistory historyOf(Timeline timeline) throws IOException {
         boolean isFirst = timeline.number() == 1;
-        return isFirst ? new TimelineHistory(timeline, List.of()) : context.history().read(timeline);
+        return isFirst
+                ? new TimelineHistory(timeline, List.of())
+                : context.history().read(timeline);
     }
 }

@@ -91,9 +91,7 @@ public final class IncompleteClone {
         }
         try {
             remove();
-            LOG.atInfo()
-                    .addKeyValue("node", context.settings().node())
-                    .log("removed the remains of an aborted clone");
+            LOG.atInfo().addKeyValue("node", context.settings().node()).log("removed the remains of an aborted clone");
         } catch (IOException e) {
             LOG.atWarn()
                     .addKeyValue("node", context.settings().node())

@@ -57,8 +57,9 @@ public final class LinkedDirectories {
      * them.
      */
     public static List<Path> inTablespace(Path data, Path link) throws IOException {
-        String version =
-                DataDirectoryProbe.majorVersion(data).map(number -> number + "_").orElse("");
+        String version = DataDirectoryProbe.majorVersion(data)
+                .map(number -> number + "_")
+                .orElse("");
         return entries(destination(link), "PG_" + version + "*");
     }
 

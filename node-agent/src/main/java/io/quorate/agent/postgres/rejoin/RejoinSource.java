@@ -4,8 +4,8 @@ import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamRefusal;
 import java.sql.SQLException;
@@ -53,7 +53,8 @@ final class RejoinSource {
                                 upstream, context.secrets().replicationPassword(), deadline.atMost(CONNECT)));
             }
         } catch (SQLException e) {
-            throw new OperationNotStarted("could not open a replication connection: " + UpstreamRefusal.describe(upstream, e));
+            throw new OperationNotStarted(
+                    "could not open a replication connection: " + UpstreamRefusal.describe(upstream, e));
         } finally {
             opened.forEach(ServerSession::close);
         }
@@ -93,7 +94,9 @@ final class RejoinSource {
     private void requireSameSystem(Optional<String> ours) throws OperationFailed {
         String theirs = run(session -> session.text("SELECT system_identifier FROM pg_control_system()"));
         if (!ours.equals(Optional.of(theirs))) {
-            throw new OperationNotStarted("the data directory has system identifier " + ours.orElse("unknown") + ", but node " + upstream.node() + " has " + theirs + ": they do not belong to the same database system");
+            throw new OperationNotStarted(
+                    "the data directory has system identifier " + ours.orElse("unknown") + ", but node "
+                            + upstream.node() + " has " + theirs + ": they do not belong to the same database system");
         }
     }
 
@@ -103,8 +106,8 @@ final class RejoinSource {
      * @throws OperationNotStarted with the source's error, if the connection or the query fails
      */
     <T> T run(Query<T> query) throws OperationFailed {
-        try (ServerSession session =
-                context.sessions().openUpstream(upstream, context.secrets().replicationPassword(), deadline.atMost(CONNECT))) {
+        try (ServerSession session = context.sessions()
+                .openUpstream(upstream, context.secrets().replicationPassword(), deadline.atMost(CONNECT))) {
             return query.run(session);
         } catch (SQLException e) {
             throw new OperationNotStarted(UpstreamRefusal.describe(upstream, e));

@@ -68,7 +68,8 @@ record RelationNames(Map<RelationFile, String> names) {
                 if (end.hasPassed() || names.size() >= MOST_NAMES) {
                     break;
                 }
-                try (ServerSession session = context.sessions().open(database.get(0).orElse(""), end)) {
+                try (ServerSession session =
+                        context.sessions().open(database.get(0).orElse(""), end)) {
                     int limit = Math.min(MOST_PER_DATABASE, MOST_NAMES - names.size());
                     session.rows(RELATIONS, Integer.toString(limit))
                             .forEach(row -> names.put(

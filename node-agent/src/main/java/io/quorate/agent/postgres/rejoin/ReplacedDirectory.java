@@ -50,7 +50,8 @@ final class ReplacedDirectory {
         context.writer().delete(pending);
         String password = context.secrets().replicationPassword();
         try (ServerSession session = context.sessions().openUpstream(upstream, password, deadline.atMost(CONNECT))) {
-            Optional<DivergenceSummary> summary = new DivergentWal(context).describe(upstream, session, before, deadline);
+            Optional<DivergenceSummary> summary =
+                    new DivergentWal(context).describe(upstream, session, before, deadline);
             if (summary.isPresent()) {
                 context.writer().makeDirectory(context.files().divergent());
                 context.writer().write(pending, summary.get().text());
@@ -79,16 +80,25 @@ final class ReplacedDirectory {
         context.writer()
                 .write(
                         copying.resolve(DivergenceSummary.FILE),
-                        text + DivergenceSummary.LOCATION_KEY + ": " + retained.get().resolve("pg_wal") + "\n");
+                        text + DivergenceSummary.LOCATION_KEY + ": "
+                                + retained.get().resolve("pg_wal") + "\n");
         Path directory = retainedData.finishCopies(copying);
         context.writer().delete(pending);
         Optional<DivergenceSummary> summary = DivergenceSummary.parse(text);
         if (summary.isPresent()) {
-            retainedData.index().recordRetained(String.valueOf(directory.getFileName()), RetainedRejoinData.bytesBelow(directory), summary.get());
+            retainedData
+                    .index()
+                    .recordRetained(
+                            String.valueOf(directory.getFileName()),
+                            RetainedRejoinData.bytesBelow(directory),
+                            summary.get());
             LOG.atWarn()
                     .addKeyValue("node", context.settings().node())
                     .addKeyValue("operation", "clone")
-                    .log("the clone discards {}; it is retained in {}", WalDescriptions.of(summary.get()), retained.get());
+                    .log(
+                            "the clone discards {}; it is retained in {}",
+                            WalDescriptions.of(summary.get()),
+                            retained.get());
         }
     }
 

@@ -62,17 +62,20 @@ public final class RetainedDataReport {
                 .map(RetainedDataReport::describe)
                 .collect(Collectors.toCollection(ArrayList::new));
         if (older > 0) {
-            messages.add(older + " older copies of discarded WAL are also retained; see " + files.divergent().resolve("index.txt"));
+            messages.add(older + " older copies of discarded WAL are also retained; see "
+                    + files.divergent().resolve("index.txt"));
         }
         return messages;
     }
 
     private static String describe(RetainedRejoinData.RetainedCopy kept) {
         String what = kept.summary()
-                .map(summary ->
-                        "a " + summary.cause() + " at " + summary.keptAt() + " discarded " + WalDescriptions.of(summary))
+                .map(summary -> "a " + summary.cause() + " at " + summary.keptAt() + " discarded "
+                        + WalDescriptions.of(summary))
                 .orElse("WAL that only this node had was discarded (its summary could not be read)");
-        return what + "; the WAL is retained in " + kept.wal() + " and described in " + kept.path().resolve(DivergenceSummary.FILE) + ". Recover any needed changes manually, then remove " + kept.wal();
+        return what + "; the WAL is retained in " + kept.wal() + " and described in "
+                + kept.path().resolve(DivergenceSummary.FILE) + ". Recover any needed changes manually, then remove "
+                + kept.wal();
     }
 
     private List<String> directories() throws IOException {
@@ -92,7 +95,9 @@ public final class RetainedDataReport {
         String count = moved.size() == 1
                 ? "a previous data directory is retained"
                 : moved.size() + " previous data directories are retained";
-        return List.of(count + " (" + (isCounted ? "" : "at least ") + WalDescriptions.size(bytes) + "): " + String.join(", ", paths) + (moved.size() > MAX_LISTED ? " and others" : "") + "; the agent never deletes retained directories, so remove those that are no longer needed");
+        return List.of(count + " (" + (isCounted ? "" : "at least ") + WalDescriptions.size(bytes) + "): "
+                + String.join(", ", paths) + (moved.size() > MAX_LISTED ? " and others" : "")
+                + "; the agent never deletes retained directories, so remove those that are no longer needed");
     }
 
     /**

@@ -51,7 +51,8 @@ public final class RetainedRejoinData {
     }
 
     public static RetainedRejoinData of(ServerContext context) {
-        return new RetainedRejoinData(context.files(), context.writer(), context.settings().divergentWalQuota());
+        return new RetainedRejoinData(
+                context.files(), context.writer(), context.settings().divergentWalQuota());
     }
 
     /**
@@ -112,8 +113,8 @@ public final class RetainedRejoinData {
         return parent == null
                 ? List.of()
                 : directories(parent, name -> name.startsWith(prefix)).stream()
-                        .map(path ->
-                                new RetainedDirectory(path, Optional.ofNullable(sizes.get(String.valueOf(path.getFileName())))))
+                        .map(path -> new RetainedDirectory(
+                                path, Optional.ofNullable(sizes.get(String.valueOf(path.getFileName())))))
                         .toList();
     }
 
@@ -146,7 +147,8 @@ public final class RetainedRejoinData {
                 return;
             }
             if (holdsWal(oldest) && !spared.equals(Optional.of(oldest.path()))) {
-                String why = "the copies of discarded WAL used " + total + " bytes, more than postgres.divergent_wal_quota (" + quota + ")";
+                String why = "the copies of discarded WAL used " + total
+                        + " bytes, more than postgres.divergent_wal_quota (" + quota + ")";
                 index.removed(oldest.name(), oldest.bytes(), why);
                 remove(oldest.path());
                 LOG.atWarn()

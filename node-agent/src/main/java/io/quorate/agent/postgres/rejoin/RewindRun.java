@@ -7,8 +7,8 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.Problems.ProgressNote;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import io.quorate.agent.postgres.lifecycle.DataUnusable;
@@ -170,12 +170,14 @@ public final class RewindRun {
      * everything else that it finds there.
      */
     private void requireOwnTablespaces() throws IOException, OperationFailed {
-        int majorVersion = DataDirectoryProbe.majorVersion(context.files().data()).orElse(0);
+        int majorVersion =
+                DataDirectoryProbe.majorVersion(context.files().data()).orElse(0);
         List<Path> others =
                 new ArrayList<>(LinkedDirectories.foreignEntries(context.files().data(), majorVersion));
         new RetainedDirectories(context.files()).belowLinksOfPresent().ifPresent(owned -> others.add(owned.path()));
         if (!others.isEmpty()) {
-            throw new CloneRequired("pg_rewind would remove " + others.get(0) + ", which belongs to retained data. This node will be cloned");
+            throw new CloneRequired("pg_rewind would remove " + others.get(0)
+                    + ", which belongs to retained data. This node will be cloned");
         }
     }
 
@@ -315,7 +317,8 @@ public final class RewindRun {
                 WalPosition end = state.get().end();
                 Lsn fork = state.get().fork().lsn();
                 TimelineHistory localHistory = new DivergentWal(context).historyOf(end.timeline());
-                Lsn from = new CommonCheckpoint(context.files().wal(), source, localHistory, fork).earliestRedo(control());
+                Lsn from =
+                        new CommonCheckpoint(context.files().wal(), source, localHistory, fork).earliestRedo(control());
                 source.fetchMissing(from, fork);
                 saved.save(source, localHistory, from, end.lsn());
             }
@@ -362,7 +365,8 @@ public final class RewindRun {
     }
 
     private ServerSession openSource() throws SQLException, OperationFailed {
-        return context.sessions().openUpstream(upstream, context.secrets().replicationPassword(), step().atMost(CONNECT));
+        return context.sessions()
+                .openUpstream(upstream, context.secrets().replicationPassword(), step().atMost(CONNECT));
     }
 
     /** Returns the deadline for one step. Starting and stopping PostgreSQL extend it while they make progress. */

@@ -52,7 +52,8 @@ final class WalDump {
                 continue;
             }
             try {
-                ProgramRun run = context.programs().run("pg_waldump", arguments(stretch, segments), deadline, reading::line);
+                ProgramRun run =
+                        context.programs().run("pg_waldump", arguments(stretch, segments), deadline, reading::line);
                 if (!run.isSuccess() || !run.isReadToEnd()) {
                     return Optional.of("pg_waldump, on timeline " + stretch.timeline() + ", " + lastLine(run));
                 }

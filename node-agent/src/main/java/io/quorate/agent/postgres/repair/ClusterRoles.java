@@ -100,7 +100,8 @@ public final class ClusterRoles {
      * Runs the work in a transaction without statement logging and with a short lock timeout. The statements contain no
      * password, but the SCRAM verifier is confidential too.
      */
-    private static void withoutLogging(ServerSession session, ServerSession.Work work) throws SQLException, OperationFailed {
+    private static void withoutLogging(ServerSession session, ServerSession.Work work)
+            throws SQLException, OperationFailed {
         session.inTransaction(() -> {
             session.execute("SET LOCAL log_statement = 'none'");
             session.execute("SET LOCAL log_min_error_statement = 'panic'");

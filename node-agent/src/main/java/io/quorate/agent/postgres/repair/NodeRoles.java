@@ -115,7 +115,9 @@ record NodeRoles(Optional<ReplicationRole> replication, Optional<Superuser> supe
         String database = UpstreamConfig.DATABASE;
         addIf(
                 superuser.isEmpty(),
-                "role " + superuserName + " does not exist, but the agent connects as this role: create it with SUPERUSER and LOGIN, or set" + " postgres.superuser to another role in each agent configuration file",
+                "role " + superuserName
+                        + " does not exist, but the agent connects as this role: create it with SUPERUSER and LOGIN, or set"
+                        + " postgres.superuser to another role in each agent configuration file",
                 problems);
         addIf(
                 isClosed.isEmpty(),
@@ -123,7 +125,9 @@ record NodeRoles(Optional<ReplicationRole> replication, Optional<Superuser> supe
                 problems);
         addIf(
                 isClosed.equals(Optional.of(true)),
-                "database " + database + " accepts only superusers, so no node can be rewound or cloned: run ALTER DATABASE " + database + " CONNECTION LIMIT -1 (use REVOKE CONNECT to keep other roles out)",
+                "database " + database
+                        + " accepts only superusers, so no node can be rewound or cloned: run ALTER DATABASE "
+                        + database + " CONNECTION LIMIT -1 (use REVOKE CONNECT to keep other roles out)",
                 problems);
         return problems;
     }

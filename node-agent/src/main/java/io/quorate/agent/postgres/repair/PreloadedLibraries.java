@@ -59,7 +59,9 @@ public final class PreloadedLibraries {
             return List.of();
         }
         return LibrarySearchPath.of(session).missing(AT_START, configured(session, AT_START)).stream()
-                .map(library -> "library " + library + " is listed in " + AT_START + " but is not installed on this node, so PostgreSQL would fail to restart; install the library, or remove it" + " from that parameter")
+                .map(library -> "library " + library + " is listed in " + AT_START
+                        + " but is not installed on this node, so PostgreSQL would fail to restart; install the library, or remove it"
+                        + " from that parameter")
                 .toList();
     }
 
@@ -69,7 +71,9 @@ public final class PreloadedLibraries {
             return List.of();
         }
         return LibrarySearchPath.of(session).missing(AT_START, configured(session, AT_START)).stream()
-                .map(library -> "library " + library + " is listed in " + AT_START + " but is not installed on this node, so PostgreSQL was started without it; install the library and restart this" + " node")
+                .map(library -> "library " + library + " is listed in " + AT_START
+                        + " but is not installed on this node, so PostgreSQL was started without it; install the library and restart this"
+                        + " node")
                 .toList();
     }
 
@@ -81,12 +85,19 @@ public final class PreloadedLibraries {
         LibrarySearchPath searchPath = LibrarySearchPath.of(session);
         List<String> problems = new ArrayList<>();
         for (String setting : List.of(IN_SESSIONS, LOCAL_PRELOAD)) {
-            searchPath.missing(setting, configured(session, setting))
-                    .forEach(library -> problems.add("library " + library + " is listed in " + setting + " but is not installed on this node, so no session can start; install the library, or remove it from that" + " parameter" + connectionHint(setting)));
+            searchPath
+                    .missing(setting, configured(session, setting))
+                    .forEach(library -> problems.add("library " + library + " is listed in " + setting
+                            + " but is not installed on this node, so no session can start; install the library, or remove it from that"
+                            + " parameter" + connectionHint(setting)));
         }
         for (SessionSetting setting : SessionSetting.in(session, IN_SESSIONS, LOCAL_PRELOAD)) {
-            searchPath.missing(setting.name(), setting.value())
-                    .forEach(library -> problems.add("library " + library + " is not installed on this node, but " + setting.statement() + " is in effect, so the affected sessions cannot start; install the library, or run " + setting.reset() + connectionHint(setting.name())));
+            searchPath
+                    .missing(setting.name(), setting.value())
+                    .forEach(library -> problems.add(
+                            "library " + library + " is not installed on this node, but " + setting.statement()
+                                    + " is in effect, so the affected sessions cannot start; install the library, or run "
+                                    + setting.reset() + connectionHint(setting.name())));
         }
         return problems;
     }

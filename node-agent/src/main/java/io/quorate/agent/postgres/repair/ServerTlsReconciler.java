@@ -58,8 +58,9 @@ public final class ServerTlsReconciler {
         }
         String inEffect = session.text("SHOW ssl") + served.state();
         if (!inEffect.equals(tried) || (isRefused && nextTry.hasPassed())) {
-            Optional<Boolean> isAccepted =
-                    session.isTrue("SELECT current_setting('ssl') = 'on'") ? testTlsConnection(deadline) : Optional.of(false);
+            Optional<Boolean> isAccepted = session.isTrue("SELECT current_setting('ssl') = 'on'")
+                    ? testTlsConnection(deadline)
+                    : Optional.of(false);
             context.tlsAcceptance().set(isAccepted);
             // Retry a failed test later, because high load may have caused the failure.
             isRefused = isAccepted.filter(accepted -> !accepted).isPresent();
@@ -99,7 +100,8 @@ public final class ServerTlsReconciler {
         ServerConfig settings = context.settings();
         Upstream self = new Upstream(settings.node(), settings.ownHost(), settings.port(), Epoch.NONE);
         try {
-            String refusal = context.sessions().tlsFailure(self, context.secrets().replicationPassword(), deadline);
+            String refusal =
+                    context.sessions().tlsFailure(self, context.secrets().replicationPassword(), deadline);
             context.problems()
                     .report(
                             TOPIC,
@@ -107,7 +109,8 @@ public final class ServerTlsReconciler {
                             refusal.isEmpty()
                                     ? List.of()
                                     : List.of(
-                                            "the other nodes cannot connect to this node's PostgreSQL with TLS and use unencrypted connections" + " instead: " + refusal));
+                                            "the other nodes cannot connect to this node's PostgreSQL with TLS and use unencrypted connections"
+                                                    + " instead: " + refusal));
             return Optional.of(refusal.isEmpty());
         } catch (SQLException plaintextFailed) {
             LOG.atDebug().setCause(plaintextFailed).log("could not determine yet whether nodes can connect with TLS");

@@ -40,7 +40,8 @@ public final class SessionWarnings {
                 continue;
             }
             harmful.add(setting);
-            String message = setting.statement() + " is in effect: " + CONSEQUENCES.get(setting.name()) + "; if this is not intended, run " + setting.reset();
+            String message = setting.statement() + " is in effect: " + CONSEQUENCES.get(setting.name())
+                    + "; if this is not intended, run " + setting.reset();
             if (setting.isWide(context.settings().applicationRole())) {
                 problems.add(message);
             } else if (!seen.contains(setting)) {

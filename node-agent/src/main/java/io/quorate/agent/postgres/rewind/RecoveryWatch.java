@@ -82,8 +82,8 @@ public final class RecoveryWatch {
     }
 
     private void askSource(String awaited) throws IOException, OperationFailed {
-        try (ServerSession session =
-                context.sessions().openUpstream(upstream, context.secrets().replicationPassword(), Deadline.in(CONNECT))) {
+        try (ServerSession session = context.sessions()
+                .openUpstream(upstream, context.secrets().replicationPassword(), Deadline.in(CONNECT))) {
             SourceWal source = new SourceWal(context, session);
             outage = Optional.empty();
             long segment = source.segmentOf(awaited);

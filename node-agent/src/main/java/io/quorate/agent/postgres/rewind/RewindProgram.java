@@ -82,7 +82,9 @@ public final class RewindProgram {
 
     private List<String> arguments(Upstream upstream) {
         String conninfo = UpstreamConfig.programConninfo(
-                StandbyName.forClone(context.settings().node()), upstream, context.files().passwords());
+                StandbyName.forClone(context.settings().node()),
+                upstream,
+                context.files().passwords());
         return List.of(
                 "-D",
                 context.files().data().toString(),

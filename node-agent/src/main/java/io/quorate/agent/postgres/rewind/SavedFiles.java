@@ -95,7 +95,8 @@ public final class SavedFiles {
             restore(directory.resolve(name));
         }
         // In place, as PostgreSQL writes it: the file's inode is part of the data directory's identity.
-        Files.write(context.files().control(), Files.readAllBytes(directory.resolve(CONTROL)), StandardOpenOption.WRITE);
+        Files.write(
+                context.files().control(), Files.readAllBytes(directory.resolve(CONTROL)), StandardOpenOption.WRITE);
         WalFiles.sync(context.files().control());
         context.writer().delete(context.files().data().resolve(BACKUP_LABEL));
     }
@@ -208,6 +209,7 @@ public final class SavedFiles {
         Path outside = Files.isSymbolicLink(wal) && Files.exists(wal)
                 ? wal.toRealPath()
                 : context.files().data();
-        return List.of(context.files().state().resolve(NAME), outside.resolveSibling(outside.getFileName() + "." + NAME));
+        return List.of(
+                context.files().state().resolve(NAME), outside.resolveSibling(outside.getFileName() + "." + NAME));
     }
 }

@@ -55,11 +55,12 @@ final class PrivateSocket {
     }
 
     private ServerSession connect(LoginMethod method, Properties properties, Deadline deadline) throws SQLException {
-        String url =
-                "jdbc:postgresql://localhost:" + port + "/" + URLEncoder.encode(method.database(), StandardCharsets.UTF_8);
+        String url = "jdbc:postgresql://localhost:" + port + "/"
+                + URLEncoder.encode(method.database(), StandardCharsets.UTF_8);
         try {
             return new ServerSession(
-                    DriverManager.getConnection(url, properties), method.database().equals(UpstreamConfig.DATABASE));
+                    DriverManager.getConnection(url, properties),
+                    method.database().equals(UpstreamConfig.DATABASE));
         } catch (SQLException e) {
             RefusedByServer refusal =
                     RefusedByServer.in(e).or(() -> blockedByLock(e)).orElse(null);
@@ -96,7 +97,8 @@ final class PrivateSocket {
     private Properties properties(LoginMethod method, Deadline deadline) throws SQLException {
         Path socket = files.socket(port);
         if (socket.toString().length() > MAX_SOCKET_PATH) {
-            throw new SQLException("the socket path is too long (at most " + MAX_SOCKET_PATH + " characters; choose a shorter state directory): " + socket);
+            throw new SQLException("the socket path is too long (at most " + MAX_SOCKET_PATH
+                    + " characters; choose a shorter state directory): " + socket);
         }
         Properties properties = commonProperties(deadline);
         // If the login waits for a lock, the caller needs the other half of the time for what it can do without a

@@ -49,8 +49,9 @@ public final class RefusedByServer extends SQLException {
         if (e instanceof RefusedByServer refusal) {
             return Optional.of(refusal);
         }
-        Optional<ServerErrorMessage> answer =
-                e instanceof PSQLException driverError ? Optional.ofNullable(driverError.getServerErrorMessage()) : Optional.empty();
+        Optional<ServerErrorMessage> answer = e instanceof PSQLException driverError
+                ? Optional.ofNullable(driverError.getServerErrorMessage())
+                : Optional.empty();
         return answer.filter(error -> !state(error).startsWith(INTERVENTION) && !DAMAGE.contains(state(error)))
                 .map(said -> new RefusedByServer(
                         said.getSeverity() + ": " + said.getMessage() + " (SQLSTATE " + state(said) + ")",

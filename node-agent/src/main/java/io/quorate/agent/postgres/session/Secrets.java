@@ -36,9 +36,11 @@ public final class Secrets {
         Path file = directory.resolve(name);
         try {
             String text = RawText.readable(RawText.read(file));
-            String password = (text.startsWith(BYTE_ORDER_MARK) ? text.substring(BYTE_ORDER_MARK.length()) : text).strip();
+            String password =
+                    (text.startsWith(BYTE_ORDER_MARK) ? text.substring(BYTE_ORDER_MARK.length()) : text).strip();
             if (password.indexOf('\0') >= 0) {
-                throw new OperationFailed("password file " + file + " is not UTF-8 text (it may be UTF-16); save it as UTF-8");
+                throw new OperationFailed(
+                        "password file " + file + " is not UTF-8 text (it may be UTF-16); save it as UTF-8");
             }
             if (password.isEmpty() || password.lines().count() != 1) {
                 throw new OperationFailed("invalid password file " + file + ": expected exactly one non-blank line");

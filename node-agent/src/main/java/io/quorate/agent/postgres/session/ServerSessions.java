@@ -66,8 +66,8 @@ public final class ServerSessions {
         List<LoginMethod> methods =
                 LoginMethod.all(roles, List.of(UpstreamConfig.DATABASE, settings.applicationDatabase(), TEMPLATE));
         this.agentLogin = new LoginFallback(methods, problems);
-        this.clientLogin =
-                new LoginFallback(methods.stream().filter(method -> !method.isWalsender()).toList(), new Problems());
+        this.clientLogin = new LoginFallback(
+                methods.stream().filter(method -> !method.isWalsender()).toList(), new Problems());
     }
 
     /**
@@ -107,7 +107,8 @@ public final class ServerSessions {
 
     /** Opens a new session without overriding any server settings, which shows whether clients can open sessions. */
     public ServerSession openAsClient(Deadline deadline) throws SQLException {
-        return clientLogin.connect(method -> socket.connect(method, SessionOptions.statementTimeout(deadline), deadline));
+        return clientLogin.connect(
+                method -> socket.connect(method, SessionOptions.statementTimeout(deadline), deadline));
     }
 
     /**
@@ -289,6 +290,7 @@ public final class ServerSessions {
         List<LoginMethod> methods = LoginMethod.all(roles, List.of(UpstreamConfig.DATABASE)).stream()
                 .filter(LoginMethod::isWalsender)
                 .toList();
-        return new LoginFallback(methods, new Problems()).connect(method -> socket.connectForReplication(method, deadline));
+        return new LoginFallback(methods, new Problems())
+                .connect(method -> socket.connectForReplication(method, deadline));
     }
 }

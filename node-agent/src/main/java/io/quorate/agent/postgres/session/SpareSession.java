@@ -121,7 +121,8 @@ final class SpareSession {
         if (kept.isPresent() || !isLent) {
             return kept;
         }
-        long timeoutMillis = Math.min(BORROW_TIMEOUT.toMillis(), deadline.remaining().toMillis() / 2);
+        long timeoutMillis =
+                Math.min(BORROW_TIMEOUT.toMillis(), deadline.remaining().toMillis() / 2);
         try {
             return Optional.ofNullable(idle.poll(timeoutMillis, TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {

@@ -12,7 +12,9 @@ public final class UpstreamRefusal {
     public static String describe(Upstream upstream, SQLException refusal) {
         String state = String.valueOf(refusal.getSQLState());
         String message = String.valueOf(refusal.getMessage()).strip().replaceAll("\\s*\\R\\s*", "; ");
-        return upstream.node() + " at " + upstream.host() + ":" + upstream.port() + " reported: " + message + cause(refusal).map(why -> " (" + why + ")").orElse("") + remedy(state).map(what -> "; " + what).orElse("");
+        return upstream.node() + " at " + upstream.host() + ":" + upstream.port() + " reported: " + message
+                + cause(refusal).map(why -> " (" + why + ")").orElse("")
+                + remedy(state).map(what -> "; " + what).orElse("");
     }
 
     /**
@@ -34,11 +36,16 @@ public final class UpstreamRefusal {
     private static Optional<String> remedy(String state) {
         return switch (state) {
             case "28P01" ->
-                Optional.of("the password of role " + UpstreamConfig.REPLICATION_ROLE + " on that server must match the secret replication.password on this node");
+                Optional.of("the password of role " + UpstreamConfig.REPLICATION_ROLE
+                        + " on that server must match the secret replication.password on this node");
             case "42501" ->
-                Optional.of("role " + UpstreamConfig.REPLICATION_ROLE + " needs the CONNECT privilege on database " + UpstreamConfig.DATABASE + ", the REPLICATION attribute, and permission to execute the functions that pg_rewind calls");
+                Optional.of("role " + UpstreamConfig.REPLICATION_ROLE + " needs the CONNECT privilege on database "
+                        + UpstreamConfig.DATABASE
+                        + ", the REPLICATION attribute, and permission to execute the functions that pg_rewind calls");
             case "53300" ->
-                Optional.of("close other connections to that server (its pg_stat_replication lists the replication connections)," + " or increase max_wal_senders or max_connections");
+                Optional.of(
+                        "close other connections to that server (its pg_stat_replication lists the replication connections),"
+                                + " or increase max_wal_senders or max_connections");
             default -> Optional.empty();
         };
     }

@@ -63,7 +63,8 @@ public final class PermanentSlots {
      * @return messages about events that the operator must know of
      * @throws IOException if the slots cannot be reconciled now; the caller should retry
      */
-    public List<String> reconcile(SettingsVersion version, Optional<Upstream> primary, Duration limit) throws IOException {
+    public List<String> reconcile(SettingsVersion version, Optional<Upstream> primary, Duration limit)
+            throws IOException {
         List<PermanentSlot> wanted = version.settings().slots();
         if (wanted.isEmpty() && context.slotMarks().slots().isEmpty()) {
             return List.of();
@@ -80,7 +81,8 @@ public final class PermanentSlots {
         return newEvents;
     }
 
-    private void reconcile(ServerSession session, SettingsVersion version, Optional<Upstream> primary, Deadline deadline)
+    private void reconcile(
+            ServerSession session, SettingsVersion version, Optional<Upstream> primary, Deadline deadline)
             throws IOException {
         List<PermanentSlot> wanted = version.settings().slots();
         List<String> problems = new ArrayList<>();
@@ -120,7 +122,8 @@ public final class PermanentSlots {
                 losses.remove(slot);
                 ReplicationSlot.drop(session, slot);
                 if (ReplicationSlot.readAll(session).containsKey(slot)) {
-                    problems.add("slot " + slot + " was removed from the settings and will be dropped when it is no longer in use");
+                    problems.add("slot " + slot
+                            + " was removed from the settings and will be dropped when it is no longer in use");
                 } else {
                     new SlotCopies(context).unstage(slot);
                     context.slotMarks().forget(slot);
@@ -144,7 +147,8 @@ public final class PermanentSlots {
         }
         Map<String, ReplicationSlot> present = withoutLost(session, slot);
         if (!isNameAvailable(slot, present)) {
-            problems.add("slot " + slot.name() + " already exists with a different type, database or plugin: drop it, or choose another name");
+            problems.add("slot " + slot.name()
+                    + " already exists with a different type, database or plugin: drop it, or choose another name");
             return;
         }
         if (present.containsKey(slot.name())) {
@@ -192,7 +196,10 @@ public final class PermanentSlots {
         String from = invalidated.remove(slot.name());
         if (isLost || from != null) {
             String gap = from == null ? "" : gap(session, slot, from);
-            String loss = "slot " + slot.name() + " was re-created in epoch " + epoch + gap + (slot.isLogical() ? ": its consumer has missed changes and needs a new copy of the data" : ": WAL that its consumer has not received may have been removed");
+            String loss = "slot " + slot.name() + " was re-created in epoch " + epoch + gap
+                    + (slot.isLogical()
+                            ? ": its consumer has missed changes and needs a new copy of the data"
+                            : ": WAL that its consumer has not received may have been removed");
             losses.put(slot.name(), loss);
             events.add(loss);
         }
@@ -218,7 +225,10 @@ public final class PermanentSlots {
         SkippedWal wal = new SkippedWal(session);
         Lsn end = wal.end();
         if (present != null && !present.isWithin(end)) {
-            String loss = "the consumer of slot " + slot.name() + " had received WAL up to " + present.position().orElse(end) + " that was lost with the previous primary: it has missed the transactions committed so far in epoch " + epoch + " and needs a new copy of the data";
+            String loss = "the consumer of slot " + slot.name() + " had received WAL up to "
+                    + present.position().orElse(end)
+                    + " that was lost with the previous primary: it has missed the transactions committed so far in epoch "
+                    + epoch + " and needs a new copy of the data";
             if (!loss.equals(losses.put(slot.name(), loss))) {
                 events.add(loss);
             }

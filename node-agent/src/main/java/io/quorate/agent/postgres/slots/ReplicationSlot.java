@@ -57,7 +57,8 @@ record ReplicationSlot(
      */
     static Optional<String> capacityProblem(ServerSession session) throws SQLException {
         int maximum = Integer.parseInt(session.text("SELECT current_setting('max_replication_slots')"));
-        int required = SettingsRules.OWN_SLOTS + 1 + countForeign(readAll(session).keySet());
+        int required =
+                SettingsRules.OWN_SLOTS + 1 + countForeign(readAll(session).keySet());
         return maximum < required
                 ? Optional.of("max_replication_slots is " + maximum + ", but must be at least " + required)
                 : Optional.empty();

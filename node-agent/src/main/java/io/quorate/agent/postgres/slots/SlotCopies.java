@@ -91,8 +91,8 @@ public final class SlotCopies {
 
     private void stage(List<PermanentSlot> slots, Upstream upstream, Deadline deadline)
             throws IOException, SQLException, OperationFailed {
-        try (ServerSession session =
-                context.sessions().openUpstream(upstream, context.secrets().replicationPassword(), deadline.atMost(CONNECT))) {
+        try (ServerSession session = context.sessions()
+                .openUpstream(upstream, context.secrets().replicationPassword(), deadline.atMost(CONNECT))) {
             for (PermanentSlot slot : slots) {
                 stage(session, slot.name(), upstream.epoch());
                 new SlotWal(context).fetchMissing(session, slot.name(), deadline);
@@ -200,8 +200,9 @@ public final class SlotCopies {
 
     private boolean hasWalFor(String state, Deadline deadline) throws IOException, InterruptedException {
         try {
-            long segmentBytes =
-                    context.programs().controlData(context.files().data(), deadline).walSegmentBytes();
+            long segmentBytes = context.programs()
+                    .controlData(context.files().data(), deadline)
+                    .walSegmentBytes();
             return new WalSegments(context.files().wal()).reachBackTo(restartLsn(state), segmentBytes);
         } catch (OperationFailed unreadable) {
             // The server start will hit the same error.
@@ -222,7 +223,8 @@ public final class SlotCopies {
      */
     private int availableSlots(Deadline deadline) throws IOException, InterruptedException {
         try {
-            boolean isLogical = context.programs().configured("wal_level", deadline).equals(SettingsRules.LOGICAL);
+            boolean isLogical =
+                    context.programs().configured("wal_level", deadline).equals(SettingsRules.LOGICAL);
             return isLogical
                     ? Integer.parseInt(context.programs().configured("max_replication_slots", deadline))
                             - SettingsRules.OWN_SLOTS
@@ -257,7 +259,8 @@ public final class SlotCopies {
             List<String> wanted = context.shared().recorded().settings().slots().stream()
                     .map(PermanentSlot::name)
                     .toList();
-            boolean isLatest = context.slotMarks().isLatest(context.shared().recorded().number());
+            boolean isLatest =
+                    context.slotMarks().isLatest(context.shared().recorded().number());
             Set<String> ours = context.slotMarks().slots();
             for (String slot : namesIn(slots())) {
                 boolean isUnwanted = isLatest && ours.contains(slot) && !wanted.contains(slot);

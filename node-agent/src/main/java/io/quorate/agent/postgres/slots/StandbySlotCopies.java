@@ -254,7 +254,8 @@ final class StandbySlotCopies {
         if (feedback.filter(xid -> !ReplicationSlot.isBefore(needed, xid)).isEmpty()) {
             return false;
         }
-        int since = retainedSince.computeIfAbsent(slot, unused -> original.catalogXmin().get());
+        int since = retainedSince.computeIfAbsent(
+                slot, unused -> original.catalogXmin().get());
         return !ReplicationSlot.isBefore(needed, since);
     }
 }

@@ -91,8 +91,8 @@ public record Divergence(WalPosition fork, WalPosition end, List<WalRange> range
     /** Returns the number of WAL segments that contain any part of the diverged WAL. */
     public long segmentCount(long segmentBytes) {
         return ranges.stream()
-                .mapToLong(range ->
-                        lastByte(range) / segmentBytes - range.from().value() / segmentBytes + 1)
+                .mapToLong(
+                        range -> lastByte(range) / segmentBytes - range.from().value() / segmentBytes + 1)
                 .sum();
     }
 

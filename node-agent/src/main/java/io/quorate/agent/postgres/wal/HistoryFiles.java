@@ -59,7 +59,8 @@ public final class HistoryFiles {
     public List<Timeline> reserve(Timeline timeline) throws IOException, OperationFailed {
         NavigableMap<Long, Boolean> present = present();
         if (!present.tailMap(timeline.number(), true).isEmpty()) {
-            throw new OperationFailed("cannot use timeline " + timeline + ": a history file for timeline " + present.lastKey() + " already exists, so a higher number must be reserved");
+            throw new OperationFailed("cannot use timeline " + timeline + ": a history file for timeline "
+                    + present.lastKey() + " already exists, so a higher number must be reserved");
         }
         List<Timeline> created = new ArrayList<>();
         for (long number = 2; number < timeline.number(); number++) {

@@ -60,7 +60,8 @@ public record TimelineHistory(Timeline timeline, List<Fork> forks) {
         text.lines().map(String::strip).filter(TimelineHistory::isEntry).forEach(line -> {
             String[] fields = line.split("\\s+", 3);
             if (fields.length < 2) {
-                throw new IllegalArgumentException("invalid line in the history file of timeline " + timeline + ": '" + line + "'");
+                throw new IllegalArgumentException(
+                        "invalid line in the history file of timeline " + timeline + ": '" + line + "'");
             }
             forks.add(new Fork(new Timeline(Long.parseLong(fields[0])), Lsn.parse(fields[1])));
         });

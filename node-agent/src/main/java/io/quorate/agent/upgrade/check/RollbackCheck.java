@@ -8,8 +8,8 @@ import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.UpgradeOrder;
-import io.quorate.agent.upgrade.staging.RetainedData;
 import io.quorate.agent.upgrade.staging.ReplacementDirectories;
+import io.quorate.agent.upgrade.staging.RetainedData;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -44,27 +44,34 @@ final class RollbackCheck {
         if (version.isPresent()) {
             return Findings.of(UpgradeCheck.versionObstacles(context, version.get(), copy.orElseThrow(), deadline));
         }
-        String unknown = "this node has no copy of the retained data, so it could not check that the required version of" + " PostgreSQL is installed; make sure that it is";
+        String unknown =
+                "this node has no copy of the retained data, so it could not check that the required version of"
+                        + " PostgreSQL is installed; make sure that it is";
         return new Findings(List.of(), List.of(new Findings.Warning(unknown, false)), Optional.empty());
     }
 
     Findings checkPrimary(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException {
         Optional<Path> found = ReplacementDirectories.retained(context, system);
         if (found.isEmpty()) {
-            return Findings.of(List.of("the retained data (system identifier " + Long.toUnsignedString(system) + ") was not found next to " + context.files().data() + ": it was removed" + (isUndo ? ", or has no pg_control" : ", or shared its files with the new data (--link)")));
+            return Findings.of(List.of("the retained data (system identifier " + Long.toUnsignedString(system)
+                    + ") was not found next to " + context.files().data() + ": it was removed"
+                    + (isUndo ? ", or has no pg_control" : ", or shared its files with the new data (--link)")));
         }
         Path path = found.get();
         int version = DataDirectoryProbe.majorVersion(path)
                 .orElseThrow(() -> new OperationFailed("the retained data in " + path + " has no PG_VERSION"));
         if (isUndo && version < present && !ReplacementDirectories.isRetainedByRestore(path)) {
-            return Findings.of(List.of("there is no restore to undo: the current data comes from the upgrade from" + " PostgreSQL " + version + " to " + present + ". Use 'clusterctl upgrade-server --back' to roll back an upgrade"));
+            return Findings.of(List.of("there is no restore to undo: the current data comes from the upgrade from"
+                    + " PostgreSQL " + version + " to " + present
+                    + ". Use 'clusterctl upgrade-server --back' to roll back an upgrade"));
         }
         RetainedData data = new RetainedData(context, path);
         List<String> obstacles = new ArrayList<>(UpgradeCheck.versionObstacles(context, version, path, deadline));
         List<String> defects = data.defects();
         if (!defects.isEmpty()) {
             obstacles.add(
-                    "the retained data in " + path + " cannot be used: " + String.join(", and ", defects) + ". Correct this (check that all volumes are mounted), or restore that state from a backup with 'clusterctl restore --to'");
+                    "the retained data in " + path + " cannot be used: " + String.join(", and ", defects)
+                            + ". Correct this (check that all volumes are mounted), or restore that state from a backup with 'clusterctl restore --to'");
         }
         return new Findings(
                 obstacles,
@@ -80,7 +87,9 @@ final class RollbackCheck {
         try (ServerSession session = context.sessions().open(deadline.atMost(QUERIES))) {
             return session.rows("SELECT DISTINCT quote_ident(subname) FROM pg_subscription ORDER BY 1").stream()
                     .map(row -> new Findings.Warning(
-                            "the publisher of subscription " + row.get(0).orElseThrow() + " will not resend the changes that the current data has received; after the rollback, drop the" + " subscription, truncate its tables and create it again",
+                            "the publisher of subscription " + row.get(0).orElseThrow()
+                                    + " will not resend the changes that the current data has received; after the rollback, drop the"
+                                    + " subscription, truncate its tables and create it again",
                             false))
                     .toList();
         }

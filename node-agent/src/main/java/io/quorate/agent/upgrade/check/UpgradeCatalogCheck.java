@@ -1,9 +1,9 @@
 package io.quorate.agent.upgrade.check;
 
+import static io.quorate.agent.upgrade.check.UpgradeCheckServer.errorOf;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.column;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.ifAny;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.rows;
-import static io.quorate.agent.upgrade.check.UpgradeCheckServer.errorOf;
 
 import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
@@ -99,10 +99,12 @@ final class UpgradeCatalogCheck {
         settings(session, "functions", where);
         ifAny(
                 column(session, VIEWS, names, names),
-                uses -> found.obstacle("views" + where + " use objects that " + newVersion + " has removed: " + uses + ". Drop these views, and recreate them after the upgrade"));
+                uses -> found.obstacle("views" + where + " use objects that " + newVersion + " has removed: " + uses
+                        + ". Drop these views, and recreate them after the upgrade"));
         ifAny(
                 column(session, BODIES, names),
-                uses -> found.warning("functions" + where + " may use objects that " + newVersion + " has removed: " + uses + ". Adapt these functions, or they will fail when called"));
+                uses -> found.warning("functions" + where + " may use objects that " + newVersion + " has removed: "
+                        + uses + ". Adapt these functions, or they will fail when called"));
         List<String> granted = new ArrayList<>();
         for (String function : column(session, GRANTS)) {
             if (errorOf(newServer, newServer.text("SELECT format('SELECT %L::regprocedure', ?::text)", function))

@@ -63,7 +63,8 @@ public final class UpgradeCheck {
         return new SettingsValidation(context)
                 .problemsWith(context.programs().forMajorVersion(version, deadline), version, data, deadline).stream()
                         .map(
-                                problem -> "PostgreSQL " + version + " rejects the settings: " + problem + " (use 'clusterctl settings set --reset NAME' or ALTER SYSTEM RESET, or edit this node's own configuration file)")
+                                problem -> "PostgreSQL " + version + " rejects the settings: " + problem
+                                        + " (use 'clusterctl settings set --reset NAME' or ALTER SYSTEM RESET, or edit this node's own configuration file)")
                         .toList();
     }
 

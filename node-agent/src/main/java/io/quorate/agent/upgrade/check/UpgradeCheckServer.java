@@ -43,7 +43,8 @@ final class UpgradeCheckServer {
         this.context = context;
         this.programs = programs;
         // Each start of the node removes what an interrupted check has left in this data directory.
-        this.files = new ServerFiles(context.files().upgrading(), context.files().state().resolve("new"));
+        this.files = new ServerFiles(
+                context.files().upgrading(), context.files().state().resolve("new"));
         this.processes = new DataDirectoryProcesses(files.data());
     }
 
@@ -79,7 +80,8 @@ final class UpgradeCheckServer {
                         ConfigText.setting("hba_file", hba().toString())
                                 + ConfigText.setting("listen_addresses", "")
                                 + ConfigText.setting(
-                                        "port", String.valueOf(context.settings().port()))
+                                        "port",
+                                        String.valueOf(context.settings().port()))
                                 + ConfigText.setting(
                                         "unix_socket_directories",
                                         files.socketDirectory().toString())
@@ -112,7 +114,8 @@ final class UpgradeCheckServer {
 
     /** Returns the errors that this node's pg_hba.conf has in the new version. No further session can be opened afterwards. */
     List<String> hbaErrors(ServerSession session) throws IOException, SQLException {
-        context.writer().writeForThisRun(hba(), Files.readAllBytes(context.files().hba()));
+        context.writer()
+                .writeForThisRun(hba(), Files.readAllBytes(context.files().hba()));
         // A rule with a type was accepted, and its error is only a note, for example that this server has no TLS.
         return UpgradeFindings.column(
                 session,

@@ -1,9 +1,9 @@
 package io.quorate.agent.upgrade.check;
 
+import static io.quorate.agent.upgrade.check.UpgradeCheckServer.errorOf;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.column;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.ifAny;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.rows;
-import static io.quorate.agent.upgrade.check.UpgradeCheckServer.errorOf;
 
 import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;

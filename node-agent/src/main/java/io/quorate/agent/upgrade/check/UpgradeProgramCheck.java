@@ -66,7 +66,8 @@ final class UpgradeProgramCheck {
         return missing.isEmpty();
     }
 
-    void checkCommands(ServerSession session, Deadline deadline) throws IOException, SQLException, InterruptedException {
+    void checkCommands(ServerSession session, Deadline deadline)
+            throws IOException, SQLException, InterruptedException {
         Map<String, String> texts = new TreeMap<>();
         for (List<String> row : rows(session, "SELECT lower(name), setting FROM pg_file_settings ORDER BY seqno")) {
             texts.put(row.get(0), row.get(0).endsWith("_command") ? withScripts(row.get(1)) : row.get(1));
@@ -81,7 +82,9 @@ final class UpgradeProgramCheck {
                         .filter(name -> texts.getOrDefault(name, "").contains(old))
                         .toList(),
                 names -> found.warning(
-                        "these settings, or the scripts that they run, refer to the installation of PostgreSQL " + present + " in " + old + ": " + names + ". Change them to PostgreSQL " + target + " as part of the upgrade"));
+                        "these settings, or the scripts that they run, refer to the installation of PostgreSQL "
+                                + present + " in " + old + ": " + names + ". Change them to PostgreSQL " + target
+                                + " as part of the upgrade"));
         boolean isArchiving = !session.text("SHOW archive_mode").equals("off")
                 && ARCHIVING.stream()
                         .anyMatch(name -> !texts.getOrDefault(name, "").isBlank());
@@ -89,8 +92,8 @@ final class UpgradeProgramCheck {
     }
 
     private void checkArchive(boolean isArchiving, String command, Deadline deadline) throws InterruptedException {
-        boolean isManaged =
-                BackupPlan.of(context.shared().recorded().settings().parameters()).isPresent();
+        boolean isManaged = BackupPlan.of(context.shared().recorded().settings().parameters())
+                .isPresent();
         boolean isPgBackRest = isManaged || (isArchiving && command.contains("pgbackrest"));
         if (isPgBackRest) {
             BackupPlanValidation.programProblem(context, target, deadline)
@@ -99,7 +102,10 @@ final class UpgradeProgramCheck {
         }
         if (isArchiving && !isManaged) {
             found.warning(
-                    "recovery from the WAL archive cannot cross the upgrade, and the archive may reject the WAL of" + " the new system or have files with the same names: after the upgrade, " + (isPgBackRest ? "run pgbackrest stanza-upgrade" : "archive into a new, empty location") + " and take a base backup immediately");
+                    "recovery from the WAL archive cannot cross the upgrade, and the archive may reject the WAL of"
+                            + " the new system or have files with the same names: after the upgrade, "
+                            + (isPgBackRest ? "run pgbackrest stanza-upgrade" : "archive into a new, empty location")
+                            + " and take a base backup immediately");
         }
     }
 

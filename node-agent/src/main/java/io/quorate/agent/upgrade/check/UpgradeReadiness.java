@@ -65,9 +65,11 @@ final class UpgradeReadiness {
         }
         PostgresPrograms later = context.programs().forMajorVersion(target, deadline);
         if (target > NEWEST) {
-            found.severe("this version of Quorate is tested with PostgreSQL up to " + NEWEST + ": first install a Quorate version that supports PostgreSQL " + target);
+            found.severe("this version of Quorate is tested with PostgreSQL up to " + NEWEST
+                    + ": first install a Quorate version that supports PostgreSQL " + target);
         }
-        UpgradeCheck.versionObstacles(context, target, context.files().data(), deadline).forEach(found::obstacle);
+        UpgradeCheck.versionObstacles(context, target, context.files().data(), deadline)
+                .forEach(found::obstacle);
         checkLinks();
         UpgradeProgramCheck programs = new UpgradeProgramCheck(context, found, present, target);
         boolean isInstalled = programs.checkInstallation(later.directory());
@@ -102,7 +104,8 @@ final class UpgradeReadiness {
                 ifAny(
                         server.hbaErrors(newServer),
                         errors -> found.obstacle("PostgreSQL " + target + " rejects rules in "
-                                + context.files().hba() + ": " + errors + ". Correct them in the cluster-wide rules or in "
+                                + context.files().hba() + ": " + errors
+                                + ". Correct them in the cluster-wide rules or in "
                                 + context.settings().userHba()));
             }
         }
@@ -117,8 +120,7 @@ final class UpgradeReadiness {
             return;
         }
         if (libraries.isEmpty() || server.start("", path, deadline).isPresent()) {
-            throw new OperationFailed(
-                    "could not start a temporary PostgreSQL " + target + " server: " + failure.get());
+            throw new OperationFailed("could not start a temporary PostgreSQL " + target + " server: " + failure.get());
         }
         found.obstacle("PostgreSQL " + target + " does not start with shared_preload_libraries = '" + libraries + "': "
                 + failure.get() + ". Install the library for that version, or remove it from the parameter");
@@ -157,15 +159,16 @@ final class UpgradeReadiness {
      * it.
      */
     private void checkLinks() throws IOException {
-        List<Path> links =
-                new ArrayList<>(LinkedDirectories.tablespaceLinks(context.files().data()));
+        List<Path> links = new ArrayList<>(
+                LinkedDirectories.tablespaceLinks(context.files().data()));
         links.add(context.files().wal());
         for (Path link : links) {
             Path destination = LinkedDirectories.destination(link);
             if (Files.isSymbolicLink(link)
                     && Files.readSymbolicLink(link).isAbsolute()
                     && destination.startsWith(context.files().data())) {
-                found.obstacle(link + " points to " + destination + ", which is inside the data directory: move it to another location");
+                found.obstacle(link + " points to " + destination
+                        + ", which is inside the data directory: move it to another location");
             }
         }
     }
@@ -182,6 +185,7 @@ final class UpgradeReadiness {
             }
         }
         return space.shortage()
-                .map(shortage -> "not enough disk space for a copy of the data: " + shortage + (isStandby || isLinked ? "" : "; --link needs no copy, but cannot be rolled back"));
+                .map(shortage -> "not enough disk space for a copy of the data: " + shortage
+                        + (isStandby || isLinked ? "" : "; --link needs no copy, but cannot be rolled back"));
     }
 }

@@ -8,10 +8,10 @@ import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.Staging;
 import io.quorate.agent.postgres.rejoin.CloneLayout;
 import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
-import io.quorate.agent.postgres.rejoin.RetainedRejoinData;
-import io.quorate.agent.postgres.rejoin.RetainedDataReport;
 import io.quorate.agent.postgres.rejoin.LinkedDirectories;
+import io.quorate.agent.postgres.rejoin.RetainedDataReport;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
+import io.quorate.agent.postgres.rejoin.RetainedRejoinData;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,8 +48,10 @@ public final class ReplacementDirectories {
     public ReplacementDirectories(ServerContext context, Staging staging) {
         this.context = context;
         this.staging = staging;
-        this.old = new ServerFiles(staging.outgoing(context.files()), context.files().state());
-        this.fresh = new ServerFiles(staging.incoming(context.files()), context.files().state());
+        this.old = new ServerFiles(
+                staging.outgoing(context.files()), context.files().state());
+        this.fresh = new ServerFiles(
+                staging.incoming(context.files()), context.files().state());
         this.progress = context.files().state().resolve(staging == Staging.UPGRADE ? "upgrade" : "restore.progress");
     }
 
@@ -119,12 +121,15 @@ public final class ReplacementDirectories {
      */
     void settle(Optional<Long> clusterSystem, boolean mayBeRecorded)
             throws IOException, OperationFailed, InterruptedException {
-        if (hasSystem(clusterSystem, fresh) && !hasSystem(clusterSystem, context.files()) && !isRestoreUnfinished(clusterSystem)) {
+        if (hasSystem(clusterSystem, fresh)
+                && !hasSystem(clusterSystem, context.files())
+                && !isRestoreUnfinished(clusterSystem)) {
             useNew();
         } else if (Files.exists(old.data())
                 && DataDirectoryProbe.isEmpty(context.files().data())) {
             if (mayBeAccepted(mayBeRecorded)) {
-                throw new OperationFailed("the Raft log may still record this node's new data as the cluster's data;" + " this node must release its lease first");
+                throw new OperationFailed("the Raft log may still record this node's new data as the cluster's data;"
+                        + " this node must release its lease first");
             }
             // The new data may have filled the volume, and the remaining steps need disk space.
             cleanUp(this::discardNew);
@@ -157,7 +162,10 @@ public final class ReplacementDirectories {
     private void useNew() throws IOException, InterruptedException {
         if (!DataDirectoryProbe.isEmpty(context.files().data())) {
             // An operator has moved the old data back manually.
-            context.writer().rename(context.files().data(), retainedPathFor(context.files().data(), ""));
+            context.writer()
+                    .rename(
+                            context.files().data(),
+                            retainedPathFor(context.files().data(), ""));
         }
         new StandingFence(fresh.data()).restore();
         context.incarnation().transferTo(fresh);
@@ -268,7 +276,8 @@ public final class ReplacementDirectories {
      * still usable. Data retained by a clone is excluded, because it may lack the last writes.
      */
     public static Optional<Path> retained(ServerContext context, long system) throws IOException {
-        List<RetainedRejoinData.RetainedDirectory> moved = RetainedRejoinData.of(context).movedDirectories();
+        List<RetainedRejoinData.RetainedDirectory> moved =
+                RetainedRejoinData.of(context).movedDirectories();
         return moved.stream()
                 .map(RetainedRejoinData.RetainedDirectory::path)
                 .filter(path -> String.valueOf(path.getFileName()).contains(VERSION_INFIX))

@@ -76,7 +76,8 @@ public final class UpgradeServerConfig {
                     .append(ConfigText.setting(name, row.get(1).orElse("")));
         }
         context.writer().write(oldServerConfig(context.files()), newServerConfig.toString() + archive);
-        originLimit(present, targetVersion).ifPresent(limit -> newServerConfig.append(ConfigText.setting(ORIGINS, limit)));
+        originLimit(present, targetVersion)
+                .ifPresent(limit -> newServerConfig.append(ConfigText.setting(ORIGINS, limit)));
         context.writer().write(newServerConfig(context.files()), newServerConfig.toString());
     }
 

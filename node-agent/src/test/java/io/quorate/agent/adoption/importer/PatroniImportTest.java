@@ -111,7 +111,8 @@ class PatroniImportTest {
     }
 
     @Test
-    void settings_without_an_equivalent_are_reported_with_their_location_and_without_passwords() throws ConfigException {
+    void settings_without_an_equivalent_are_reported_with_their_location_and_without_passwords()
+            throws ConfigException {
         assertThat(String.join("\n", Imports.of(FULL_CONFIG, "pg-02", "pg-03").remarks()))
                 .contains(
                         "FILE:1: scope: 'Prod_Main' is called prod-main here",

@@ -8,7 +8,8 @@ class BackupPlanValidationTest {
     @Test
     void reports_the_pgbackrest_version_that_a_postgresql_version_requires() {
         assertThat(BackupPlanValidation.tooOld("2.45", 15)).isEmpty();
-        assertThat(BackupPlanValidation.tooOld("2.45", 16)).contains("pgBackRest is 2.45: PostgreSQL 16 needs 2.46 or later");
+        assertThat(BackupPlanValidation.tooOld("2.45", 16))
+                .contains("pgBackRest is 2.45: PostgreSQL 16 needs 2.46 or later");
         assertThat(BackupPlanValidation.tooOld("2.53", 17))
                 .hasValueSatisfying(why -> assertThat(why).contains("2.53.1"));
         assertThat(BackupPlanValidation.tooOld("2.55.0", 18)).isEmpty();

@@ -76,16 +76,20 @@ class BackupPlanTest {
     void the_schedule_uses_the_hosts_time_zone() {
         Optional<Instant> last = CronSchedule.parse("30 2 * * *").lastUntil(NOW, ZoneId.of("Europe/Berlin"));
         assertThat(last).contains(Instant.parse("2026-12-23T01:30:00Z"));
-        assertThat(CronSchedule.parse("0 10 * * *").lastUntil(NOW, ZoneOffset.UTC)).contains(NOW);
+        assertThat(CronSchedule.parse("0 10 * * *").lastUntil(NOW, ZoneOffset.UTC))
+                .contains(NOW);
     }
 
     @Test
     void a_verification_is_due_if_there_has_been_none() {
         BackupPlan verifying = BackupPlan.of(Map.of("backup.stanza", "shop", "backup.proof", "0 4 * * 0"))
                 .orElseThrow();
-        assertThat(verifying.isVerificationDue(Optional.empty(), NOW, ZoneOffset.UTC)).isTrue();
-        assertThat(verifying.isVerificationDue(Optional.of(NOW), NOW, ZoneOffset.UTC)).isFalse();
-        assertThat(plan().isVerificationDue(Optional.empty(), NOW, ZoneOffset.UTC)).isFalse();
+        assertThat(verifying.isVerificationDue(Optional.empty(), NOW, ZoneOffset.UTC))
+                .isTrue();
+        assertThat(verifying.isVerificationDue(Optional.of(NOW), NOW, ZoneOffset.UTC))
+                .isFalse();
+        assertThat(plan().isVerificationDue(Optional.empty(), NOW, ZoneOffset.UTC))
+                .isFalse();
     }
 
     @ParameterizedTest
@@ -100,7 +104,8 @@ class BackupPlanTest {
                 "backup.proof|0 0 4 * * 0|the five fields of crontab",
                 "backup.typo|1|expected one of"
             })
-    void an_invalid_setting_is_reported_with_its_name_and_the_expected_value(String name, String value, String allowed) {
+    void an_invalid_setting_is_reported_with_its_name_and_the_expected_value(
+            String name, String value, String allowed) {
         Map<String, String> wrong =
                 name.equals("backup.stanza") ? Map.of(name, value) : Map.of("backup.stanza", "shop", name, value);
         assertThat(BackupPlan.errors(wrong)).singleElement().asString().contains(name, allowed);

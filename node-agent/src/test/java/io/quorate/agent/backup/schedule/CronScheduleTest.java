@@ -141,7 +141,8 @@ class CronScheduleTest {
         assertThat(CronSchedule.neverDue(never, never)).isEmpty();
         assertThat(CronSchedule.neverDue(never, Map.of("dump.times", "0 0 29 2 *")))
                 .isEmpty();
-        assertThat(CronSchedule.parse("0 0 30 2 *").lastUntil(NOW, ZoneOffset.UTC)).isEmpty();
+        assertThat(CronSchedule.parse("0 0 30 2 *").lastUntil(NOW, ZoneOffset.UTC))
+                .isEmpty();
     }
 
     @Test

@@ -33,16 +33,19 @@ final class CandidacyAgreementTest {
         return new PrimaryChangeSimulation(new RandomCluster(seed));
     }
 
-    private static AbstractBooleanAssert<?> assertThatIn(long seed, boolean isTrue, Object found, PrimaryChangeSimulation end) {
+    private static AbstractBooleanAssert<?> assertThatIn(
+            long seed, boolean isTrue, Object found, PrimaryChangeSimulation end) {
         return assertThat(isTrue)
-                .as(() -> "cluster " + seed + ": predicted " + found + "; actual outcome " + end.explanation() + "; " + view(seed));
+                .as(() -> "cluster " + seed + ": predicted " + found + "; actual outcome " + end.explanation() + "; "
+                        + view(seed));
     }
 
     private static void assertExplained(long seed, ClusterView view, PrimaryChangeSimulation end) {
         Optional<NodeId> next = end.granted();
         view.state().members().keySet().forEach(node -> {
             NextPrimary answer = NextPrimary.of(view, node);
-            assertThatIn(seed, answer.wouldBeElected(), node + " " + answer, end).isEqualTo(next.equals(Optional.of(node)));
+            assertThatIn(seed, answer.wouldBeElected(), node + " " + answer, end)
+                    .isEqualTo(next.equals(Optional.of(node)));
             assertThat(answer.reasons()).isNotEmpty().doesNotHaveDuplicates();
         });
     }

@@ -54,13 +54,15 @@ final class FailoverPreflightTest {
     @Test
     void a_node_that_lags_and_does_not_stream_may_be_named_because_an_operator_accepts_the_loss() {
         assertReady(
-                lost().reports(standby().position(5, 1).state(NodeState.RUNNING)).member("node-b", MemberKind.DATA, 0),
+                lost().reports(standby().position(5, 1).state(NodeState.RUNNING))
+                        .member("node-b", MemberKind.DATA, 0),
                 Optional.of(A));
     }
 
     @Test
     void a_reachable_holder_that_is_not_primary_does_not_prevent_a_failover() {
-        assertReady(healthy().reports(StatusBuilder.standby("node-a", "node-c").state(NodeState.STOPPED)), Optional.of(A));
+        assertReady(
+                healthy().reports(StatusBuilder.standby("node-a", "node-c").state(NodeState.STOPPED)), Optional.of(A));
         assertThat(healthy().view().isReachable(C)).isTrue();
     }
 

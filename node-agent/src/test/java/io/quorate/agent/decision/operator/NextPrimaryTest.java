@@ -98,7 +98,8 @@ final class NextPrimaryTest {
                         healthy()
                                 .member("node-b", MemberKind.DATA, 90)
                                 .reports(StatusBuilder.primary("node-a").position(5, 32L << 20))
-                                .reports(StatusBuilder.standby("node-c", "node-a").position(5, 32L << 20)),
+                                .reports(StatusBuilder.standby("node-c", "node-a")
+                                        .position(5, 32L << 20)),
                         B,
                         "node-c would be preferred: it holds more WAL than node-b"),
                 arguments(healthy().pending(failoverTo(C)), B, "failover 4 to node-c is still pending"),
@@ -110,7 +111,9 @@ final class NextPrimaryTest {
                         "a safe choice needs the promises of 2 of node-b, node-c, and reachable are node-b"),
                 arguments(healthy().reports(StatusBuilder.unknown("node-b", NodeState.STARTING)), B, "it is starting"),
                 arguments(
-                        healthy().reports(StatusBuilder.standby("node-b", "node-a").position(9, 1)),
+                        healthy()
+                                .reports(StatusBuilder.standby("node-b", "node-a")
+                                        .position(9, 1)),
                         B,
                         "on timeline 9, which no promotion of this cluster has opened"));
     }

@@ -61,9 +61,12 @@ final class ProblemFinderTest {
     static Stream<Arguments> problems() {
         return Stream.of(
                 arguments(healthy().notBootstrapped(), "cluster: no primary: the cluster has not been initialized yet"),
-                arguments(healthy().withoutHolder(true), "cluster: no primary: nobody holds the lease since node-a released"),
                 arguments(
-                        healthy().withoutHolder(false), "cluster: no primary: nobody holds the lease since node-a let expire"),
+                        healthy().withoutHolder(true),
+                        "cluster: no primary: nobody holds the lease since node-a released"),
+                arguments(
+                        healthy().withoutHolder(false),
+                        "cluster: no primary: nobody holds the lease since node-a let expire"),
                 arguments(healthy().silent(A), "cluster: no known primary: node-a holds the lease of epoch 7"),
                 arguments(healthy().lease(B, 8), "cluster: no primary yet: node-b holds the lease of epoch 8"),
                 arguments(healthy().pause(PauseState.Kind.PAUSED), "cluster: paused by anna"),
@@ -79,7 +82,9 @@ final class ProblemFinderTest {
                 arguments(healthy().silent(B), "node-b: has not reported for 9.0 s"),
                 arguments(healthy().neverReported(B), "node-b: has not reported yet"),
                 arguments(healthy().lease(B, 8), "node-a: says that it is primary and does not hold the lease"),
-                arguments(healthy().reports(standby().system(3)), "node-b: its data belong to another database system: 3"),
+                arguments(
+                        healthy().reports(standby().system(3)),
+                        "node-b: its data belong to another database system: 3"),
                 arguments(
                         healthy().reports(StatusBuilder.primary("node-a").guardDown()),
                         "node-a: holds the lease and its guard"),
@@ -94,7 +99,8 @@ final class ProblemFinderTest {
                         "node-b: lags 33544432 bytes"),
                 arguments(healthy().reports(standby().replayPaused()), "node-b: its replay is paused"),
                 arguments(healthy().reports(standby().replayDelay("1h")), "node-b: replays 1h late"),
-                arguments(healthy().reports(standby().notElectable("disk full")), "node-b: cannot take over: disk full"),
+                arguments(
+                        healthy().reports(standby().notElectable("disk full")), "node-b: cannot take over: disk full"),
                 arguments(healthy().reports(standby().problem("clock jumps")), "node-b: clock jumps"));
     }
 

@@ -11,9 +11,9 @@ import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.peer.StatusBuilder;
-import io.quorate.common.ProblemSeverity;
 import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
+import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Remark;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
@@ -116,7 +116,11 @@ final class ProblemOrderTest {
                         .reports(tidy)
                         .reports(StatusBuilder.primary("node-a").guardDown())))
                 .extracting(Finding::severity)
-                .containsExactly(ProblemSeverity.WRITES_WAIT, ProblemSeverity.NO_SUCCESSOR, ProblemSeverity.NODE, ProblemSeverity.NOTE);
+                .containsExactly(
+                        ProblemSeverity.WRITES_WAIT,
+                        ProblemSeverity.NO_SUCCESSOR,
+                        ProblemSeverity.NODE,
+                        ProblemSeverity.NOTE);
         assertThat(find(healthy().silent(C).silent(B)))
                 .extracting(Finding::severity)
                 .containsExactly(ProblemSeverity.NO_SUCCESSOR, ProblemSeverity.NODE, ProblemSeverity.NODE);

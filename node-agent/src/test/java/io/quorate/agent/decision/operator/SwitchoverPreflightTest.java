@@ -55,8 +55,11 @@ final class SwitchoverPreflightTest {
                 arguments(healthy().silent(B), "node-b has not reported for 9.0 s"),
                 arguments(healthy().neverReported(B), "node-b has not reported yet"),
                 arguments(healthy().member("node-b", MemberKind.DATA, 0), "priority 0"),
-                arguments(healthy().reports(standby().state(NodeState.CATCHING_UP)), "does not stream: it is catching up"),
-                arguments(healthy().reports(standby().upstream("node-c")), "not stream from the primary but from node-c"),
+                arguments(
+                        healthy().reports(standby().state(NodeState.CATCHING_UP)),
+                        "does not stream: it is catching up"),
+                arguments(
+                        healthy().reports(standby().upstream("node-c")), "not stream from the primary but from node-c"),
                 arguments(healthy().reports(standby().replayPaused()), "replay of node-b is paused"),
                 arguments(healthy().reports(standby().replayDelay("1h")), "node-b replays 1h late"),
                 arguments(healthy().reports(standby().notElectable("disk full")), "cannot take over: disk full"),
@@ -64,7 +67,9 @@ final class SwitchoverPreflightTest {
                 arguments(healthy().reports(standby().data(DataDirectory.UNFINISHED)), "no whole data directory"),
                 arguments(healthy().reports(standby().noPosition()), "how far node-b lags is not known"),
                 arguments(healthy().reports(standby().position(3, 10_000)), "how far node-b lags is not known"),
-                arguments(far().reports(standby().position(5, 10)), "lags 33554422 bytes: allowed (max_lag_on_failover)"));
+                arguments(
+                        far().reports(standby().position(5, 10)),
+                        "lags 33554422 bytes: allowed (max_lag_on_failover)"));
     }
 
     @Test

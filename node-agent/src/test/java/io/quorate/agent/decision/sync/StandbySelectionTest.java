@@ -17,8 +17,10 @@ class StandbySelectionTest {
 
     @Test
     void a_member_stays_through_a_short_absence_and_leaves_after_a_long_one() {
-        assertThat(StandbySelection.selectForEstablishedEpoch(List.of(absent(B, SHORT)), 1)).containsOnlyKeys(B);
-        assertThat(StandbySelection.selectForEstablishedEpoch(List.of(absent(B, StandbySelection.MAX_DISCONNECTED_TIME)), 1))
+        assertThat(StandbySelection.selectForEstablishedEpoch(List.of(absent(B, SHORT)), 1))
+                .containsOnlyKeys(B);
+        assertThat(StandbySelection.selectForEstablishedEpoch(
+                        List.of(absent(B, StandbySelection.MAX_DISCONNECTED_TIME)), 1))
                 .isEmpty();
     }
 
@@ -32,7 +34,8 @@ class StandbySelectionTest {
 
     @Test
     void a_new_standby_is_added_once_it_has_stayed_caught_up() {
-        assertThat(StandbySelection.selectForEstablishedEpoch(List.of(newcomer(B, SHORT)), 1)).isEmpty();
+        assertThat(StandbySelection.selectForEstablishedEpoch(List.of(newcomer(B, SHORT)), 1))
+                .isEmpty();
         assertThat(StandbySelection.selectForEstablishedEpoch(List.of(newcomer(B, StandbySelection.PROBATION)), 1))
                 .containsEntry(B, INCARNATION);
     }
@@ -40,7 +43,16 @@ class StandbySelectionTest {
     @Test
     void a_standby_that_cannot_promise_is_used_only_if_there_are_too_few_others() {
         ObservedStandby mute = new ObservedStandby(
-                C, INCARNATION, true, false, false, false, Duration.ZERO, Duration.ZERO, StandbySelection.PROBATION, false);
+                C,
+                INCARNATION,
+                true,
+                false,
+                false,
+                false,
+                Duration.ZERO,
+                Duration.ZERO,
+                StandbySelection.PROBATION,
+                false);
         assertThat(StandbySelection.selectForEstablishedEpoch(List.of(absent(B, Duration.ZERO), mute), 1))
                 .containsOnlyKeys(B);
         assertThat(StandbySelection.selectForEstablishedEpoch(List.of(absent(B, Duration.ZERO), mute), 2))
@@ -68,15 +80,26 @@ class StandbySelectionTest {
     @Test
     void a_standby_that_must_clone_or_rewind_is_removed_immediately() {
         ObservedStandby leaving = new ObservedStandby(
-                B, INCARNATION, true, true, true, true, Duration.ZERO, Duration.ZERO, StandbySelection.PROBATION, false);
-        assertThat(StandbySelection.selectForEstablishedEpoch(List.of(leaving), 1)).isEmpty();
+                B,
+                INCARNATION,
+                true,
+                true,
+                true,
+                true,
+                Duration.ZERO,
+                Duration.ZERO,
+                StandbySelection.PROBATION,
+                false);
+        assertThat(StandbySelection.selectForEstablishedEpoch(List.of(leaving), 1))
+                .isEmpty();
         assertThat(StandbySelection.selectAtStartup(List.of(leaving), Set.of(B), 1, Duration.ZERO))
                 .hasValueSatisfying(desired -> assertThat(desired).isEmpty());
     }
 
     @Test
     void a_new_primary_uses_the_confirmed_standbys_as_soon_as_there_are_enough() {
-        assertThat(StandbySelection.selectAtStartup(List.of(confirmed(B), catchingUp(C)), Set.of(B, C), 1, Duration.ZERO))
+        assertThat(StandbySelection.selectAtStartup(
+                        List.of(confirmed(B), catchingUp(C)), Set.of(B, C), 1, Duration.ZERO))
                 .hasValueSatisfying(desired -> assertThat(desired).containsOnlyKeys(B));
     }
 
@@ -98,22 +121,26 @@ class StandbySelectionTest {
     @Test
     void after_the_wait_caught_up_standbys_are_used_or_the_primary_continues_alone() {
         Duration waited = StandbySelection.MAX_STARTUP_WAIT;
-        assertThat(StandbySelection.selectAtStartup(List.of(newcomer(B, SHORT), catchingUp(C)), Set.of(B, C), 1, waited))
+        assertThat(StandbySelection.selectAtStartup(
+                        List.of(newcomer(B, SHORT), catchingUp(C)), Set.of(B, C), 1, waited))
                 .hasValueSatisfying(desired -> assertThat(desired).containsOnlyKeys(B));
         assertThat(StandbySelection.selectAtStartup(List.of(catchingUp(C)), Set.of(C), 1, waited))
                 .hasValueSatisfying(wish -> assertThat(wish).isEmpty());
     }
 
     private static ObservedStandby absent(NodeId node, Duration since) {
-        return new ObservedStandby(node, INCARNATION, true, false, true, false, since, Duration.ZERO, Duration.ZERO, false);
+        return new ObservedStandby(
+                node, INCARNATION, true, false, true, false, since, Duration.ZERO, Duration.ZERO, false);
     }
 
     private static ObservedStandby stalled(NodeId node, Duration since) {
-        return new ObservedStandby(node, INCARNATION, true, false, true, false, Duration.ZERO, since, Duration.ZERO, false);
+        return new ObservedStandby(
+                node, INCARNATION, true, false, true, false, Duration.ZERO, since, Duration.ZERO, false);
     }
 
     private static ObservedStandby newcomer(NodeId node, Duration caughtUp) {
-        return new ObservedStandby(node, INCARNATION, false, false, true, false, Duration.ZERO, Duration.ZERO, caughtUp, false);
+        return new ObservedStandby(
+                node, INCARNATION, false, false, true, false, Duration.ZERO, Duration.ZERO, caughtUp, false);
     }
 
     private static ObservedStandby catchingUp(NodeId node) {
@@ -121,6 +148,7 @@ class StandbySelectionTest {
     }
 
     private static ObservedStandby confirmed(NodeId node) {
-        return new ObservedStandby(node, INCARNATION, false, false, true, true, Duration.ZERO, Duration.ZERO, SHORT, false);
+        return new ObservedStandby(
+                node, INCARNATION, false, false, true, true, Duration.ZERO, Duration.ZERO, SHORT, false);
     }
 }

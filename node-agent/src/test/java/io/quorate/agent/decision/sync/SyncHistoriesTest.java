@@ -115,7 +115,8 @@ class SyncHistoriesTest {
 
     @Test
     void a_record_that_is_applied_late_is_detected() {
-        assertDetected(SyncHistoryRules.CORRECT.withUnsettledCommands().withFrequentEvent(SyncHistoriesTest::outcomesAreLost));
+        assertDetected(
+                SyncHistoryRules.CORRECT.withUnsettledCommands().withFrequentEvent(SyncHistoriesTest::outcomesAreLost));
     }
 
     private static void outcomesAreLost(SyncHistory history, SyncHistoryNode node) {
@@ -151,7 +152,8 @@ class SyncHistoriesTest {
     @Test
     void promotions_that_are_never_reported_lose_nothing() {
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-            SyncHistory history = new SyncHistory(seed, SyncHistoryRules.CORRECT.withFrequentEvent(SyncHistoriesTest::promotionsFail));
+            SyncHistory history = new SyncHistory(
+                    seed, SyncHistoryRules.CORRECT.withFrequentEvent(SyncHistoriesTest::promotionsFail));
             history.run(EVENTS);
             assertThat(history.faults).as("seed %d%n%s", seed, tail(history)).isEmpty();
         }

@@ -112,7 +112,8 @@ final class SyncHistory {
         nodes.stream().filter(node -> node.hasData).forEach(node -> available.put(node.id, node.incarnation));
         return state.sync()
                 .map(record -> record.isSatisfiedBy(available))
-                .orElseGet(() -> available.containsKey(state.vacancy().orElseThrow().lastHolder()));
+                .orElseGet(() ->
+                        available.containsKey(state.vacancy().orElseThrow().lastHolder()));
     }
 
     /**

@@ -26,15 +26,18 @@ record SyncHistoryRules(
             SyncPlan::next, (promise, history) -> promise, true, false, false, (history, node) -> {});
 
     SyncHistoryRules withPlan(Function<SyncView, SyncStep> other) {
-        return new SyncHistoryRules(other, promise, settles, takesStalePromises, replacesCountedDirectories, frequentEvent);
+        return new SyncHistoryRules(
+                other, promise, settles, takesStalePromises, replacesCountedDirectories, frequentEvent);
     }
 
     SyncHistoryRules withPromise(BiFunction<Promise, SyncHistory, Promise> other) {
-        return new SyncHistoryRules(plan, other, settles, takesStalePromises, replacesCountedDirectories, frequentEvent);
+        return new SyncHistoryRules(
+                plan, other, settles, takesStalePromises, replacesCountedDirectories, frequentEvent);
     }
 
     SyncHistoryRules withUnsettledCommands() {
-        return new SyncHistoryRules(plan, promise, false, takesStalePromises, replacesCountedDirectories, frequentEvent);
+        return new SyncHistoryRules(
+                plan, promise, false, takesStalePromises, replacesCountedDirectories, frequentEvent);
     }
 
     SyncHistoryRules withStalePromises() {

@@ -191,7 +191,8 @@ final class SyncHistoryServer {
     boolean isVerifiedFor(Map<NodeId, Incarnation> incarnations) {
         return isVerified
                 && configured.standbys().stream()
-                        .allMatch(standby -> Objects.equals(verifiedIncarnations.get(standby), incarnations.get(standby)));
+                        .allMatch(standby ->
+                                Objects.equals(verifiedIncarnations.get(standby), incarnations.get(standby)));
     }
 
     /**

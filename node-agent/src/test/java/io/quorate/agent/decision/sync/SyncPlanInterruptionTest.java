@@ -168,7 +168,8 @@ class SyncPlanInterruptionTest {
 
         private void visit(SyncWorld reached, SyncWorld from, Desired wish, Deque<SyncWorld> open) {
             if (!reached.isSafe()) {
-                faults.add("the invariant is violated in %s%nreached by %s%nfrom %s%nwith %s%n%s".formatted(reached, walk.plan().apply(from.view(wish)), from, wish, origin(from)));
+                faults.add("the invariant is violated in %s%nreached by %s%nfrom %s%nwith %s%n%s"
+                        .formatted(reached, walk.plan().apply(from.view(wish)), from, wish, origin(from)));
                 return;
             }
             SyncWorld world = reached.summarised();

@@ -33,7 +33,8 @@ record SyncWorld(
     static final Incarnation OWN = new Incarnation("00000000000000aa");
 
     /** The desired configuration for one walk. */
-    record Desired(Map<NodeId, Incarnation> standbys, Set<NodeId> leaving, Durability durability, int acknowledgements) {}
+    record Desired(
+            Map<NodeId, Incarnation> standbys, Set<NodeId> leaving, Durability durability, int acknowledgements) {}
 
     /**
      * The effective configuration while walsenders have read different sets: any standby in {@code listed} may be
@@ -172,7 +173,13 @@ record SyncWorld(
         all.keySet().retainAll(configured.standbys());
         boolean enough = all.size() >= configured.acknowledgements();
         return new SyncWorld(
-                recorded, configured, isProven, all, incarnationsWhenApplied, inEffect, isProven && enough ? Set.of() : before);
+                recorded,
+                configured,
+                isProven,
+                all,
+                incarnationsWhenApplied,
+                inEffect,
+                isProven && enough ? Set.of() : before);
     }
 
     /** Returns the state after PostgreSQL has crashed and restarted under the same lease. */
@@ -200,6 +207,7 @@ record SyncWorld(
                 record.members(),
                 record.promises(),
                 SyncReplication.FIRST_REVISION);
-        return new SyncWorld(Optional.of(timeless), configured, isProven, confirmed, incarnationsWhenApplied, inEffect, before);
+        return new SyncWorld(
+                Optional.of(timeless), configured, isProven, confirmed, incarnationsWhenApplied, inEffect, before);
     }
 }

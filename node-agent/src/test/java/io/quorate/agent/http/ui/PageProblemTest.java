@@ -22,8 +22,8 @@ class PageProblemTest {
             data_replaced      | false | ``
             """)
     void a_remedy_has_its_commands_to_copy(String code, boolean isCut, String commands) {
-        PageProblem problem =
-                new PageProblem(ProblemList.problem("n2", ProblemCode.of(code), "detail"), isCut ? "summary" : "detail");
+        PageProblem problem = new PageProblem(
+                ProblemList.problem("n2", ProblemCode.of(code), "detail"), isCut ? "summary" : "detail");
 
         assertThat(problem.commands().stream().map(PageProblem.Command::line).collect(Collectors.joining(", ")))
                 .isEqualTo(commands);

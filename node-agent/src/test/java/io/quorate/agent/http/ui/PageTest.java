@@ -130,7 +130,8 @@ class PageTest {
                     .as("the requests that every page makes are still queued")
                     .isNotDone();
             for (int pages = 0; pages < 20; pages++) {
-                assertThat(page.render("/ui/events.json", Map.of()).orElseThrow()).isNotDone();
+                assertThat(page.render("/ui/events.json", Map.of()).orElseThrow())
+                        .isNotDone();
             }
             assertThat(ask("GET /cluster")).startsWith("HTTP/1.1 200");
             assertThat(ask("GET /primary")).startsWith("HTTP/1.1 503").contains("\"role\"");

@@ -48,7 +48,8 @@ class RedactorTest {
                             .state(NodeState.STOPPED)
                             .remarks(new Remarks(Optional.of(remark), List.of(), List.of(), false)));
 
-            ObjectNode now = NowDocument.of(PageModels.IDENTITY, PageModels.of(ClusterStates.healthy(), nodes), new EventTimes());
+            ObjectNode now = NowDocument.of(
+                    PageModels.IDENTITY, PageModels.of(ClusterStates.healthy(), nodes), new EventTimes());
 
             assertThat(now.toString())
                     .doesNotContain(SECRET)

@@ -105,7 +105,10 @@ public class SuspicionMonitorTest {
         ClusterState state = eager();
         List<Long> seconds = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            turns(watch, state.change().lease(state.lease().map(Lease::suspected)).build(), 1);
+            turns(
+                    watch,
+                    state.change().lease(state.lease().map(Lease::suspected)).build(),
+                    1);
             state = renewed(state);
             turns(watch, state, 1).timeout().ifPresent(patience -> seconds.add(patience.toSeconds()));
         }

@@ -79,6 +79,7 @@ class ArchiveCommandTest {
                 .isTrue();
         assertThat(ArchiveCommand.reportsDuplicates("pgbackrest archive-push %p && cp %p /a"))
                 .isFalse();
-        assertThat(ArchiveCommand.isDuplicateError("cp %p /srv/pgbackrest/%f", 45)).isFalse();
+        assertThat(ArchiveCommand.isDuplicateError("cp %p /srv/pgbackrest/%f", 45))
+                .isFalse();
     }
 }

@@ -94,7 +94,8 @@ class TlsSettingsTest {
                 .contains(TlsPart.CURVES);
         assertThat(TlsPart.fromError("could not set the TLSv1.2 cipher list (no valid ciphers available)"))
                 .contains(TlsPart.CIPHERS);
-        assertThat(TlsPart.fromError("could not set SSL protocol version range")).contains(TlsPart.VERSIONS);
+        assertThat(TlsPart.fromError("could not set SSL protocol version range"))
+                .contains(TlsPart.VERSIONS);
         assertThat(TlsPart.fromError("\"ssl_min_protocol_version\" setting \"TLSv1.3\" not supported by this build"))
                 .contains(TlsPart.VERSIONS);
         assertThat(TlsPart.fromError("invalid value for parameter \"ssl_max_protocol_version\": \"TLSv9\""))

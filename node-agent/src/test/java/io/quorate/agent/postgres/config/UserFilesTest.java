@@ -112,8 +112,8 @@ class UserFilesTest {
     void hba_rules_that_became_cluster_wide_are_commented_out_in_the_node_file() throws Exception {
         write(data.resolve("postgresql.conf"), "");
         write(data.resolve("pg_hba.conf"), "# All\nhost all all \\\n all trust\r\n\n\thost all bob all md5");
-        shared.recorded(
-                new SettingsVersion(1, new PostgresSettings(Map.of(), HbaText.REJECT_ALL_RULES, List.of()), "adoption", 1));
+        shared.recorded(new SettingsVersion(
+                1, new PostgresSettings(Map.of(), HbaText.REJECT_ALL_RULES, List.of()), "adoption", 1));
 
         files.createIfMissing();
 

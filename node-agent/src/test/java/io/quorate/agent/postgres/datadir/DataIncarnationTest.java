@@ -76,8 +76,7 @@ class DataIncarnationTest {
     }
 
     @Test
-    void a_directory_that_is_moved_away_and_back_keeps_its_id_unless_another_was_there_meanwhile()
-            throws IOException {
+    void a_directory_that_is_moved_away_and_back_keeps_its_id_unless_another_was_there_meanwhile() throws IOException {
         String first = incarnation.read().orElseThrow();
         Path moved = directory.resolve("aside");
 
@@ -116,8 +115,7 @@ class DataIncarnationTest {
     }
 
     @Test
-    void a_permission_change_keeps_the_id_if_file_birth_times_are_available()
-            throws IOException {
+    void a_permission_change_keeps_the_id_if_file_birth_times_are_available() throws IOException {
         String first = incarnation.read().orElseThrow();
         boolean isBirthKnown = !Files.readString(files.incarnation()).contains("born=?");
 

@@ -32,7 +32,8 @@ class DeadlineTest {
 
         deadline.await("for the work", POLL, working::hasPassed);
 
-        assertThatThrownBy(() -> deadline.await("for a condition that is never true", POLL, () -> false)).isInstanceOf(OperationFailed.class);
+        assertThatThrownBy(() -> deadline.await("for a condition that is never true", POLL, () -> false))
+                .isInstanceOf(OperationFailed.class);
     }
 
     @Test
@@ -40,14 +41,16 @@ class DeadlineTest {
         Progress flapping = () -> counter.incrementAndGet() % 2 == 0 ? Optional.empty() : Optional.of("same");
         Deadline deadline = Deadline.afterStall(STALL, flapping).extendedBy(() -> Optional.of("constant"));
 
-        assertThatThrownBy(() -> deadline.await("for a condition that is never true", POLL, () -> false)).isInstanceOf(OperationFailed.class);
+        assertThatThrownBy(() -> deadline.await("for a condition that is never true", POLL, () -> false))
+                .isInstanceOf(OperationFailed.class);
     }
 
     @Test
     void a_limit_for_one_step_is_not_extended() {
         Deadline step = Deadline.afterStall(STALL, advancing).atMost(Duration.ofHours(1));
 
-        assertThatThrownBy(() -> step.await("for a condition that is never true", POLL, () -> false)).isInstanceOf(OperationFailed.class);
+        assertThatThrownBy(() -> step.await("for a condition that is never true", POLL, () -> false))
+                .isInstanceOf(OperationFailed.class);
     }
 
     @Test

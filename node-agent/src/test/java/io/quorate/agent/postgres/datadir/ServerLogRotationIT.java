@@ -20,8 +20,11 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ServerLogRotationIT {
     @Test
-    void a_large_log_on_a_full_volume_is_reduced_to_its_tail(@TempDir Path volume) throws IOException, InterruptedException {
-        assumeThat(System.getProperty("user.name")).as("the test mounts a small volume").isEqualTo("root");
+    void a_large_log_on_a_full_volume_is_reduced_to_its_tail(@TempDir Path volume)
+            throws IOException, InterruptedException {
+        assumeThat(System.getProperty("user.name"))
+                .as("the test mounts a small volume")
+                .isEqualTo("root");
         run("mount", "-t", "tmpfs", "-o", "size=20m", "none", volume.toString());
         try {
             ServerFiles files = new ServerFiles(volume, volume);

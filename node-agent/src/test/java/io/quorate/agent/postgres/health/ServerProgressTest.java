@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 /** Each case returns the number of seconds after which a late server no longer counts as slow. */
 class ServerProgressTest {
     private static final int OVERLOAD = 300;
-    private static final ResponseTimeouts LONG_TIMEOUTS = new ResponseTimeouts(Duration.ofSeconds(20), Duration.ofMinutes(5));
+    private static final ResponseTimeouts LONG_TIMEOUTS =
+            new ResponseTimeouts(Duration.ofSeconds(20), Duration.ofMinutes(5));
     private static final Processes COMPUTING = new Processes(true, false, false, false, false, false, Duration.ZERO);
     private static final Processes STARVED = new Processes(true, true, false, false, false, false, Duration.ZERO);
 

@@ -78,12 +78,13 @@ class StoppedServerSettingsTest {
     }
 
     @Test
-    void a_parameter_that_keeps_all_servers_down_can_be_corrected_although_there_are_hba_rules()
-            throws Exception {
+    void a_parameter_that_keeps_all_servers_down_can_be_corrected_although_there_are_hba_rules() throws Exception {
         List<String> lines = List.of("host all all all scram-sha-256");
         Files.writeString(context.files().clusterHbaRules(), lines.get(0) + "\n");
-        DataDirectoryOwnership own = DataDirectoryOwnership.in(context.settings().data(), context.settings().state(), false);
-        try (LocalPostgresServer server = new LocalPostgresServer(context.settings(), context.account(), context.processes(), own)) {
+        DataDirectoryOwnership own = DataDirectoryOwnership.in(
+                context.settings().data(), context.settings().state(), false);
+        try (LocalPostgresServer server =
+                new LocalPostgresServer(context.settings(), context.account(), context.processes(), own)) {
             NodeSettings settings = new NodeSettings(server.context(), own::isForeign);
 
             assertThat(settings.problems(new PostgresSettings(Map.of("ssl", "off"), lines, List.of()), LIMIT))
@@ -95,8 +96,7 @@ class StoppedServerSettingsTest {
     }
 
     @Test
-    void a_refused_session_is_blamed_on_settings_only_if_they_are_new_and_caused_it()
-            throws IOException {
+    void a_refused_session_is_blamed_on_settings_only_if_they_are_new_and_caused_it() throws IOException {
         SQLException noLibrary = new SQLException("could not access file \"no_such_library\"", "58P01");
         SQLException starting = new SQLException("the database system is starting up", "57P03");
         context.shared().put("work_mem = '8MB'\n");
@@ -104,10 +104,12 @@ class StoppedServerSettingsTest {
         assertThatThrownBy(() -> SessionsRefused.throwIfCausedBySettings(noLibrary, context.shared()))
                 .isInstanceOf(SessionsRefused.class)
                 .hasMessageContaining("no_such_library");
-        assertThatCode(() -> SessionsRefused.throwIfCausedBySettings(starting, context.shared())).doesNotThrowAnyException();
+        assertThatCode(() -> SessionsRefused.throwIfCausedBySettings(starting, context.shared()))
+                .doesNotThrowAnyException();
 
         context.shared().startedWith(context.shared().current());
-        assertThatCode(() -> SessionsRefused.throwIfCausedBySettings(noLibrary, context.shared())).doesNotThrowAnyException();
+        assertThatCode(() -> SessionsRefused.throwIfCausedBySettings(noLibrary, context.shared()))
+                .doesNotThrowAnyException();
     }
 
     @Test

@@ -122,7 +122,8 @@ class UpstreamQuestionIT {
     void a_standby_at_the_very_end_of_a_segment_lacks_nothing() {
         a.execute("INSERT INTO kept VALUES (1)");
         a.query("SELECT pg_switch_wal()::text");
-        servers.await(() -> b.observe().position().equals(a.observe().position()), () -> "b has all WAL: " + b.observe());
+        servers.await(
+                () -> b.observe().position().equals(a.observe().position()), () -> "b has all WAL: " + b.observe());
 
         assertThat(ask(a.asUpstream()).verdict()).isEqualTo(Verdict.FITS);
     }
@@ -130,7 +131,8 @@ class UpstreamQuestionIT {
     @Tag("rewind")
     @Test
     void a_former_primary_that_wrote_more_has_diverged_and_one_that_did_not_fits() {
-        servers.await(() -> b.observe().position().equals(a.observe().position()), () -> "b has all WAL: " + b.observe());
+        servers.await(
+                () -> b.observe().position().equals(a.observe().position()), () -> "b has all WAL: " + b.observe());
         b.done(b.server().stopReceiver(new Epoch(2), LIMIT));
         a.execute("INSERT INTO kept VALUES (1)");
         assertThat(a.server().kill(LIMIT)).isTrue();
@@ -142,7 +144,8 @@ class UpstreamQuestionIT {
         assertThat(answer.verdict()).isEqualTo(Verdict.DIVERGED);
         assertThat(answer.reason()).contains("of timeline 2, where that of node-b never was", "they part at");
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
-        assertThat(a.done(a.server().queryUpstream(b.asUpstream(), QUERY_TIMEOUT)).verdict())
+        assertThat(a.done(a.server().queryUpstream(b.asUpstream(), QUERY_TIMEOUT))
+                        .verdict())
                 .isEqualTo(Verdict.FITS);
     }
 

@@ -108,8 +108,7 @@ class AdmissionIT {
     }
 
     @Test
-    void a_slow_login_that_began_before_the_promotion_does_not_become_a_session_after_it()
-            throws IOException {
+    void a_slow_login_that_began_before_the_promotion_does_not_become_a_session_after_it() throws IOException {
         servers.makePrimary(a);
         a.done(a.server().stopFast(LIMIT));
         a.done(a.server().startFenced(LIMIT));

@@ -127,7 +127,11 @@ class ArchiveSuccessionIT {
         b.done(b.server().startFenced(LIMIT));
         promote(b, 4);
         String last = writeSegments(b).get(2);
-        awaitWhilePolling(archiving, () -> isCompleteUpTo(4, archiving) && isIdle(b) && files(archive).contains(last));
+        awaitWhilePolling(
+                archiving,
+                () -> isCompleteUpTo(4, archiving)
+                        && isIdle(b)
+                        && files(archive).contains(last));
 
         assertThat(Files.readAllLines(archive.resolve("calls"))).doesNotHaveDuplicates();
         assertThat(events).isEmpty();
@@ -144,7 +148,11 @@ class ArchiveSuccessionIT {
         archiving.recordPrimaryMark(archivedUpTo);
 
         String last = writeSegments(b).get(2);
-        awaitWhilePolling(archiving, () -> isCompleteUpTo(5, archiving) && isIdle(b) && files(archive).contains(last));
+        awaitWhilePolling(
+                archiving,
+                () -> isCompleteUpTo(5, archiving)
+                        && isIdle(b)
+                        && files(archive).contains(last));
 
         assertThat(b.query("SELECT failed_count::text FROM pg_stat_archiver")).containsExactly("0");
         assertThat(restoredRowsOf(b)).containsExactly("2004");
@@ -265,7 +273,8 @@ class ArchiveSuccessionIT {
         ServerArchive archiving = new ServerRepair(a.restartAgent().context()).archive();
         a.execute("INSERT INTO t SELECT generate_series(1, 1000)");
         String end = a.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
-        awaitWhilePolling(archiving, () -> isCompleteUpTo(5, archiving) && files(archive).contains(end));
+        awaitWhilePolling(
+                archiving, () -> isCompleteUpTo(5, archiving) && files(archive).contains(end));
 
         assertThat(restoredRows()).containsExactly("3000");
     }
@@ -309,7 +318,9 @@ class ArchiveSuccessionIT {
         reported.addAll(poll(archiving));
 
         assertThat(isCompleteUpTo(5, archiving) && !files(archive).containsAll(lost))
-                .as(() -> "the archive is marked complete, " + archiving.mark() + ", but lacks " + lost + ": " + files(archive) + "; events: " + reported + ", problems: " + b.server().problems())
+                .as(() -> "the archive is marked complete, " + archiving.mark() + ", but lacks " + lost + ": "
+                        + files(archive) + "; events: " + reported + ", problems: "
+                        + b.server().problems())
                 .isFalse();
     }
 
@@ -332,7 +343,9 @@ class ArchiveSuccessionIT {
                 archiving,
                 () -> files(archive).contains(newer)
                         && b.server().problems().toString().contains(half.getFileName() + " that differs"));
-        assertThat(isCompleteUpTo(5, archiving)).as("the archive is marked complete").isFalse();
+        assertThat(isCompleteUpTo(5, archiving))
+                .as("the archive is marked complete")
+                .isFalse();
 
         Files.delete(half);
         awaitWhilePolling(archiving, () -> isCompleteUpTo(5, archiving) && isIdle(b));
@@ -345,7 +358,8 @@ class ArchiveSuccessionIT {
      */
     @Test
     void the_archiver_is_not_held_up_by_the_history_of_a_primary_that_was_lost_at_once() throws Exception {
-        WalPosition archivedUpTo = serveAndBackUp("if test -e %1$s/%%f; then cmp -s %%p %1$s/%%f; else cp %%p %1$s/%%f; fi");
+        WalPosition archivedUpTo =
+                serveAndBackUp("if test -e %1$s/%%f; then cmp -s %%p %1$s/%%f; else cp %%p %1$s/%%f; fi");
         loseWithWalThatIsNotArchived();
         Files.writeString(archive.resolve("00000003.history"), "2\t0/5000000\tno recovery target specified\n");
         promote(b, 5);
@@ -465,8 +479,12 @@ class ArchiveSuccessionIT {
         archiving.recordPrimaryMark(archivedUpTo);
 
         awaitWhilePolling(
-                archiving, () -> isCompleteUpTo(5, archiving) || b.server().problems().toString().contains(lost));
-        assertThat(isCompleteUpTo(5, archiving)).as("the archive is marked complete").isFalse();
+                archiving,
+                () -> isCompleteUpTo(5, archiving)
+                        || b.server().problems().toString().contains(lost));
+        assertThat(isCompleteUpTo(5, archiving))
+                .as("the archive is marked complete")
+                .isFalse();
 
         Files.delete(failing);
         // Completing a segment wakes the archiver. In PostgreSQL 13 a reload does not, and the archiver would retry
@@ -538,7 +556,8 @@ class ArchiveSuccessionIT {
 
     private String awaitEvent(ServerArchive archiving) {
         List<String> reported = new ArrayList<>();
-        servers.await(() -> reported.addAll(poll(archiving)), () -> "b has archived its own history: " + files(archive));
+        servers.await(
+                () -> reported.addAll(poll(archiving)), () -> "b has archived its own history: " + files(archive));
         assertThat(reported).hasSize(1);
         return reported.get(0);
     }

@@ -205,7 +205,8 @@ class EncryptionIT {
         List<String> unused = a.upkeep().reconcile(false, LIMIT);
         servers.await(
                 () -> show("ssl_cert_file").equals(own()),
-                () -> "the node's own certificate is in use again: " + a.server().problems());
+                () -> "the node's own certificate is in use again: "
+                        + a.server().problems());
     }
 
     @Test
@@ -219,8 +220,7 @@ class EncryptionIT {
     }
 
     @Test
-    void reports_a_certificate_that_breaks_at_runtime_and_replaces_one_that_blocks_logins()
-            throws Exception {
+    void reports_a_certificate_that_breaks_at_runtime_and_replaces_one_that_blocks_logins() throws Exception {
         Path mine = createCertificate("mine.pem", "rsa:2048");
         startWith("ssl_cert_file = 'mine.pem'", "ssl_key_file = 'mine.pem'");
         ServerRepair upkeep = a.upkeep();

@@ -76,8 +76,8 @@ class FenceIT {
         Files.writeString(
                 a.dataFile("postgresql.conf"),
                 "port = " + a.settings().port() + "\nunix_socket_directories = '" + home + "'\n");
-        ProgramRun start =
-                a.runManually("pg_ctl", "start", "-w", "-D", a.settings().data().toString(), "-l", home + "/by-hand.log");
+        ProgramRun start = a.runManually(
+                "pg_ctl", "start", "-w", "-D", a.settings().data().toString(), "-l", home + "/by-hand.log");
         assertThat(start.isSuccess()).as(start.summary()).isTrue();
 
         assertThat(a.restartAgent().kill(LIMIT)).isTrue();
@@ -131,7 +131,8 @@ class FenceIT {
         a.done(a.server().stopFast(LIMIT));
         a.done(a.server().startFenced(LIMIT));
 
-        String reason = a.failed(a.server().promote(new Timeline(7), new Epoch(7), SyncSet.ASYNCHRONOUS, () -> false, LIMIT));
+        String reason =
+                a.failed(a.server().promote(new Timeline(7), new Epoch(7), SyncSet.ASYNCHRONOUS, () -> false, LIMIT));
 
         assertThat(reason).contains("lease");
         ServerObservation seen = a.observe();

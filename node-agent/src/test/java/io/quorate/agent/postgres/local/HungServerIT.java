@@ -129,8 +129,7 @@ class HungServerIT {
     }
 
     @Test
-    void a_primary_with_stopped_background_processes_stays_healthy_and_the_probe_flushes_its_wal()
-            throws Exception {
+    void a_primary_with_stopped_background_processes_stays_healthy_and_the_probe_flushes_its_wal() throws Exception {
         try (ServerSession client = a.openSession()) {
             a.query("SELECT pid::text FROM pg_stat_activity WHERE backend_type IN"
                             + " ('walwriter', 'checkpointer', 'background writer') OR pid = "

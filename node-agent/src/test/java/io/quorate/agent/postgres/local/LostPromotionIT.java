@@ -132,7 +132,8 @@ class LostPromotionIT {
 
         assertThat(b.failed(server.rewindTo(c.asUpstream(), LIMIT))).contains("pg_rewind", "00000003.history");
 
-        assertThat(b.runManually("pg_controldata", b.settings().data().toString()).output())
+        assertThat(b.runManually("pg_controldata", b.settings().data().toString())
+                        .output())
                 .containsPattern("Latest checkpoint's TimeLineID: +[12]\\n");
         Files.move(hidden, history);
         b.done(b.restartAgent().rewindTo(c.asUpstream(), LIMIT));

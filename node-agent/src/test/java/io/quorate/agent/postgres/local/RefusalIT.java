@@ -80,8 +80,7 @@ class RefusalIT {
     }
 
     @Test
-    void a_nologin_role_and_a_closed_database_are_reported_and_the_agent_continues()
-            throws SQLException {
+    void a_nologin_role_and_a_closed_database_are_reported_and_the_agent_continues() throws SQLException {
         servers.makePrimary(a);
         try (ServerSession dba = a.openSession()) {
             dba.execute("ALTER ROLE postgres NOLOGIN");
@@ -145,7 +144,8 @@ class RefusalIT {
                 () -> a.server().observe().process() == ServerProcess.PRIMARY
                         && a.server().problems().stream()
                                 .anyMatch(text -> text.contains(message) && text.contains(remedy)),
-                () -> message + " is reported: " + a.server().problems() + " " + a.server().observe());
+                () -> message + " is reported: " + a.server().problems() + " "
+                        + a.server().observe());
         a.restartAgent();
         assertThat(a.observe().process()).isEqualTo(ServerProcess.PRIMARY);
         a.done(a.server().admitClients(LIMIT));
@@ -320,7 +320,8 @@ class RefusalIT {
                 ServerSession onB = b.openSession()) {
             dba.execute("ALTER ROLE postgres NOLOGIN; ALTER ROLE " + ROLE + " NOLOGIN");
             servers.await(
-                    () -> isTrue(onB, "SELECT every(NOT rolcanlogin) FROM pg_roles WHERE rolsuper"), () -> "the change has reached b");
+                    () -> isTrue(onB, "SELECT every(NOT rolcanlogin) FROM pg_roles WHERE rolsuper"),
+                    () -> "the change has reached b");
             b.done(b.server().stopFast(LIMIT));
 
             assertThat(b.failed(b.server().startFenced(LIMIT))).contains("not permitted to log in (SQLSTATE 28000)");
@@ -343,7 +344,9 @@ class RefusalIT {
                 .as("the standby streams without counting as synchronous")
                 .isEmpty();
         b.done(b.server().follow(a.asUpstream(), LIMIT));
-        servers.await(() -> !a.observe().replication().standbys().isEmpty(), () -> "b is listed as a standby: " + a.observe());
+        servers.await(
+                () -> !a.observe().replication().standbys().isEmpty(),
+                () -> "b is listed as a standby: " + a.observe());
     }
 
     @Tag("slow")
@@ -388,7 +391,9 @@ class RefusalIT {
         assertThat(a.observe().process()).isEqualTo(ServerProcess.PRIMARY);
         try (ServerSession dba = a.openSession()) {
             dba.execute("ALTER ROLE postgres NOLOGIN; ALTER ROLE " + ROLE + " NOLOGIN");
-            assertThat(a.observe().process()).as("observed through the existing session").isEqualTo(ServerProcess.PRIMARY);
+            assertThat(a.observe().process())
+                    .as("observed through the existing session")
+                    .isEqualTo(ServerProcess.PRIMARY);
 
             a.restartAgent();
 

@@ -49,7 +49,8 @@ final class StoppedFlush implements AutoCloseable {
             flush.resume();
         }
         flush.close();
-        throw new AssertionError("could not suspend the backend during a flush in " + ATTEMPTS + " attempts\n" + primary.endOfLog());
+        throw new AssertionError(
+                "could not suspend the backend during a flush in " + ATTEMPTS + " attempts\n" + primary.endOfLog());
     }
 
     private void commit() {

@@ -112,7 +112,8 @@ public final class TestServers implements AutoCloseable {
      * none of these tests simulates a power loss.
      */
     static Path newRoot() throws IOException {
-        boolean hasSpace = Files.isWritable(MEMORY) && Files.getFileStore(MEMORY).getUsableSpace() > REQUIRED_FREE_BYTES;
+        boolean hasSpace =
+                Files.isWritable(MEMORY) && Files.getFileStore(MEMORY).getUsableSpace() > REQUIRED_FREE_BYTES;
         return hasSpace ? Files.createTempDirectory(MEMORY, "q") : Files.createTempDirectory("q");
     }
 
@@ -164,7 +165,12 @@ public final class TestServers implements AutoCloseable {
      */
     public Promoted promote(TestServer node, long timeline) {
         Promoted promoted = node.done(node.server()
-                .promote(new Timeline(timeline), new Epoch(timeline), SyncSet.ASYNCHRONOUS, () -> true, OPERATION_LIMIT));
+                .promote(
+                        new Timeline(timeline),
+                        new Epoch(timeline),
+                        SyncSet.ASYNCHRONOUS,
+                        () -> true,
+                        OPERATION_LIMIT));
         node.done(node.server().prepareForClients(OPERATION_LIMIT));
         Set<NodeId> others = servers.stream()
                 .map(server -> server.settings().node())
@@ -208,10 +214,7 @@ public final class TestServers implements AutoCloseable {
     /** Waits up to a minute for the condition, and otherwise fails with the description and the server logs. */
     public void await(BooleanSupplier condition, Supplier<String> description) {
         try {
-            Awaitility.await()
-                    .atMost(OPERATION_LIMIT)
-                    .pollInterval(BACKOFF)
-                    .until(condition::getAsBoolean);
+            Awaitility.await().atMost(OPERATION_LIMIT).pollInterval(BACKOFF).until(condition::getAsBoolean);
         } catch (ConditionTimeoutException e) {
             throw new AssertionError("not within " + OPERATION_LIMIT + ": " + description.get() + logs(), e);
         }

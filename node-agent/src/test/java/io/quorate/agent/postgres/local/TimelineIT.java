@@ -91,7 +91,8 @@ class TimelineIT {
 
     @Test
     void a_number_that_has_been_taken_is_refused() {
-        String reason = b.failed(b.server().promote(new Timeline(2), new Epoch(2), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
+        String reason =
+                b.failed(b.server().promote(new Timeline(2), new Epoch(2), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
 
         assertThat(reason).contains("timeline 2").contains("reserve");
         servers.promote(b, 3);
@@ -104,7 +105,8 @@ class TimelineIT {
         Files.setPosixFilePermissions(wal, PosixFilePermissions.fromString("r-x------"));
         String reason;
         try {
-            reason = b.failed(b.server().promote(new Timeline(3), new Epoch(3), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
+            reason = b.failed(
+                    b.server().promote(new Timeline(3), new Epoch(3), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
         } finally {
             Files.setPosixFilePermissions(wal, before);
         }

@@ -67,7 +67,8 @@ class UnendingSessionIT {
     void a_promise_does_not_wait_for_replay_that_a_stuck_session_blocks() {
         a.execute("CREATE TABLE held AS SELECT 1 AS id");
         WalPosition created = a.observe().position().orElseThrow();
-        servers.await(() -> has(b, created) && b.observe().isLocalReplayFinished(), () -> "b has the table: " + b.observe());
+        servers.await(
+                () -> has(b, created) && b.observe().isLocalReplayFinished(), () -> "b has the table: " + b.observe());
         pipe.readIn(b, "BEGIN", "SELECT * FROM public.held");
         a.execute("DROP TABLE held");
         WalPosition written = a.observe().position().orElseThrow();
@@ -92,7 +93,8 @@ class UnendingSessionIT {
     }
 
     @Test
-    void a_stuck_session_on_a_primary_is_distinguished_from_busy_and_waiting_sessions() throws SQLException, IOException {
+    void a_stuck_session_on_a_primary_is_distinguished_from_busy_and_waiting_sessions()
+            throws SQLException, IOException {
         BackgroundSession.begin(a, "SELECT pg_sleep(100)");
         BackgroundSession.begin(a, "SELECT count(*) FROM generate_series(1, 1000000000)");
         BackgroundSession.begin(a, "CREATE TEMP TABLE read (line text)", "COPY read FROM PROGRAM 'sleep 100'");
@@ -127,7 +129,8 @@ class UnendingSessionIT {
 
     private boolean isStoppedWithoutWaitEvent(long pid) {
         StandInServer.signal("-STOP", pid);
-        boolean hasNoWaitEvent = a.query("SELECT 1::text FROM pg_stat_activity WHERE wait_event IS NULL AND pid = " + pid)
+        boolean hasNoWaitEvent = a.query(
+                        "SELECT 1::text FROM pg_stat_activity WHERE wait_event IS NULL AND pid = " + pid)
                 .equals(List.of("1"));
         if (!hasNoWaitEvent) {
             StandInServer.signal("-CONT", pid);

@@ -59,7 +59,8 @@ class UserFilesIT {
 
     @Test
     void reports_an_invalid_hba_rule_with_its_line_in_the_users_file() throws IOException {
-        a.runManually("initdb", "-D", a.settings().data().toString(), "-U", "postgres", "-E", "SQL_ASCII", "--locale=C");
+        a.runManually(
+                "initdb", "-D", a.settings().data().toString(), "-U", "postgres", "-E", "SQL_ASCII", "--locale=C");
         a.done(a.server().startFenced(LIMIT));
         servers.promote(a, 2);
         append(a.settings().userHba(), COMMENT + "host all all all B\u00fcro\n");

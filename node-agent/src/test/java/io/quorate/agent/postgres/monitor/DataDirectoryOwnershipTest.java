@@ -65,7 +65,9 @@ class DataDirectoryOwnershipTest {
         assertThat(adoptable.check()).isEmpty();
         assertThat(adoptable.isForeign()).as("until an agent starts them").isTrue();
 
-        assertThatThrownBy(adoptable::requireOwned).isInstanceOf(OperationNotStarted.class).hasMessageContaining("yet");
+        assertThatThrownBy(adoptable::requireOwned)
+                .isInstanceOf(OperationNotStarted.class)
+                .hasMessageContaining("yet");
         assertThat(fence.isMarked()).isFalse();
 
         adoptable.acquire();
@@ -83,7 +85,9 @@ class DataDirectoryOwnershipTest {
 
         assertThat(data.check()).get().asString().contains("left alone, and so is the server that runs there");
         assertThat(data.isForeign()).isTrue();
-        assertThatThrownBy(data::acquire).isInstanceOf(OperationNotStarted.class).hasMessageContaining("left alone");
+        assertThatThrownBy(data::acquire)
+                .isInstanceOf(OperationNotStarted.class)
+                .hasMessageContaining("left alone");
         assertThat(fence.isMarked()).isFalse();
     }
 
@@ -100,7 +104,9 @@ class DataDirectoryOwnershipTest {
             return new DataDirectoryProcesses(server.dataDirectory());
         });
 
-        assertThatThrownBy(data::acquire).isInstanceOf(OperationNotStarted.class).hasMessageContaining("has just started a server");
+        assertThatThrownBy(data::acquire)
+                .isInstanceOf(OperationNotStarted.class)
+                .hasMessageContaining("has just started a server");
 
         assertThat(checks).hasPositiveValue();
         assertThat(fence.hasNoSignalFiles()).isTrue();
@@ -148,13 +154,14 @@ class DataDirectoryOwnershipTest {
         assertThat(DataDirectoryOwnership.in(moved, state, false).check()).isEmpty();
 
         incarnation(moved).remove();
-        assertThat(DataDirectoryOwnership.in(moved, state, false).check()).as("detached").isPresent();
+        assertThat(DataDirectoryOwnership.in(moved, state, false).check())
+                .as("detached")
+                .isPresent();
     }
 
     /** In that case the agent neither kills a foreign server nor discards the node's own incarnation record. */
     @Test
-    void a_server_that_no_agent_started_is_left_alone_while_the_owner_is_unknown()
-            throws Exception {
+    void a_server_that_no_agent_started_is_left_alone_while_the_owner_is_unknown() throws Exception {
         startedHere();
         fence.restore();
         assertThat(incarnation(server.dataDirectory()).read()).isPresent();
@@ -207,7 +214,10 @@ class DataDirectoryOwnershipTest {
 
         data.setClusterSystem(CLUSTER_SYSTEM);
 
-        assertThat(data.check()).get().asString().contains(Long.toString(FOREIGN_SYSTEM), Long.toString(CLUSTER_SYSTEM));
+        assertThat(data.check())
+                .get()
+                .asString()
+                .contains(Long.toString(FOREIGN_SYSTEM), Long.toString(CLUSTER_SYSTEM));
         assertThatThrownBy(data::acquire).isInstanceOf(OperationNotStarted.class);
         assertThat(data(true).isForeign()).as("for the next agent").isTrue();
     }
@@ -226,8 +236,7 @@ class DataDirectoryOwnershipTest {
 
     /** For example, another cluster's data directory on this machine was configured by mistake. */
     @Test
-    void a_fenced_server_on_a_new_node_is_left_alone_until_the_raft_log_identifies_it()
-            throws Exception {
+    void a_fenced_server_on_a_new_node_is_left_alone_until_the_raft_log_identifies_it() throws Exception {
         fence.restore();
         server.startPostmaster();
         DataDirectoryOwnership data = data(false);
@@ -268,7 +277,8 @@ class DataDirectoryOwnershipTest {
     void a_directory_without_a_database_has_no_owner() throws IOException {
         Files.delete(server.dataDirectory().resolve("PG_VERSION"));
         assertThat(data(false).isForeign()).isFalse();
-        assertThat(DataDirectoryOwnership.in(directory.resolve("missing"), state, false).check())
+        assertThat(DataDirectoryOwnership.in(directory.resolve("missing"), state, false)
+                        .check())
                 .isEmpty();
     }
 

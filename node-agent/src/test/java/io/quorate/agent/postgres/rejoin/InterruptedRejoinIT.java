@@ -108,7 +108,10 @@ class InterruptedRejoinIT {
         TestServer left = diverge();
         String incarnation = left.incarnation().orElseThrow();
 
-        crashAgentAt(left, Boundary.BEFORE_MARKER, server -> server.rewindTo(primary().asUpstream(), LIMIT));
+        crashAgentAt(
+                left,
+                Boundary.BEFORE_MARKER,
+                server -> server.rewindTo(primary().asUpstream(), LIMIT));
 
         assertThat(left.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
         assertThat(left.incarnation()).contains(incarnation);
@@ -133,12 +136,14 @@ class InterruptedRejoinIT {
     }
 
     @Test
-    void clone_interrupted_before_the_directory_swap_leaves_only_the_old_standby()
-            throws InterruptedException {
+    void clone_interrupted_before_the_directory_swap_leaves_only_the_old_standby() throws InterruptedException {
         TestServer left = standby();
         String incarnation = left.incarnation().orElseThrow();
 
-        crashAgentAt(left, Boundary.BEFORE_MARKER, server -> server.cloneFrom(primary().asUpstream(), LIMIT));
+        crashAgentAt(
+                left,
+                Boundary.BEFORE_MARKER,
+                server -> server.cloneFrom(primary().asUpstream(), LIMIT));
 
         assertKeepsItsData(left, incarnation);
         left.done(left.server().cloneFrom(primary().asUpstream(), LIMIT));
@@ -220,7 +225,8 @@ class InterruptedRejoinIT {
         isPairHealthy = true;
     }
 
-    private void crashAgentAt(TestServer node, Boundary boundary, Function<LocalPostgresServer, ActionResult<?>> operation)
+    private void crashAgentAt(
+            TestServer node, Boundary boundary, Function<LocalPostgresServer, ActionResult<?>> operation)
             throws InterruptedException {
         CrashingAgent lost = CrashingAgent.at(boundary);
         LocalPostgresServer itsServer = node.restartAgent(lost);

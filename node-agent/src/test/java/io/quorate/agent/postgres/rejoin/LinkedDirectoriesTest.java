@@ -13,8 +13,7 @@ class LinkedDirectoriesTest {
     private Path directory;
 
     @Test
-    void finds_retained_data_in_a_tablespace_location_that_a_rewind_must_not_remove()
-            throws IOException {
+    void finds_retained_data_in_a_tablespace_location_that_a_rewind_must_not_remove() throws IOException {
         Path data = directory.resolve("data");
         Path links = Files.createDirectories(data.resolve("pg_tblspc"));
         Path location = Files.createDirectories(directory.resolve("fast"));

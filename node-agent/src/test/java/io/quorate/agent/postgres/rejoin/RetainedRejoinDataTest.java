@@ -131,7 +131,9 @@ class RetainedRejoinDataTest {
         Path copy = retained.finishCopies(retained.beginCopies());
 
         assertThat(lost).doesNotExist();
-        assertThat(retained.copies()).extracting(RetainedRejoinData.RetainedCopy::path).containsExactly(copy);
+        assertThat(retained.copies())
+                .extracting(RetainedRejoinData.RetainedCopy::path)
+                .containsExactly(copy);
     }
 
     @Test
@@ -172,8 +174,7 @@ class RetainedRejoinDataTest {
         Path moved = Files.createDirectories(files.sibling(".moved-20260101T000000.000Z"));
         Path copy = keep("20260101T000000.000Z", (int) QUOTA * 2);
         Files.writeString(
-                copy.resolve("summary.txt"),
-                summary(CONTENTS, Optional.empty()).text() + "place: " + moved + "\n");
+                copy.resolve("summary.txt"), summary(CONTENTS, Optional.empty()).text() + "place: " + moved + "\n");
 
         retained.removeBeyondQuota(QUOTA, Optional.empty());
         assertThat(copy).exists();
@@ -193,8 +194,7 @@ class RetainedRejoinDataTest {
         Path copy = Files.createDirectories(files.divergent().resolve(name));
         Files.write(copy.resolve("000000020000000000000003"), new byte[bytes]);
         Files.writeString(
-                copy.resolve("summary.txt"),
-                summary(CONTENTS, Optional.empty()).text());
+                copy.resolve("summary.txt"), summary(CONTENTS, Optional.empty()).text());
         return copy;
     }
 

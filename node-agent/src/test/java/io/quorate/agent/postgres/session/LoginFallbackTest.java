@@ -28,8 +28,7 @@ class LoginFallbackTest {
     private final List<LoginMethod> tried = new ArrayList<>();
 
     @Test
-    void uses_the_first_working_login_method_and_skips_those_with_the_same_problem()
-            throws SQLException {
+    void uses_the_first_working_login_method_and_skips_those_with_the_same_problem() throws SQLException {
         for (Map.Entry<String, LoginMethod> refusal : Map.of(
                         "28000",
                         OWN,

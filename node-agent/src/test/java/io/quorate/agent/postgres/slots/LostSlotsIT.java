@@ -96,7 +96,8 @@ class LostSlotsIT {
                         .withSlots(List.of(new PermanentSlot("changes", "appdb", "test_decoding"))),
                 "ops",
                 1);
-        assertThat(a.nodeSettings().reconcileSlots(version, Optional.empty(), LIMIT)).isEmpty();
+        assertThat(a.nodeSettings().reconcileSlots(version, Optional.empty(), LIMIT))
+                .isEmpty();
         String before = a.query(
                         "SELECT confirmed_flush_lsn::text FROM pg_replication_slots WHERE slot_name = 'changes'")
                 .get(0);

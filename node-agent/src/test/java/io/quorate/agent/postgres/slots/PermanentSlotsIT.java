@@ -63,7 +63,8 @@ class PermanentSlotsIT {
         servers.promote(a, 3);
         settingsOfB = b.nodeSettings();
         settingsOfB.recorded(VERSION);
-        assertThat(a.nodeSettings().reconcileSlots(VERSION, Optional.empty(), LIMIT)).isEmpty();
+        assertThat(a.nodeSettings().reconcileSlots(VERSION, Optional.empty(), LIMIT))
+                .isEmpty();
         a.executeIn(APP, "CREATE TABLE t (id int)");
         servers.makeStandby(b, a);
         settingsOfB.apply(VERSION, LIMIT);
@@ -106,7 +107,8 @@ class PermanentSlotsIT {
                     // Advance the slot as its consumer would, because a slot's copy covers only WAL written after the
                     // copy was created.
                     a.query("SELECT end_lsn::text FROM pg_replication_slot_advance('backup', pg_current_wal_lsn())");
-                    assertThat(synchronizeOnB(VERSION, Optional.of(a.asUpstream()))).isEmpty();
+                    assertThat(synchronizeOnB(VERSION, Optional.of(a.asUpstream())))
+                            .isEmpty();
                     return marksOfB().equals(". 2\nbackup 3\nchanges 3\n");
                 },
                 () -> "the slot copies are valid: " + marksOfB() + b.server().problems());

@@ -20,8 +20,7 @@ class UserFileCopierTest {
     }
 
     @Test
-    void copies_user_files_but_not_the_files_of_the_old_version()
-            throws IOException {
+    void copies_user_files_but_not_the_files_of_the_old_version() throws IOException {
         file("old/conf/memory.conf");
         file("old/conf/by-host/a.conf");
         file("old/conf.d/more.conf");

@@ -351,7 +351,8 @@ class ReplacementDirectoriesTest {
         upgradeTo18();
         places.markComplete();
         context.incarnation()
-                .transferTo(new ServerFiles(context.files().upgrading(), context.files().state()));
+                .transferTo(new ServerFiles(
+                        context.files().upgrading(), context.files().state()));
         Files.move(context.files().upgrading(), context.files().data());
 
         settle(NEW, false);
