@@ -78,8 +78,8 @@ class ClusterClientTest {
         assertThat(status.getProblemsList())
                 .extracting(Problem::getWhat)
                 .containsExactlyInAnyOrder(
-                        "endpoint " + frozen.endpoint() + " did not answer: no answer in time",
-                        "endpoint " + n2.endpoint() + " did not answer: no answer in time");
+                        "endpoint " + frozen.endpoint() + " did not respond: timed out waiting for a response",
+                        "endpoint " + n2.endpoint() + " did not respond: timed out waiting for a response");
     }
 
     @Test
@@ -168,11 +168,11 @@ class ClusterClientTest {
     void a_refusal_is_reported_with_its_reason_and_not_retried_elsewhere() {
         n1.service()
                 .status(with(Statuses.healthy().build()))
-                .pause(failing(Status.FAILED_PRECONDITION.withDescription("a switchover is under way")));
+                .pause(failing(Status.FAILED_PRECONDITION.withDescription("a switchover is in progress")));
         n2.service().status(with(Statuses.partial().build())).pause(with(PAUSED));
 
         assertThat(client(n1.endpoint(), n2.endpoint()).pause("a@b", LONG))
-                .isEqualTo(new Outcome.Refused<>("a switchover is under way"));
+                .isEqualTo(new Outcome.Refused<>("a switchover is in progress"));
         assertThat(n2.service().commands()).isEmpty();
     }
 
@@ -199,7 +199,7 @@ class ClusterClientTest {
             outcome = client(n1.endpoint()).pause("a@b", longer);
         }
 
-        assertThat(outcome).isEqualTo(new Outcome.Unknown<>(n1.endpoint() + ": no answer in time"));
+        assertThat(outcome).isEqualTo(new Outcome.Unknown<>(n1.endpoint() + ": timed out waiting for a response"));
     }
 
     @Test
@@ -250,7 +250,7 @@ class ClusterClientTest {
                 .steps(with(SwitchoverProgress.newBuilder().setPhase("promote").build()));
 
         assertThat(client(n1.endpoint()).switchover(SwitchoverRequest.getDefaultInstance(), phase -> {}, LONG))
-                .isEqualTo(new Outcome.Unknown<>("the agent ended the call after 'promote', without a result"));
+                .isEqualTo(new Outcome.Unknown<>("the agent closed the call without a result after the phase 'promote'"));
     }
 
     @Test

@@ -26,7 +26,7 @@ class EndpointTest {
     void an_invalid_endpoint_is_reported_with_the_expected_format(String text) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Endpoint.parse(text))
-                .withMessage("endpoint '" + text + "': expected " + Endpoint.ALLOWED);
+                .withMessage("invalid value \"" + text + "\" for endpoint: expected " + Endpoint.ALLOWED);
     }
 
     @Test

@@ -21,7 +21,7 @@ public final class FakeAgent implements AutoCloseable {
             agent.service.status(FakeClusterService.with(ClusterStatus.getDefaultInstance()));
             Outcome<ClusterStatus> warm = client.status(Duration.ofMinutes(2));
             if (!(warm instanceof Outcome.Done)) {
-                throw new AssertionError("a fake agent does not answer: " + warm);
+                throw new AssertionError("a fake agent does not respond: " + warm);
             }
         }
     }

@@ -119,7 +119,7 @@ public final class FakeClusterService extends ClusterServiceImplBase {
         Metadata trailers = new Metadata();
         trailers.put(CallResult.COORDINATOR, hint);
         return observer -> observer.onError(Status.FAILED_PRECONDITION
-                .withDescription("this agent does not coordinate")
+                .withDescription("this node is not the coordinator")
                 .asRuntimeException(trailers));
     }
 

@@ -43,17 +43,17 @@ class RecoveryChoiceTest {
     void an_accepted_order_that_is_outdated_or_conflicting_is_refused() {
         assertRefused(
                 choice(plan(11).setAlreadyTaken(true), plan(12)),
-                "n2 has taken an order that was made from less than the log of n4 tells");
+                "n2 has already accepted a recovery order that is based on an older Raft log than that of n4");
         assertRefused(
                 choice(plan(11).setAlreadyTaken(true), plan(11).setOrder("x").setAlreadyTaken(true)),
-                "n2 and n4 have taken different orders");
+                "n2 and n4 have already accepted different recovery orders");
     }
 
     @Test
     void survivors_that_disagree_about_the_group_are_refused() {
         assertRefused(
                 choice(plan(11), reply(12, "n2", "n4", "n5")),
-                "n4 would go on with n2, n4, n5, and not with n2, n4: all others have to be named in --lost");
-        assertRefused(choice(plan(11), plan(12).setRecovery(2)), "n2 is at recovery 1, n4 at recovery 2");
+                "n4 would continue with the survivors n2, n4, n5 instead of n2, n4: list all other nodes in --lost");
+        assertRefused(choice(plan(11), plan(12).setRecovery(2)), "n2 is at recovery 1, but n4 is at recovery 2");
     }
 }

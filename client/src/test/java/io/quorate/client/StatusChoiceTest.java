@@ -58,7 +58,7 @@ class StatusChoiceTest {
         StatusSurvey.Unresponsive missed =
                 new StatusSurvey.Unresponsive(Endpoint.parse("127.0.0.3:7001"), "Connection refused", false);
         StatusSurvey.Unresponsive reachableForOthers =
-                new StatusSurvey.Unresponsive(Endpoint.parse("127.0.0.2:7001"), "no answer in time", true);
+                new StatusSurvey.Unresponsive(Endpoint.parse("127.0.0.2:7001"), "timed out waiting for a response", true);
         StatusSurvey.Unresponsive strange =
                 new StatusSurvey.Unresponsive(Endpoint.parse("typo:7001"), "unknown host", false);
 
@@ -69,7 +69,7 @@ class StatusChoiceTest {
         assertThat(merged.getProblemsList())
                 .extracting(Problem::getWhat)
                 .containsExactly(
-                        "endpoint 127.0.0.2:7001 did not answer: no answer in time",
-                        "endpoint typo:7001 did not answer: unknown host");
+                        "endpoint 127.0.0.2:7001 did not respond: timed out waiting for a response",
+                        "endpoint typo:7001 did not respond: unknown host");
     }
 }

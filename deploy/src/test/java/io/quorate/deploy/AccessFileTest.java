@@ -64,8 +64,8 @@ class AccessFileTest {
             assertThat(access.endpoints()).containsExactly(endpoint(demo));
             assertThat(status(access, endpoint(demo))).isEqualTo("demo");
             assertThat(status(access, endpoint(test)))
-                    .contains("is no node of the cluster that the access file is for");
-            assertThat(status(access, endpoint(old))).contains("speaks plaintext (--access none asks so)");
+                    .contains("is not a node of the cluster");
+            assertThat(status(access, endpoint(old))).contains("does not use TLS", "--access none");
         }
     }
 
@@ -86,9 +86,9 @@ class AccessFileTest {
 
         assertThatThrownBy(() -> Access.read(write("notes.txt", "to do\n")))
                 .hasMessageEndingWith(
-                        "notes.txt names no cluster: expected a file that 'quorate-agent access NAME' has made");
+                        "notes.txt does not name a cluster: expected a client certificate file created by 'quorate-agent access NAME'");
         assertThatThrownBy(() -> Access.read(write("cut.pem", intact.substring(0, intact.length() / 2))))
-                .hasMessageContaining("cut.pem is damaged (it holds ");
+                .hasMessageContaining("cut.pem is corrupt (it contains ");
     }
 
     /** Otherwise a user with read-only access could pose as a node and receive the commands of operators. */
@@ -101,7 +101,7 @@ class AccessFileTest {
             CompletableFuture<Optional<IOException>> server = CompletableFuture.supplyAsync(() -> acceptOnce(impostor));
 
             assertThat(status(alice, new Endpoint("127.0.0.1", impostor.getLocalPort())))
-                    .contains("is no node of the cluster that the access file is for (its certificate is a person's)");
+                    .contains("is not a node of the cluster", "presented a user certificate");
             assertThat(server.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
                     .as("the client aborted the handshake")
                     .isPresent();

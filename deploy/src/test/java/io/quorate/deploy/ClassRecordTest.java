@@ -16,6 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
  * nodes cover the effect of the archive.
  */
 class ClassRecordTest {
+    private static final String CREATING_ARCHIVE = "creating a class data sharing archive";
+
     private final LocalCluster cluster;
 
     ClassRecordTest(@TempDir Path folder) throws IOException {
@@ -25,7 +27,7 @@ class ClassRecordTest {
     /** Prepares a stopped cluster and adds the launcher script that determines the Java version. */
     @BeforeEach
     void stop_a_cluster() throws IOException {
-        assertThat(cluster.up(1).output()).doesNotContain("recording");
+        assertThat(cluster.up(1).output()).doesNotContain(CREATING_ARCHIVE);
         assertThat(cluster.run("down").exitCode()).isZero();
         Path finder = Files.createDirectories(cluster.directory.resolve("dist/libexec"))
                 .resolve("find-java.sh");
@@ -40,14 +42,14 @@ class ClassRecordTest {
 
     @Test
     void the_classes_are_recorded_once_before_the_first_agent_starts() throws IOException {
-        assertThat(cluster.up(1).output()).containsSubsequence("recording the classes of the agent", "starting n1");
+        assertThat(cluster.up(1).output()).containsSubsequence(CREATING_ARCHIVE, "starting n1");
         assertThat(records())
                 .singleElement()
                 .satisfies(record -> assertThat(record).hasContent("classes"));
         assertThat(cluster.directory.resolve("recording")).doesNotExist();
 
         cluster.run("down");
-        assertThat(cluster.up(1).output()).doesNotContain("recording");
+        assertThat(cluster.up(1).output()).doesNotContain(CREATING_ARCHIVE);
     }
 
     @Test
@@ -55,7 +57,7 @@ class ClassRecordTest {
         Files.createFile(cluster.directory.resolve("unrecordable"));
         CommandRun up = cluster.up(1);
         assertThat(up.exitCode()).as(up.output()).isZero();
-        assertThat(up.output()).contains("the classes could not be recorded", "n1 primary running");
+        assertThat(up.output()).contains("could not create the class data sharing archive: agents", "n1 primary running");
         assertThat(records()).isEmpty();
         assertThat(cluster.directory.resolve("recording")).doesNotExist();
         Files.delete(cluster.directory.resolve("unrecordable"));
@@ -82,7 +84,7 @@ class ClassRecordTest {
     @Test
     void nothing_is_recorded_while_a_process_of_a_node_is_still_running() throws IOException {
         Process server = cluster.startPostgresStandIn("n1");
-        assertThat(cluster.up(1).output()).doesNotContain("recording").contains("n1 primary running");
+        assertThat(cluster.up(1).output()).doesNotContain(CREATING_ARCHIVE).contains("n1 primary running");
         assertThat(server.isAlive()).isTrue();
         assertThat(records()).isEmpty();
         server.destroyForcibly();

@@ -91,7 +91,7 @@ class InstallScriptTest {
         CommandRun run = install(unpack("quorate-1"));
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.output()).contains(unit + " is there, and somebody else's");
+        assertThat(run.output()).contains(unit + " already exists and was not created by this script");
         assertThat(unit).content().isEqualTo("[Service]\n");
         assertThat(system.resolve("usr")).doesNotExist();
     }
@@ -104,7 +104,7 @@ class InstallScriptTest {
         CommandRun run = install(home);
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.output()).contains("others than root can change " + home.resolve("libexec"));
+        assertThat(run.output()).contains("users other than root can modify " + home.resolve("libexec"));
         assertThat(system).isEmptyDirectory();
     }
 

@@ -216,7 +216,7 @@ class LauncherTest {
                 assertThat(run.exitCode()).isEqualTo(69);
                 assertThat(run.output())
                         .startsWith(launcher + ": ")
-                        .contains("is version " + version + "; needed: Java 17 or later");
+                        .contains("is version " + version + "; Java 17 or later is required");
             }
         }
     }
@@ -228,7 +228,7 @@ class LauncherTest {
         assertThat(run.exitCode()).isEqualTo(69);
         assertThat(run.output())
                 .isEqualTo(
-                        "clusterctl: JAVA_HOME is '/nowhere', which has no bin/java; allowed: the home of Java 17 or later\n");
+                        "clusterctl: invalid value \"/nowhere\" for JAVA_HOME: expected the home directory of Java 17 or later, but it has no bin/java\n");
     }
 
     private CommandRun start(String launcher, String... arguments) {

@@ -36,7 +36,7 @@ class LocalCrashTest {
         assertThat(cluster.run("crash", "PRIMARY", "agent").output()).contains("pid " + first);
         assertThat(LocalCluster.isRunning(first)).isFalse();
         await().atMost(DEADLINE)
-                .untilAsserted(() -> assertThat(cluster.log("n1")).contains("is held until"));
+                .untilAsserted(() -> assertThat(cluster.log("n1")).contains("stays down until"));
         assertThat(cluster.run("crash", "n1", "agent").output()).contains("is not running");
         assertThat(cluster.run("start", "n1").exitCode()).isZero();
         String next = cluster.pid("n1", "agent.pid");
@@ -72,7 +72,7 @@ class LocalCrashTest {
             Files.writeString(cluster.node("n1").resolve("supervisor.pid"), unrelated.pid() + "\n");
             assertThat(cluster.run("crash", "n1", "agent").output()).contains("is not running");
             assertThat(cluster.run("crash", "n1", "postgres").output()).contains("is not running");
-            assertThat(cluster.run("crash", "n1", "host").output()).contains("nothing of n1 is running");
+            assertThat(cluster.run("crash", "n1", "host").output()).contains("node n1 is not running");
             assertThat(unrelated.isAlive()).isTrue();
         } finally {
             unrelated.destroyForcibly();
@@ -114,7 +114,7 @@ class LocalCrashTest {
         Files.writeString(cluster.node("n1").resolve("exit"), "3");
         cluster.run("crash", "n1", "agent", "--restart");
         await().atMost(DEADLINE)
-                .untilAsserted(() -> assertThat(cluster.log("n1")).contains("exit code 3 and is not started again"));
+                .untilAsserted(() -> assertThat(cluster.log("n1")).contains("exited with code 3 and will not be restarted"));
         Files.delete(cluster.node("n1").resolve("exit"));
         assertThat(cluster.run("start", "n1").exitCode()).isZero();
     }

@@ -72,7 +72,7 @@ class LocalEngineTest {
     void a_started_engine_is_stopped_on_exit_even_after_a_failure() {
         CommandRun run = bash("stop_engine_at_end\nstart_engine\nengine_answers && echo answers\nexit 7\n");
         assertThat(run)
-                .isEqualTo(new CommandRun(7, "bash: started a container engine; it is stopped at the end\nanswers\n"));
+                .isEqualTo(new CommandRun(7, "bash: started a container engine; it will be stopped when this script exits\nanswers\n"));
         assertThat(folder.resolve("stopped")).exists();
         assertThat(folder.resolve("running")).doesNotExist();
     }
@@ -136,7 +136,7 @@ class LocalEngineTest {
         CommandRun run = bash("stop_engine_at_end\nstart_engine || echo going on\n");
         assertThat(run)
                 .isEqualTo(new CommandRun(
-                        0, "bash: the container engine does not start:\nno permission to mount\ngoing on\n"));
+                        0, "bash: could not start the container engine:\nno permission to mount\ngoing on\n"));
     }
 
     @Test
@@ -154,10 +154,10 @@ class LocalEngineTest {
                 .isEqualTo(
                         new CommandRun(
                                 0,
-                                "bash: no container engine answers to user 'joe'; only root can have one started by this script\ngoing on\n"));
+                                "bash: could not connect to a container engine as user 'joe'; this script can start one only when run as root\ngoing on\n"));
         assertThat(bash("DOCKER_HOST=tcp://far:1\nstart_engine || echo going on\n"))
                 .isEqualTo(new CommandRun(
-                        0, "bash: no container engine answers at DOCKER_HOST, 'tcp://far:1'\ngoing on\n"));
+                        0, "bash: could not connect to a container engine at DOCKER_HOST 'tcp://far:1'\ngoing on\n"));
         assertThat(folder.resolve("running")).doesNotExist();
     }
 

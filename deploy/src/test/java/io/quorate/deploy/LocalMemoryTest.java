@@ -38,7 +38,7 @@ class LocalMemoryTest {
     @Test
     void uses_and_reports_the_cluster_of_the_last_up() {
         cluster.up(1);
-        String note = "the cluster in " + cluster.directory + ", the last that you ran 'up' on";
+        String note = "using the cluster in " + cluster.directory + ", on which 'up' ran last";
         assertThat(cluster.runUnnamed("uri").output())
                 .startsWith("uri: " + note)
                 .contains("\npostgresql://");
@@ -57,7 +57,7 @@ class LocalMemoryTest {
         CommandRun down = cluster.runUnnamed("down", "--purge");
         assertThat(down.exitCode()).isEqualTo(2);
         assertThat(down.output())
-                .startsWith("down: --dir is ''; allowed: with --purge the one to remove")
+                .startsWith("down: invalid value \"\" for --dir: expected the directory of the cluster to purge")
                 .contains(cluster.directory + " " + other);
         assertThat(other).exists();
         assertThat(cluster.run("down", "--purge").exitCode()).isZero();
@@ -79,8 +79,8 @@ class LocalMemoryTest {
     @Test
     void only_a_check_started_after_the_deadline_reports_remaining_processes() {
         CommandRun run = bash("""
-                slow_look() { [[ ! -e seen ]] || return 0; touch seen; /bin/sleep 2.1; echo 1; }
-                wait_until_none 1 slow_look
+                slow_poll() { [[ ! -e seen ]] || return 0; touch seen; /bin/sleep 2.1; echo 1; }
+                wait_until_none 1 slow_poll
                 """);
         assertThat(run).isEqualTo(new CommandRun(0, ""));
     }
@@ -94,7 +94,7 @@ class LocalMemoryTest {
                 ! wait_until_none 50 node_pids n1 || exit 3
                 kill_all n1
                 """);
-        assertThat(run).isEqualTo(new CommandRun(1, "bash: these processes of n1 do not end: 4711\n"));
+        assertThat(run).isEqualTo(new CommandRun(1, "bash: could not kill these processes of n1: 4711\n"));
     }
 
     private CommandRun bash(String text) {

@@ -33,20 +33,20 @@ class LocalRefusalsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "--nodes 4       | up: --nodes is '4'; allowed: 1, 3, 5 or 7",
-                "--nodes         | up: --nodes is ''; allowed: 1, 3, 5 or 7",
-                "--port-base=80  | up: --port-base is '80'; allowed: a number from 1024 to 65000",
-                "--timeout soon  | up: --timeout is 'soon'; allowed: a number from 1 to 86400",
-                "--witness --nodes 1        | up: --witness is 'with --nodes 1'; allowed: 3, 5 or 7 nodes",
-                "--priority n2              | up: --priority is 'n2'; allowed: NODE=P with P from 0 to 100",
-                "--priority n2=101          | up: --priority is 'n2=101'; allowed: NODE=P with P from 0 to 100",
-                "--priority=n4=9            | up: --priority is 'n4=9'; allowed: a priority of n1 n2 n3",
-                "--priority=n3=9 --witness  | up: --priority is 'n3=9'; allowed: a priority of n1 n2",
-                "--priority=n1=9 --priority=n1=8 | up: --priority is 'n1=8'; allowed: one priority for each node",
-                "--adopt /no     | up: --adopt is '/no'; allowed: an existing data directory of PostgreSQL",
-                "--dir /         | up: --dir is '/'; allowed: a directory",
-                "--dir           | up: --dir is ''; allowed: the directory of a local cluster",
-                "--fast          | up: ARGUMENT is '--fast'; allowed: --nodes N, --witness"
+                "--nodes 4       | up: invalid value \"4\" for --nodes: expected 1, 3, 5 or 7",
+                "--nodes         | up: invalid value \"\" for --nodes: expected 1, 3, 5 or 7",
+                "--port-base=80  | up: invalid value \"80\" for --port-base: expected an integer from 1024 to 65000",
+                "--timeout soon  | up: invalid value \"soon\" for --timeout: expected an integer from 1 to 86400",
+                "--witness --nodes 1        | up: invalid value \"1\" for --nodes: expected 3, 5 or 7 with --witness",
+                "--priority n2              | up: invalid value \"n2\" for --priority: expected NODE=P with P from 0 to 100",
+                "--priority n2=101          | up: invalid value \"n2=101\" for --priority: expected NODE=P with P from 0 to 100",
+                "--priority=n4=9            | up: invalid value \"n4=9\" for --priority: expected a priority for one of n1 n2 n3",
+                "--priority=n3=9 --witness  | up: invalid value \"n3=9\" for --priority: expected a priority for one of n1 n2",
+                "--priority=n1=9 --priority=n1=8 | up: invalid value \"n1=8\" for --priority: expected at most one priority for each node",
+                "--adopt /no     | up: invalid value \"/no\" for --adopt: expected an existing PostgreSQL data directory",
+                "--dir /         | up: invalid value \"/\" for --dir: expected a directory",
+                "--dir           | up: invalid value \"\" for --dir: expected the directory of a local cluster",
+                "--fast          | up: invalid value \"--fast\" for ARGUMENT: expected --nodes N, --witness"
             })
     void up_names_the_argument_the_value_and_what_is_allowed(String arguments, String answer) {
         CommandRun run = cluster.run("up", arguments.strip().split(" "));
@@ -59,7 +59,7 @@ class LocalRefusalsTest {
         String directory = folder.resolve("d".repeat(70)).toString();
         CommandRun run = cluster.run("up", "--dir", directory);
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.output()).contains("--dir is '" + directory + "'", "a path of at most 51 characters");
+        assertThat(run.output()).contains("invalid value \"" + directory + "\" for --dir", "a path of at most 51 characters");
     }
 
     @Test
@@ -83,7 +83,7 @@ class LocalRefusalsTest {
         try {
             CommandRun run = cluster.run("up", "--dir", cluster.directory.toString(), "--adopt", data.toString());
             assertThat(run.exitCode()).isEqualTo(1);
-            assertThat(run.output()).contains("its PostgreSQL is running (pid " + server.pid() + "): stop it first");
+            assertThat(run.output()).contains("PostgreSQL is running in it (pid " + server.pid() + ")");
             assertThat(cluster.directory).doesNotExist();
         } finally {
             server.destroyForcibly();
@@ -110,10 +110,10 @@ class LocalRefusalsTest {
         assertThat(cluster.up(1).exitCode()).isZero();
         CommandRun other = cluster.up(3);
         assertThat(other.exitCode()).isEqualTo(2);
-        assertThat(other.output()).startsWith("up: --nodes is '3'; allowed: 1, or leave it out");
+        assertThat(other.output()).startsWith("up: invalid value \"3\" for --nodes: expected 1 or no such option");
         refusesUnknownNodes();
         Path file = Files.createFile(cluster.directory.resolve("precious"));
-        assertThat(cluster.run("down", "--purge").output()).contains("is still: precious");
+        assertThat(cluster.run("down", "--purge").output()).contains("still contains: precious");
         assertThat(cluster.directory).isDirectoryContaining(path -> path.equals(file.toAbsolutePath()));
         assertThat(cluster.node("n1")).doesNotExist();
     }
@@ -132,14 +132,14 @@ class LocalRefusalsTest {
             assertThat(run)
                     .isEqualTo(new CommandRun(
                             2,
-                            command[0] + ": NODE is 'n3'; allowed: n1 n2 PRIMARY"
-                                    + " (n3 is the witness: it has neither PostgreSQL nor guards)\n"));
+                            command[0] + ": invalid value \"n3\" for NODE: expected one of n1 n2 PRIMARY"
+                                    + " (n3 is the witness, which runs neither PostgreSQL nor guards)\n"));
         }
         assertThat(cluster.up(3).exitCode())
                 .as("the existing topology is accepted")
                 .isZero();
         assertThat(cluster.up(3, "--priority=n2=9").output())
-                .startsWith("up: --priority is 'n2=9'; allowed: n2=60, or");
+                .startsWith("up: invalid value \"n2=9\" for --priority: expected n2=60 or");
     }
 
     @Test
@@ -147,7 +147,7 @@ class LocalRefusalsTest {
         assertThat(cluster.up(3).exitCode()).isZero();
         CommandRun run = cluster.up(3, "--witness");
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.output()).startsWith("up: --witness is 'a witness'; allowed: leave it out: the cluster in ");
+        assertThat(run.output()).startsWith("up: invalid value \"a witness\" for --witness: expected no such option, because the cluster in ");
     }
 
     private void refusesUnknownNodes() {
@@ -163,9 +163,9 @@ class LocalRefusalsTest {
             String[] arguments = Arrays.copyOfRange(command, 1, command.length);
             CommandRun run = cluster.run(command[0], arguments);
             assertThat(run.exitCode()).as(command[0]).isEqualTo(2);
-            assertThat(run.output()).startsWith(command[0] + ": NODE is '" + command[1] + "'; allowed: n1");
+            assertThat(run.output()).startsWith(command[0] + ": invalid value \"" + command[1] + "\" for NODE: expected one of n1");
         }
         CommandRun part = cluster.run("crash", "n1", "disk");
-        assertThat(part).isEqualTo(new CommandRun(2, "crash: PART is 'disk'; allowed: host, agent, guard, postgres\n"));
+        assertThat(part).isEqualTo(new CommandRun(2, "crash: invalid value \"disk\" for PART: expected host, agent, guard or postgres\n"));
     }
 }

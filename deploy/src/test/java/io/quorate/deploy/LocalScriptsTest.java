@@ -110,7 +110,7 @@ class LocalScriptsTest {
                 + "sleep() { rm $locked; }\napt_get update\n");
         assertThat(run.exitCode()).as(run.output()).isZero();
         assertThat(run.output())
-                .isEqualTo("bash: another program is at work on the packages: waiting for it (at most 600 s)\n");
+                .isEqualTo("bash: waiting for another process to release the package manager lock (at most 600 s)\n");
     }
 
     @Test
@@ -127,7 +127,7 @@ class LocalScriptsTest {
     void rejects_an_invalid_java_home_and_names_it() {
         CommandRun run = bash("JAVA_HOME=/nowhere\nensure jdk\n");
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.output()).contains("JAVA_HOME is '/nowhere'; allowed: the home of a JDK 17 or later");
+        assertThat(run.output()).contains("invalid value \"/nowhere\" for JAVA_HOME: expected the home directory of a JDK 17 or later");
     }
 
     @Test

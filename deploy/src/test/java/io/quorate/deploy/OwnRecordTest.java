@@ -174,7 +174,7 @@ class OwnRecordTest {
         assertThat(status()).contains("SharedArchiveFile");
         Files.setAttribute(cache, "unix:uid", UNPRIVILEGED_UID);
         assertThat(status()).doesNotContain("SharedArchiveFile");
-        Path other = Files.createDirectory(folder.toRealPath().resolve("somebody"));
+        Path other = Files.createDirectory(folder.toRealPath().resolve("other-user"));
         Files.setAttribute(other, "unix:uid", UNPRIVILEGED_UID);
         environment.put("HOME", other.toString());
         status();

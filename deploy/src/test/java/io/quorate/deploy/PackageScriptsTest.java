@@ -60,8 +60,8 @@ class PackageScriptsTest {
         assertThat(configured.exitCode()).isZero();
         assertThat(configured.output().lines())
                 .satisfiesExactly(
-                        line -> assertThat(line).contains("/" + UNIT + " is used in the place of", "upgrade.md"),
-                        line -> assertThat(line).contains("/usr/local/bin/clusterctl is used in the place of"));
+                        line -> assertThat(line).contains("/" + UNIT + " overrides the file", "upgrade.md"),
+                        line -> assertThat(line).contains("/usr/local/bin/clusterctl overrides the file"));
     }
 
     @Test

@@ -88,7 +88,7 @@ final class TimingReport {
     }
 
     private String text(long end) {
-        StringBuilder text = new StringBuilder("\nWhere the time went:\n\n SECONDS  STEP OR MODULE\n");
+        StringBuilder text = new StringBuilder("\nBuild times:\n\n SECONDS  STEP OR MODULE\n");
         for (int i = 0; i < steps.size(); i++) {
             long next = i + 1 < steps.size() ? steps.get(i + 1).begun() : end;
             line(
@@ -102,7 +102,7 @@ final class TimingReport {
                 .sorted(Comparator.comparingDouble(TestClass::seconds).reversed())
                 .limit(MAX_CLASSES)
                 .toList();
-        line(text, "%n%d slowest of %d classes of tests:%n", slowest.size(), classes.size());
+        line(text, "%n%d slowest of %d test classes:%n", slowest.size(), classes.size());
         line(text, " SECONDS  %-12s %-32s %-12s %s", "MODULE", "CLASS", "KIND", "TESTS");
         for (TestClass one : slowest) {
             line(

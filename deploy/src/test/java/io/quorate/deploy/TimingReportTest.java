@@ -43,7 +43,7 @@ class TimingReportTest {
 
         assertThat(TimingReport.of(folder, notes, 10_000)).startsWith("""
 
-                Where the time went:
+                Build times:
 
                  SECONDS  STEP OR MODULE
                      1.5  engine and image
@@ -51,7 +51,7 @@ class TimingReportTest {
                      6.0  deploy
                      8.0  all
 
-                2 slowest of 2 classes of tests:
+                2 slowest of 2 test classes:
 
                  SECONDS  MODULE       CLASS                            KIND         TESTS
                   1234.5  node-agent   GuardIT                          integration      3
@@ -65,7 +65,7 @@ class TimingReportTest {
             report("deploy", "failsafe", "Number" + i + "IT", String.valueOf(i));
         }
         String text = TimingReport.of(folder, Files.writeString(folder.resolve("notes"), "2000 Maven\n"), 3_000);
-        assertThat(text).contains("30 slowest of 31 classes of tests:", " Number31IT ", " Number2IT ");
+        assertThat(text).contains("30 slowest of 31 test classes:", " Number31IT ", " Number2IT ");
         assertThat(text).doesNotContain(" Number1IT ");
     }
 
@@ -93,7 +93,7 @@ class TimingReportTest {
     void a_failed_report_is_mentioned_and_does_not_change_the_exit_code() throws IOException {
         CommandRun run = verify("done", "rm -r \"$TMPDIR\"/*");
         assertThat(run.exitCode()).as(run.output()).isZero();
-        assertThat(run.output()).endsWith("verify: cannot tell where the time went: see above\n");
+        assertThat(run.output()).endsWith("verify: could not produce the timing report: see the messages above\n");
     }
 
     /**
@@ -118,7 +118,7 @@ class TimingReportTest {
                         project_root=$2
                         stop_engine_at_end
                         trap 'set +e; stop_engine; tell_times' EXIT
-                        # As on a busy machine: what reads Maven's output is late in guarding itself against signals.
+                        # Simulate a busy machine: the reader of the Maven output is slow to ignore signals.
                         trap() { [[ $1 ]] || sleep 0.5; builtin trap "$@"; }
                         timed_maven verify
                         """, "verify", MODULE.toString(), folder.toString()));

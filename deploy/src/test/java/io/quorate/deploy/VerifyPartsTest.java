@@ -59,7 +59,7 @@ class VerifyPartsTest {
 
         CommandRun again = runAll("");
         assertThat(again.exitCode()).isZero();
-        assertThat(again.output()).contains("every change: has passed on this very commit, and is not repeated");
+        assertThat(again.output()).contains("every change: skipped, because it already passed on this commit");
         assertThat(ran()).isEmpty();
     }
 
@@ -80,7 +80,7 @@ class VerifyPartsTest {
     @Test
     void results_of_a_modified_checkout_are_not_recorded() throws IOException {
         CommandRun run = runAll("differences='?? new'");
-        assertThat(run.output()).contains("this checkout is not the same as a commit: no part is kept in mind");
+        assertThat(run.output()).contains("the working tree does not match a commit");
         assertThat(folder.resolve("target/passed-parts.txt")).doesNotExist();
     }
 
@@ -123,7 +123,7 @@ class VerifyPartsTest {
         CommandRun run = runAll("chosen_parts=(overhead '*')");
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.output())
-                .contains("  the cost of the page\n", "--part is '*'; allowed: a piece of a name in this list");
+                .contains("  the cost of the page\n", "invalid value \"*\" for --part: expected a substring of one of the part names");
         assertThat(ran()).isEmpty();
     }
 
@@ -143,7 +143,7 @@ class VerifyPartsTest {
     void an_interrupted_run_resumes_where_it_stopped() throws IOException {
         CommandRun interrupted = runAll("echo 143 >fails");
         assertThat(interrupted.exitCode()).isEqualTo(143);
-        assertThat(interrupted.output()).contains("broken off in 'simulated lives': the same call goes on there");
+        assertThat(interrupted.output()).contains("interrupted during 'simulated lives': run the same command again");
         int before = ran().size();
 
         assertThat(runAll("rm fails").exitCode()).isZero();
@@ -154,10 +154,10 @@ class VerifyPartsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "--again     | verify: --again is 'without --all'; allowed: together with --all",
-                "--part=slow | verify: --part is 'without --all'; allowed: together with --all",
-                "--al        | verify: ARGUMENT is '--al'; allowed: --all, --again, --part=TEXT, --help, or what",
-                "--offlin=no | verify: ARGUMENT is '--offlin=no'; allowed: --all, --again, --part=TEXT, --help, or what"
+                "--again     | verify: invalid value \"--again\" for ARGUMENT: expected --all together with --again",
+                "--part=slow | verify: invalid value \"--part\" for ARGUMENT: expected --all together with --part",
+                "--al        | verify: invalid value \"--al\" for ARGUMENT: expected --all, --again, --part=TEXT, --help, or a Maven option",
+                "--offlin=no | verify: invalid value \"--offlin=no\" for ARGUMENT: expected --all, --again, --part=TEXT, --help, or a Maven option"
             })
     void an_invalid_option_is_refused_with_the_valid_options(String option, String answer) throws IOException {
         Path mvn = Files.writeString(folder.resolve("mvn"), "#!/bin/sh\necho ' -o,--offline    Work offline'\n");

@@ -61,7 +61,7 @@ class VerifyStyleTest {
         CommandRun run = check("-o", 1);
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.output()).contains("the style does not hold");
+        assertThat(run.output()).contains("the style check failed");
         assertThat(folder.resolve("passed")).as("the record of any passed part").doesNotExist();
         assertThat(folder.resolve("client/target/classes")).doesNotExist();
     }

@@ -84,8 +84,8 @@ public final class AgentRun {
         if (config.postgres().isPresent() && !Files.isReadable(ShippedLibraries.guardScript())) {
             return refuse(
                     AgentExit.PRECONDITION,
-                    "the guard's program " + ShippedLibraries.guardScript() + " is missing: without a guard no lease;"
-                            + " start the agent by bin/quorate-agent of the distribution");
+                    "guard script \"" + ShippedLibraries.guardScript() + "\" is missing, and a node cannot hold the lease without a guard:"
+                            + " start the agent with bin/quorate-agent from the distribution");
         }
         notices.starting(START_TIMEOUT);
         Optional<String> noSpace = RaftSpace.prepareStart(config);

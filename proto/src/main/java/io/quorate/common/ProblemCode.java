@@ -113,7 +113,7 @@ public enum ProblemCode {
             ProblemSeverity.NODE,
             "the node is in maintenance",
             Hint.of(
-                    "when you are done: clusterctl member set NODE --maintenance off",
+                    "when you are done, run 'clusterctl member set NODE --maintenance off'",
                     "clusterctl member set NODE --maintenance off")),
     MAINTENANCE_PENDING(
             ProblemSeverity.NODE,

@@ -45,7 +45,7 @@ class AmountCheckersTest {
     void a_partial_transfer_is_detected_on_a_standby_too() {
         scenario.ok(new Transfer(0, 1, 5), primary("n1", 1)).ok(balances(Map.of(0, 5L, 1, 10L)), standby("n2", 1));
 
-        bank(false).isInvalid("sum up to 15, not 20", 3L);
+        bank(false).isInvalid("add up to 15, not 20", 3L);
     }
 
     @Test
@@ -65,7 +65,7 @@ class AmountCheckersTest {
 
     @Test
     void a_bank_without_reads_or_transfers_is_inconclusive() {
-        bank(false).isUnknown("nobody read the balances; no transfer was acknowledged");
+        bank(false).isUnknown("no client read the balances; no transfer was acknowledged");
     }
 
     @Test
@@ -80,7 +80,7 @@ class AmountCheckersTest {
     void an_increment_that_counts_twice_is_detected() {
         scenario.ok(new Increment(1), primary("n1", 1)).fail(new Increment(5)).ok(count(2), primary("n1", 1));
 
-        counter().isInvalid("the counter is 2, above the 1 asked for so far", 5L);
+        counter().isInvalid("the counter is 2, above the 1 requested so far", 5L);
     }
 
     @Test

@@ -36,7 +36,7 @@ class ConvergenceCheckerTest {
     @Test
     void a_standby_that_does_not_stream_from_the_primary_is_detected() {
         check(PRIMARY, WITNESS, new NodeReport("n2", Role.STANDBY, 3, Optional.empty(), SAME))
-                .isInvalid("n2 streams from nobody, not n1");
+                .isInvalid("n2 streams from no node, not n1");
         check(PRIMARY, WITNESS, new NodeReport("n2", Role.STANDBY, 3, Optional.of("n3"), SAME))
                 .isInvalid("n2 streams from n3, not n1");
     }
@@ -50,15 +50,15 @@ class ConvergenceCheckerTest {
     @Test
     void different_content_is_detected() {
         check(PRIMARY, WITNESS, new NodeReport("n2", Role.STANDBY, 3, Optional.of("n1"), Optional.of("ffff")))
-                .isInvalid("n2 has another content than n1");
+                .isInvalid("the content of n2 differs from that of n1");
     }
 
     @Test
     void uncompared_content_or_an_unresponsive_node_is_inconclusive() {
         check(PRIMARY, WITNESS, new NodeReport("n2", Role.STANDBY, 3, Optional.of("n1"), Optional.empty()))
                 .isUnknown("content of n2 was not compared");
-        check(PRIMARY, STANDBY, NodeReport.silent("n3")).isUnknown("n3 did not say what it is");
-        check(PRIMARY, STANDBY).isUnknown("n3 did not say what it is");
-        check(NodeReport.silent("n1"), STANDBY, WITNESS).isUnknown("n1 did not say what it is");
+        check(PRIMARY, STANDBY, NodeReport.silent("n3")).isUnknown("n3 did not report its role");
+        check(PRIMARY, STANDBY).isUnknown("n3 did not report its role");
+        check(NodeReport.silent("n1"), STANDBY, WITNESS).isUnknown("n1 did not report its role");
     }
 }

@@ -30,7 +30,7 @@ class EpochCheckersTest {
         scenario.ok(new SetAdd(1), primary("n1", 1)).ok(new SetAdd(2), primary("n2", 2));
         scenario.ok(new SetAdd(3), primary("n1", 1));
 
-        order().isInvalid("acknowledged in epoch 1 though epoch 2", 3L, 5L);
+        order().isInvalid("acknowledged in epoch 1 although epoch 2", 3L, 5L);
     }
 
     @Test
@@ -57,7 +57,7 @@ class EpochCheckersTest {
         scenario.ok(old, primary("n1", 1));
         scenario.ok(new SetAdd(3), primary("n1", 1));
 
-        order().isInvalid("acknowledged in epoch 1 though epoch 2", 2L, 5L);
+        order().isInvalid("acknowledged in epoch 1 although epoch 2", 2L, 5L);
     }
 
     @Test
@@ -88,7 +88,7 @@ class EpochCheckersTest {
     void two_primaries_in_one_epoch_are_detected() {
         scenario.ok(new SetAdd(1), primary("n1", 4)).ok(new SetAdd(2), primary("n2", 4));
 
-        holders().isInvalid("epoch 4 is of n1 and of n2", 1L, 3L);
+        holders().isInvalid("epoch 4 is held by both n1 and n2", 1L, 3L);
         order().isValid();
     }
 
@@ -112,7 +112,7 @@ class EpochCheckersTest {
     void a_standby_that_acknowledges_a_write_is_detected() {
         scenario.ok(new SetAdd(1), standby("n2", 1));
 
-        holders().isInvalid("n2 acknowledged a write in recovery", 1L);
+        holders().isInvalid("n2 acknowledged a write while in recovery", 1L);
     }
 
     @Test

@@ -74,15 +74,15 @@ class FaultCheckersTest {
         scenario.at(100).ok(SetRead.whole(false, Optional.of(List.of())), primary("n1", 1));
         acknowledged(300);
 
-        liveness(interval(0, 290)).isUnknown("nobody tried");
+        liveness(interval(0, 290)).isUnknown("no write was attempted");
     }
 
     @Test
     void liveness_is_inconclusive_without_a_fault_free_interval_as_long_as_the_limit() {
         acknowledged(50);
 
-        liveness().isUnknown("no calm stretch");
-        liveness(interval(0, 99)).isUnknown("no calm stretch");
+        liveness().isUnknown("no fault-free period");
+        liveness(interval(0, 99)).isUnknown("no fault-free period");
     }
 
     @Test
@@ -113,7 +113,7 @@ class FaultCheckersTest {
 
         Fault third = new Fault(3, "freeze", Fault.Stage.INJECT, true, List.of("n2"), Optional.of(" "));
         scenario.nemesis(third).nemesis(third.healed());
-        evidence().isUnknown("nothing shows that fault 3 (freeze) happened");
+        evidence().isUnknown("no evidence that fault 3 (freeze) took effect");
     }
 
     @Test
@@ -173,7 +173,7 @@ class FaultCheckersTest {
         acknowledged(90);
         scenario.at(100).nemesis(CUT);
 
-        recovery().isInvalid("nothing was acknowledged any more after fault-1-cut-primary");
+        recovery().isInvalid("no write was acknowledged after fault-1-cut-primary");
     }
 
     @Test
@@ -192,7 +192,7 @@ class FaultCheckersTest {
     @Test
     void a_failed_expectation_makes_the_run_invalid() {
         CheckResultAssert.by(new ObjectionChecker(List.of()), scenario).isValid();
-        CheckResultAssert.by(new ObjectionChecker(List.of("status did not tell why")), scenario)
-                .isInvalid("status did not tell why");
+        CheckResultAssert.by(new ObjectionChecker(List.of("the status did not report the cause")), scenario)
+                .isInvalid("the status did not report the cause");
     }
 }

@@ -49,8 +49,8 @@ class SetCheckersTest {
     void an_element_that_was_never_written_is_detected() {
         scenario.ok(new SetAdd(1), primary("n1", 1)).ok(last(1L, 9L), primary("n1", 1));
 
-        set().isInvalid("9 is there, though nobody wrote it", 3L);
-        full().isInvalid("read 9, which nobody had written", 3L);
+        set().isInvalid("9 is present, although it was never written", 3L);
+        full().isInvalid("read 9, which was never written", 3L);
     }
 
     @Test
@@ -59,14 +59,14 @@ class SetCheckersTest {
                 .ok(new SetAdd(1), primary("n1", 1))
                 .ok(last(1L), primary("n1", 1));
 
-        full().isInvalid("read 1, which nobody had written", 1L);
+        full().isInvalid("read 1, which was never written", 1L);
     }
 
     @Test
     void a_failed_write_that_is_visible_is_detected() {
         scenario.ok(new SetAdd(1), primary("n1", 1)).fail(new SetAdd(2)).ok(last(1L, 2L), primary("n1", 1));
 
-        set().isInvalid("2 is there, though its write failed", 3L, 5L);
+        set().isInvalid("2 is present, although its write failed", 3L, 5L);
         full().isInvalid("read 2, whose write failed", 3L, 5L);
     }
 
@@ -74,7 +74,7 @@ class SetCheckersTest {
     void a_duplicate_element_is_detected() {
         scenario.ok(new SetAdd(1), primary("n1", 1)).ok(last(1L, 1L), primary("n1", 1));
 
-        set().isInvalid("1 is there twice", 3L);
+        set().isInvalid("1 appears twice", 3L);
     }
 
     @Test

@@ -82,7 +82,7 @@ public final class HistoryBuilder {
     private Event add(EventType type, ProcessId process, Operation operation, Optional<Stamp> stamp) {
         clock += MILLISECOND;
         Optional<String> error = type == EventType.FAIL || (type == EventType.INFO && !process.isNemesis())
-                ? Optional.of("told by hand")
+                ? Optional.of("evidence supplied by the test")
                 : Optional.empty();
         Event event = new Event(events.size(), type, process, operation, clock, stamp, error);
         events.add(event);

@@ -21,19 +21,19 @@ class HistoryTest {
 
     @Test
     void gaps_and_backward_clocks_are_refused() {
-        assertRefused("is not number 1", event(0, EventType.INVOKE, 0, 5), event(2, EventType.OK, 0, 6));
+        assertRefused("does not have index 1", event(0, EventType.INVOKE, 0, 5), event(2, EventType.OK, 0, 6));
         assertRefused("earlier", event(0, EventType.INVOKE, 0, 5), event(1, EventType.OK, 0, 4));
     }
 
     @Test
     void a_process_that_overlaps_operations_or_continues_after_an_unknown_outcome_is_rejected() {
-        assertRefused("has not finished", event(0, EventType.INVOKE, 0, 1), event(1, EventType.INVOKE, 0, 2));
+        assertRefused("has an unfinished operation", event(0, EventType.INVOKE, 0, 1), event(1, EventType.INVOKE, 0, 2));
         assertRefused(
-                "has not finished",
+                "has an unfinished operation",
                 event(0, EventType.INVOKE, 0, 1),
                 event(1, EventType.INFO, 0, 2),
                 event(2, EventType.INVOKE, 0, 3));
-        assertRefused("completes nothing", event(0, EventType.OK, 0, 1));
+        assertRefused("has no matching invocation", event(0, EventType.OK, 0, 1));
     }
 
     @Test

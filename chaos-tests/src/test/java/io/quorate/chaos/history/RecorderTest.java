@@ -46,7 +46,7 @@ class RecorderTest {
         assertThat(next).isEqualTo(new ProcessId(3)).isEqualTo(recorder.process(1));
         assertThatThrownBy(() -> recorder.invoke(process, new SetAdd(2)))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("process 1 is over");
+                .hasMessageContaining("process 1 has been retired");
         recorder.invoke(next, new SetAdd(2));
     }
 

@@ -48,7 +48,7 @@ class ComposeIT {
         await("two standbys stream", "docker-compose run --rm clusterctl status", "(?s).* streaming .* streaming .*");
         await("a row is read", "docker-compose run --rm psql -Atc 'SELECT 41 + 1'", "(?s).*\\b42\\b.*");
         assertThat(runIgnoringFailure("docker-compose run --rm clusterctl --access none status"))
-                .contains("takes calls by TLS only");
+                .contains("accepts only TLS connections");
         assertThat(run("docker ps -aq --filter name=" + PREFIX
                         + " | xargs docker inspect --format '{{range .Mounts}}{{.Name}} {{end}}'"))
                 .as("anonymous volumes, which 'down' would never remove")

@@ -47,7 +47,7 @@ class ContainersPageIT {
 
         String first = awaitPrimary(nodes);
         assertThatThrownBy(() -> Command.run("docker", "exec", first, "clusterctl", "--access", "none", "status"))
-                .hasMessageContaining("takes calls by TLS only");
+                .hasMessageContaining("accepts only TLS connections");
 
         // No standby could take over before the cluster is healthy.
         shell("docker exec " + first + " clusterctl --timeout=" + CLUSTER_TIMEOUT.toSeconds() + " wait --for healthy");

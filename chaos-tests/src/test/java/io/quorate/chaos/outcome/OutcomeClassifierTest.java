@@ -20,7 +20,7 @@ class OutcomeClassifierTest {
     }
 
     private static SQLException error(@Nullable String state) {
-        return new SQLException("told by the server", state);
+        return new SQLException("server error", state);
     }
 
     @ParameterizedTest
@@ -87,7 +87,7 @@ class OutcomeClassifierTest {
 
     @Test
     void a_cause_that_is_not_a_server_error_is_ignored() {
-        SQLException caused = new SQLException("outer", "40001", new java.io.IOException("of the socket"));
+        SQLException caused = new SQLException("outer", "40001", new java.io.IOException("socket error"));
 
         assertThat(write(Phase.COMMIT_SENT, caused)).isEqualTo(Outcome.FAIL);
     }

@@ -98,7 +98,7 @@ class ReportTest {
 
         assertThat(dots(html)).isBetween(8_000L, OperationDots.MAX_DOTS + 11L);
         assertThat(html)
-                .contains("one of 3 operations")
+                .contains("one in 3 operations")
                 .contains("and 24990 more")
                 .contains("id=\"event-3\"");
         parsed(html);

@@ -238,10 +238,10 @@ public final class RestoreCommand implements Callable<Integer> {
                             RestoreCommand::time);
                     invocation.result(
                             () -> text.json("restored", elapsed),
-                            () -> ProgressLine.of(elapsed, "restored", status.getPrimary() + " takes writes")
+                            () -> ProgressLine.of(elapsed, "restored", status.getPrimary() + " accepts writes")
                                     + "\n" + text.result()
-                                    + "The other nodes clone it anew ('clusterctl wait --for healthy' waits for them).\n"
-                                    + "The data of before are kept beside the restored ones: 'clusterctl restore --undo' returns to them.\n");
+                                    + "The other nodes will be cloned from it again; run 'clusterctl wait --for healthy' to wait for them.\n"
+                                    + "The previous data is retained next to the restored data; run 'clusterctl restore --undo' to return to it.\n");
                     return ExitCode.OK;
                 });
     }

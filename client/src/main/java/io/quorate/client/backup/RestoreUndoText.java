@@ -21,9 +21,9 @@ public final class RestoreUndoText {
 
     /** Returns the report of a completed {@code restore --undo}, ended by a line feed. */
     public String undone(long elapsedMs) {
-        return ProgressLine.of(elapsedMs, "undone", node + " accepts writes") + "\nThe cluster has its state of "
-                + stoppedAt + " again. The restored data are retained on " + node
-                + " ('clusterctl status' names the directory).\n"
+        return ProgressLine.of(elapsedMs, "undone", node + " accepts writes") + "\nThe cluster is back in its state at "
+                + stoppedAt + ". The restored data is retained on " + node
+                + " ('clusterctl status' shows the directory).\n"
                 + "The standbys are being cloned ('clusterctl wait --for healthy' waits for them).\n";
     }
 

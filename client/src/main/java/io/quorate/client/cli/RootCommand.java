@@ -114,7 +114,7 @@ final class RootCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         throw new ParameterException(
-                spec.commandLine(), "no command given, expected one of " + String.join(", ", CommandSet.NAMES));
+                spec.commandLine(), "command is missing: expected one of " + String.join(", ", CommandSet.NAMES));
     }
 
     /** Provides the version lazily, so that it is read only when requested. */

@@ -45,7 +45,7 @@ public final class VersionCommand implements Callable<Integer> {
     private boolean isSilent(AgentVersion version) {
         return version.accept(new AgentVersion.Handler<>() {
             @Override
-            public Boolean told(AgentVersion.Told told) {
+            public Boolean told(AgentVersion.Told reported) {
                 return false;
             }
 

@@ -27,7 +27,7 @@ public final class VersionText {
     }
 
     private static List<Cell> row(AgentVersion agent) {
-        Optional<VersionReply> reply = told(agent);
+        Optional<VersionReply> reply = replyOf(agent);
         return List.of(
                 new Cell(agent.endpoint().toString()),
                 new Cell(text(reply.map(VersionReply::getNode))),
@@ -47,7 +47,7 @@ public final class VersionText {
             fields.array("agents", elements -> {
                 for (AgentVersion agent : agents) {
                     elements.object(element -> {
-                        Optional<VersionReply> reply = told(agent);
+                        Optional<VersionReply> reply = replyOf(agent);
                         element.field("endpoint", agent.endpoint().toString());
                         element.text("node", reply.map(VersionReply::getNode));
                         element.text("agent_version", reply.map(VersionReply::getAgentVersion));
@@ -61,7 +61,7 @@ public final class VersionText {
         }));
     }
 
-    private static Optional<VersionReply> told(AgentVersion agent) {
+    private static Optional<VersionReply> replyOf(AgentVersion agent) {
         return agent.accept(new AgentVersion.Handler<>() {
             @Override
             public Optional<VersionReply> told(AgentVersion.Told version) {

@@ -1,7 +1,8 @@
 /**
- * The program {@code clusterctl}: reads what was typed and runs that command. The commands stand in the rooms below, those about the
- * program itself here. stdout carries the result and nothing else, stderr progress and errors; a stack trace is never shown. Speaks to
- * agents only through {@code ClusterClient} and writes only what {@code render} made. Start reading at {@link
+ * The {@code clusterctl} program, which parses the command line and runs the command. Commands about the program itself
+ * are in this package, and the others are in the other packages of the client. stdout carries only the result, and
+ * stderr carries progress and errors; a stack trace is never shown. Commands contact agents only through {@code
+ * ClusterClient} and print only what the text classes produce. Start reading at {@link
  * io.quorate.client.cli.ClusterctlMain}, then {@link io.quorate.client.status.StatusCommand}.
  */
 @NullMarked

@@ -54,9 +54,9 @@ public final class DetachText {
 
     /** Returns the message for an unknown outcome as one line that ends with a line feed. */
     public static String unknownOutcome(ClusterRelease release, long elapsedMs) {
-        return "not known after " + Durations.formatSeconds(elapsedMs)
-                + " whether it is released: no majority of the agents answers, and they leave soon after the end. The log of the agent on "
-                + release.getHolder() + " tells\n";
+        return "could not determine after " + Durations.formatSeconds(elapsedMs)
+                + " whether the cluster was detached: no majority of the agents responds, and the agents exit soon after a detach. Check the agent log on "
+                + release.getHolder() + "\n";
     }
 
     /** Returns the result of a cancellation as one line that ends with a line feed. */

@@ -46,8 +46,8 @@ public final class RecoveryText {
         return recovered
                         .map(status -> "recover-quorum done after " + Durations.formatSeconds(elapsedMs) + ": "
                                 + status.getPrimary() + " is primary, epoch " + status.getEpoch())
-                        .orElseGet(() -> "recover-quorum: every survivor has taken the order of recovery "
-                                + plan.best().getRecovery() + ", no primary after "
+                        .orElseGet(() -> "recover-quorum: every survivor has accepted the order for recovery "
+                                + plan.best().getRecovery() + ", but there is no primary after "
                                 + Durations.formatSeconds(elapsedMs))
                 + "\n";
     }

@@ -33,7 +33,7 @@ public final class ReinitText {
     /** Returns the result of a clone that failed and is not retried, as one line that ends with a line feed. */
     public static String givenUp(String node, String state, long elapsedMs) {
         return "reinit of " + node + " failed after " + Durations.formatSeconds(elapsedMs) + ": " + state
-                + "; it goes on with the data that it had ('clusterctl events' says more)\n";
+                + "; the node continues with its previous data (see 'clusterctl events')\n";
     }
 
     /** Returns the result as a JSON object. */

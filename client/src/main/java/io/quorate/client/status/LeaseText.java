@@ -61,9 +61,9 @@ public final class LeaseText {
         return "lease: " + Durations.formatSeconds(status.getSettings().getLeaseDurationMs()) + ", renewed every "
                 + Durations.formatSeconds(status.getSettings().getRenewalIntervalMs()) + "; margin "
                 + Durations.formatSeconds(status.getSettings().getLeaseMarginMs())
-                + " or more; clocks run apart by at most "
+                + " or more; maximum clock drift "
                 + drift + "\n"
-                + "a node's margin pays for twice the clocks' drift over a lease and for its guard's stop time\n";
+                + "a node's margin covers twice the clock drift over one lease plus the time its guard needs to stop PostgreSQL\n";
     }
 
     private static Optional<LeaseFigures> figuresOfAny(ClusterStatus status) {

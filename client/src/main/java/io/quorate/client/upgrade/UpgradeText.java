@@ -99,8 +99,8 @@ public final class UpgradeText {
     /** Returns the result and the remaining manual steps. The text ends with a line feed. */
     public String done(long elapsedMs) {
         String statistics = report.unchecked().contains(primary) ? STATISTICS : "";
-        return operation + " done after " + Durations.formatSeconds(elapsedMs) + ": " + primary
-                + " takes writes, and the other nodes clone it anew ('clusterctl wait --for healthy' waits for them)\n"
+        return operation + " finished after " + Durations.formatSeconds(elapsedMs) + ": " + primary
+                + " accepts writes, and the other nodes are being cloned from it ('clusterctl wait --for healthy' waits for them)\n"
                 + warnings() + (isBack ? "" : statistics + AFTERWARDS);
     }
 

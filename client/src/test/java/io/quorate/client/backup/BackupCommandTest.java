@@ -41,7 +41,7 @@ class BackupCommandTest {
     void stubAgents() {
         List<UpgradeProgress> steps = List.of(
                 UpgradeProgress.newBuilder()
-                        .setPhase("made the backup 20261223-104625F")
+                        .setPhase("created backup 20261223-104625F")
                         .build(),
                 UpgradeProgress.newBuilder().setFinished(true).build());
         primary.service()
@@ -78,7 +78,7 @@ class BackupCommandTest {
     @Test
     void list_shows_the_verification_from_any_node() {
         ClusterctlRunner.Result table = run("backup", "list");
-        assertThat(table.out()).contains("20261223-104625F  full", "of replaced data", "Last proved: 20261223-104625F");
+        assertThat(table.out()).contains("20261223-104625F  full", "data that has been replaced", "Last verified: 20261223-104625F");
         assertThat(run("backup", "list", "-o", "json").out())
                 .contains("\"ended_at\": \"2026-12-23T10:46:29Z\"", "\"proved_at\": \"2026-12-23T10:46:40Z\"");
     }
@@ -94,7 +94,7 @@ class BackupCommandTest {
 
     @Test
     void backups_are_taken_on_the_primary_and_verified_on_a_standby() {
-        assertThat(run("backup", "now", "--type", "full").out()).isEqualTo("n1 made the backup 20261223-104625F\n");
+        assertThat(run("backup", "now", "--type", "full").out()).isEqualTo("n1 created backup 20261223-104625F\n");
         assertThat(run("backup", "verify").status()).isEqualTo(ExitCode.OK.number());
 
         assertThat(primary.service().commands())
@@ -129,10 +129,10 @@ class BackupCommandTest {
     void status_and_check_report_the_age_and_failure_of_the_last_verification() {
         BackupFigures.Builder made = BackupFigures.newBuilder().setBackupAgeMs(600_000);
         stubAgents(made, BackupFigures.newBuilder());
-        assertThat(run("check", "--nagios", "backup").out()).contains("WARNING", "last proved backup: none");
+        assertThat(run("check", "--nagios", "backup").out()).contains("WARNING", "last verified backup: none");
 
         stubAgents(made, BackupFigures.newBuilder().setProofAgeMs(25_300_000));
-        assertThat(run("status").out()).contains("last backup: 10 min ago, last proved backup: 7 h ago\n");
+        assertThat(run("status").out()).contains("last backup: 10 min ago, last verified backup: 7 h ago\n");
         assertThat(run("status", "-o", "json").out()).contains("\"proof_age_ms\": 253");
         assertThat(run("check", "backup").status()).isEqualTo(ExitCode.OK.number());
 
@@ -158,13 +158,13 @@ class BackupCommandTest {
                         .setApiAddress(primary.endpoint().toString()));
         primary.service().status(with(status.build()));
 
-        assertThat(run("check", "--nagios", "backup").out()).contains("UNKNOWN", "no primary reports");
+        assertThat(run("check", "--nagios", "backup").out()).contains("UNKNOWN", "no primary is reporting");
     }
 
     @Test
     void a_restore_is_checked_first() {
         ClusterctlRunner.Result result = run("restore", "--to", "2026-12-23 07:33:11+01", "--yes");
-        assertThat(result.out()).contains("n1 takes writes", "restore --undo").doesNotContain("upgrade");
+        assertThat(result.out()).contains("n1 accepts writes", "restore --undo").doesNotContain("upgrade");
         assertThat(primary.service().commands())
                 .map(UpgradeServerRequest.class::cast)
                 .map(UpgradeServerRequest::getDryRun)
@@ -175,10 +175,10 @@ class BackupCommandTest {
 
     @Test
     void a_restore_that_is_impossible_changes_nothing() {
-        primary.service().upgrade(failing(Status.FAILED_PRECONDITION.withDescription("n1: there is no room")));
+        primary.service().upgrade(failing(Status.FAILED_PRECONDITION.withDescription("n1: not enough disk space")));
         ClusterctlRunner.Result result = run("restore", "--yes");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
-        assertThat(result.err()).contains("there is no room");
+        assertThat(result.err()).contains("not enough disk space");
         assertThat(primary.service().commands()).hasSize(1);
         assertThat(run("restore", "--to", "yesterday").status()).isEqualTo(ExitCode.USAGE.number());
     }

@@ -83,8 +83,8 @@ class CheckCommandTest {
         ClusterctlRunner.Result result = check("disk");
 
         assertThat(result.out())
-                .contains("n1    disk   OK", "n2    disk   CRITICAL  its agent does not answer: ")
-                .contains("n3    disk   UNKNOWN   its agent does not tell: ");
+                .contains("n1    disk   OK", "n2    disk   CRITICAL  the agent does not respond: ")
+                .contains("n3    disk   UNKNOWN   the agent did not report this information: ");
         assertThat(result.status()).isEqualTo(ExitCode.DEGRADED.number());
     }
 
@@ -109,8 +109,8 @@ class CheckCommandTest {
         n3.service().check(observer -> with(now("n3", 3_600_000)).accept(observer));
 
         assertThat(check("clock").out())
-                .contains("n1    clock  OK", "n2    clock  OK", "n3    clock  CRITICAL  is at least 3")
-                .contains(" s from the other nodes' clocks");
+                .contains("n1    clock  OK", "n2    clock  OK", "n3    clock  CRITICAL  the clock differs by at least 3")
+                .contains(" s from those of the other nodes");
     }
 
     @Test
@@ -118,7 +118,7 @@ class CheckCommandTest {
         try (DeadAgent dead = new DeadAgent()) {
             ClusterctlRunner typed = new ClusterctlRunner().endpoints(dead.endpoint());
 
-            assertThat(typed.run("check", "--nagios").out()).startsWith("QUORATE CRITICAL: no agent answered: ");
+            assertThat(typed.run("check", "--nagios").out()).startsWith("QUORATE CRITICAL: no agent responded: ");
             assertThat(typed.run("check", "--nagios").status()).isEqualTo(CRITICAL);
             assertThat(typed.run("check").status()).isEqualTo(ExitCode.NO_QUORUM.number());
         }
@@ -130,7 +130,7 @@ class CheckCommandTest {
                 new String[] {"--nagios --node n9", "--nagios speed", "--nagios --warning disk=x"}) {
             ClusterctlRunner.Result result = check(invalidOptions);
 
-            assertThat(result.out()).startsWith("QUORATE UNKNOWN: ").contains(", expected ");
+            assertThat(result.out()).startsWith("QUORATE UNKNOWN: ").containsPattern("[,:] expected ");
             assertThat(result.status()).isEqualTo(UNKNOWN);
         }
         assertThat(check("--node n9").status()).isEqualTo(ExitCode.USAGE.number());

@@ -91,12 +91,12 @@ class CheckRunnerTest {
 
     static Stream<Arguments> clusters() {
         return Stream.of(
-                Arguments.of("quorum", CRITICAL, "no majority of the voters answers", Statuses.partial()),
-                Arguments.of("primary", UNKNOWN, "no majority of the voters answers", Statuses.partial()),
+                Arguments.of("quorum", CRITICAL, "no majority of the voters is responding", Statuses.partial()),
+                Arguments.of("primary", UNKNOWN, "no majority of the voters is responding", Statuses.partial()),
                 Arguments.of(
                         "primary",
                         CRITICAL,
-                        "no primary: nobody holds the lease",
+                        "no primary: no node holds the lease",
                         Statuses.healthy().clearLease()),
                 Arguments.of(
                         "pause",
@@ -113,7 +113,7 @@ class CheckRunnerTest {
                 Arguments.of(
                         "sync",
                         WARNING,
-                        "n1 is alone: what it acknowledges now is on no standby",
+                        "n1 has no synchronous standby: newly acknowledged writes are not on any standby",
                         Statuses.healthy().setSync(Statuses.sync(3, "n1"))),
                 Arguments.of(
                         "sync",
@@ -126,12 +126,12 @@ class CheckRunnerTest {
                 Arguments.of(
                         "sync",
                         WARNING,
-                        "each write is on 1 of 2 standbys as well, and 2 are wanted",
+                        "each commit is confirmed by 1 of 2 standbys, but 2 confirmations are configured",
                         settings(Durability.DURABILITY_QUORUM, 2)),
                 Arguments.of(
                         "sync",
                         OK,
-                        "durability async: no write waits for a standby",
+                        "durability is async: commits do not wait for a standby",
                         settings(Durability.DURABILITY_ASYNC, 1).setSync(Statuses.sync(3, "n1"))),
                 Arguments.of(
                         "sync",
@@ -159,17 +159,17 @@ class CheckRunnerTest {
 
     static Stream<Arguments> members() {
         return Stream.of(
-                Arguments.of("role", CRITICAL, "its agent does not report", Statuses.unreachable("n3", 9_000)),
-                Arguments.of("lag", CRITICAL, "its agent does not report", Statuses.unreachable("n3", 9_000)),
-                Arguments.of("role", WARNING, "is cloning (clone from n1)", doing(NodeState.NODE_STATE_CLONING)),
+                Arguments.of("role", CRITICAL, "the agent is not reporting its status", Statuses.unreachable("n3", 9_000)),
+                Arguments.of("lag", CRITICAL, "the agent is not reporting its status", Statuses.unreachable("n3", 9_000)),
+                Arguments.of("role", WARNING, "the node is cloning (clone from n1)", doing(NodeState.NODE_STATE_CLONING)),
                 Arguments.of("role", CRITICAL, "PostgreSQL is stopped", doing(NodeState.NODE_STATE_STOPPED)),
                 Arguments.of(
                         "role",
                         CRITICAL,
-                        "says that it is primary, and does not hold the lease",
+                        "the node reports that it is the primary, but does not hold the lease",
                         Statuses.primary("n3")),
                 Arguments.of("role", OK, "witness", Statuses.witness("n3")),
-                Arguments.of("lag", OK, "a witness has no PostgreSQL", Statuses.witness("n3")),
+                Arguments.of("lag", OK, "a witness has no PostgreSQL server", Statuses.witness("n3")),
                 Arguments.of(
                         "lag",
                         WARNING,
@@ -183,7 +183,7 @@ class CheckRunnerTest {
                 Arguments.of(
                         "lag",
                         UNKNOWN,
-                        "how far it is behind the primary is not known",
+                        "the replication lag is unknown",
                         Statuses.standby("n3").clearLagBytes()));
     }
 
@@ -205,14 +205,14 @@ class CheckRunnerTest {
 
     static Stream<Arguments> hosts() {
         return Stream.of(
-                hostCase("guard", WARNING, "one of the two guards does not work", reply -> reply.setGuards(1)),
-                hostCase("guard", WARNING, "no guard works", reply -> reply.setGuards(0)),
-                hostCase("guard", UNKNOWN, "its agent does not tell", CheckNodeReply.Builder::clearGuards),
-                hostCase("raft", CRITICAL, "knows no leader in term 9", reply -> reply.setRaft(raft("", 9, 2_000))),
+                hostCase("guard", WARNING, "one of the two guards is not working", reply -> reply.setGuards(1)),
+                hostCase("guard", WARNING, "no guard is working", reply -> reply.setGuards(0)),
+                hostCase("guard", UNKNOWN, "the agent did not report this information", CheckNodeReply.Builder::clearGuards),
+                hostCase("raft", CRITICAL, "no Raft leader is known in term 9", reply -> reply.setRaft(raft("", 9, 2_000))),
                 hostCase(
                         "raft",
                         WARNING,
-                        "follows n2 in term 7, 11 entries behind the others",
+                        "Raft follower of n2 in term 7, 11 entries behind the others",
                         reply -> reply.setRaft(raft("n2", 7, 1_989))),
                 hostCase(
                         "disk",
@@ -233,34 +233,34 @@ class CheckRunnerTest {
 
     static Stream<Arguments> servers() {
         return Stream.of(
-                hostCase("slots", OK, "no slots", reply -> reply),
+                hostCase("slots", OK, "no replication slots", reply -> reply),
                 hostCase(
                         "slots",
                         WARNING,
-                        "2.0 GB of WAL kept for report; nobody uses report",
+                        "2.0 GB of WAL retained for slot report; inactive slots: report",
                         reply -> slots(reply, slot("report").setActive(false).setRetainedBytes(2L << 30))),
                 hostCase(
                         "slots",
                         CRITICAL,
-                        "WAL is gone that is needed for report",
+                        "required WAL has been removed for these slots: report",
                         reply -> slots(reply, slot("report").setLost(true))),
                 hostCase(
                         "slots",
                         UNKNOWN,
-                        "no answer within 2 s",
-                        reply -> reply.clearServer().addUnknown("server: no answer within 2 s")),
-                hostCase("archive", OK, "archives nothing", reply -> reply),
+                        "no response within 2 s",
+                        reply -> reply.clearServer().addUnknown("server: no response within 2 s")),
+                hostCase("archive", OK, "WAL archiving is not enabled", reply -> reply),
                 hostCase(
                         "archive",
                         WARNING,
-                        "2 segments wait for the archiver, which fails with 00000002",
+                        "2 WAL segments are waiting for the archiver, which fails on 00000002",
                         reply -> archiver(
-                                reply, told -> told.setReady(2).setFailing(true).setLastFailed("00000002"))),
+                                reply, figures -> figures.setReady(2).setFailing(true).setLastFailed("00000002"))),
                 hostCase(
                         "archive",
                         CRITICAL,
-                        "129 segments wait for the archiver",
-                        reply -> archiver(reply, told -> told.setReady(129))));
+                        "129 WAL segments are waiting for the archiver",
+                        reply -> archiver(reply, figures -> figures.setReady(129))));
     }
 
     private static Arguments hostCase(
@@ -340,10 +340,10 @@ class CheckRunnerTest {
             if (check.needsAgents()) {
                 answers.put("n3", new NodeAnswer(new Outcome.Unreached<>("Connection refused"), 0, 0));
                 assertThat(judge(check.word(), Statuses.healthy().build(), answers, DEFAULT_LIMITS))
-                        .isEqualTo(Judgement.critical("its agent does not answer: Connection refused"));
+                        .isEqualTo(Judgement.critical("the agent does not respond: Connection refused"));
                 answers.put("n3", new NodeAnswer(new Outcome.Refused<>("UNIMPLEMENTED"), 0, 0));
                 assertThat(judge(check.word(), Statuses.healthy().build(), answers, DEFAULT_LIMITS))
-                        .isEqualTo(Judgement.unknown("its agent does not tell: UNIMPLEMENTED"));
+                        .isEqualTo(Judgement.unknown("the agent did not report this information: UNIMPLEMENTED"));
             }
         }
     }
@@ -360,7 +360,7 @@ class CheckRunnerTest {
         assertThat(findings)
                 .extracting(finding -> finding.judgement().verdict())
                 .containsExactly(OK, OK, WARNING);
-        assertThat(findings.get(2).judgement().text()).isEqualTo("is at least 4.7 s from the other nodes' clocks");
+        assertThat(findings.get(2).judgement().text()).isEqualTo("the clock differs by at least 4.7 s from those of the other nodes");
     }
 
     @Test

@@ -46,10 +46,10 @@ class LimitsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "role=1, 'expected one of lag, raft, slots, archive, disk, clock, with = and an amount'",
-        "lag, 'expected a number with kB, MB, GB or TB'",
-        "lag=5%, 'expected a number with kB, MB, GB or TB'",
-        "clock=5, 'expected a number with ms, s or m'",
+        "role=1, 'expected one of lag, raft, slots, archive, disk, clock, followed by = and an amount'",
+        "lag, 'expected a number followed by kB, MB, GB or TB'",
+        "lag=5%, 'expected a number followed by kB, MB, GB or TB'",
+        "clock=5, 'expected a number followed by ms, s or m'",
         "disk=x, 'expected a percentage'"
     })
     void an_invalid_threshold_is_refused_with_the_expected_format(String text, String allowed) {

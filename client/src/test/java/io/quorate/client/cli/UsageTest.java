@@ -16,33 +16,33 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UsageTest {
     static Stream<Arguments> mistakes() {
         return Stream.of(
-                usageError("", "no command given, expected one of status, check, wait"),
+                usageError("", "command is missing: expected one of status, check, wait"),
                 usageError("stauts", "stauts"),
-                usageError("status", "no endpoints: give --endpoints or set CLUSTERCTL_ENDPOINTS, expected host:port"),
-                usageError("status --endpoints localhost", "--endpoints: endpoint 'localhost': expected host:port"),
-                usageError("status --endpoints ::1:7001", "endpoint '::1:7001'", "IPv6 address in brackets"),
-                usageError("status --endpoints=", "--endpoints: endpoint '': expected host:port"),
+                usageError("status", "no endpoints specified", "--endpoints or set CLUSTERCTL_ENDPOINTS", "host:port"),
+                usageError("status --endpoints localhost", "--endpoints: invalid value \"localhost\" for endpoint: expected host:port"),
+                usageError("status --endpoints ::1:7001", "invalid value \"::1:7001\" for endpoint", "IPv6 address in brackets"),
+                usageError("status --endpoints=", "--endpoints: invalid value \"\" for endpoint: expected host:port"),
                 usageError("-o xml status", "'xml', expected table, json or yaml"),
-                usageError("status --timeout soon", "'soon', expected seconds"),
-                usageError("status --timeout 0", "'0', expected seconds"),
-                usageError("status --watch=2h", "'2h', expected seconds"),
-                usageError("switchover --to N1", "'N1', expected the name of a node"),
+                usageError("status --timeout soon", "'soon', expected a duration"),
+                usageError("status --timeout 0", "'0', expected a duration"),
+                usageError("status --watch=2h", "'2h', expected a duration"),
+                usageError("switchover --to N1", "'N1', expected a node name"),
                 usageError("failover", "Missing required option", "--to=NODE"),
-                usageError("switchover --endpoints localhost:1", "this is no terminal: add --yes"),
-                usageError("failover --to n1 --endpoints localhost:1", "this is no terminal: add --yes"),
+                usageError("switchover --endpoints localhost:1", "without a terminal: add --yes"),
+                usageError("failover --to n1 --endpoints localhost:1", "without a terminal: add --yes"),
                 usageError("wait", "Missing required option", "--for=STATE"),
                 usageError("wait --for up", "'up', expected healthy, primary, primary=NODE, epoch=N"),
                 usageError("completion", "Missing required parameter: 'SHELL'"),
                 usageError("completion fish", "'fish', expected bash or zsh"),
-                usageError("check speed", "'speed', expected one of quorum, primary"),
+                usageError("check speed", "invalid value \"speed\": expected one of quorum, primary"),
                 usageError("check --warning role=3", "'role=3', expected one of lag, raft"),
                 usageError("recover-quorum", "Missing required option", "--lost=NODE"),
-                usageError("recover-quorum --lost n1,N3", "'N3', expected the name of a node"),
-                usageError("member", "no command given, expected one of list, set, add, invite, replace, remove"),
+                usageError("recover-quorum --lost n1,N3", "'N3', expected a node name"),
+                usageError("member", "command is missing: expected one of list, set, add, invite, replace, remove"),
                 usageError("member add n4 --raft h:1 --api h:2", "Missing required argument", "--witness"),
-                usageError("member remove N4", "'N4', expected the name of a node"),
-                usageError("settings", "no command given, expected one of show, set, edit, restore, diff, history"),
-                usageError("settings set", "nothing to set, expected NAME=VALUE"),
+                usageError("member remove N4", "'N4', expected a node name"),
+                usageError("settings", "command is missing: expected one of show, set, edit, restore, diff, history"),
+                usageError("settings set", "no change specified: expected NAME=VALUE"),
                 usageError("pause now", "Unmatched argument", "now"));
     }
 
@@ -69,7 +69,7 @@ class UsageTest {
                 .variable("CLUSTERCTL_ENDPOINTS", "n1:7001,n2")
                 .run("status");
 
-        assertThat(result.err()).contains("CLUSTERCTL_ENDPOINTS: endpoint 'n2': expected host:port");
+        assertThat(result.err()).contains("CLUSTERCTL_ENDPOINTS: invalid value \"n2\" for endpoint: expected host:port");
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
     }
 

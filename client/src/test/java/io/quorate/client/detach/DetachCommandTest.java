@@ -68,13 +68,13 @@ class DetachCommandTest {
         ClusterctlRunner.Result result = run("detach", "--yes");
 
         assertThat(result.err())
-                .contains("This ends cluster demo. Clients cannot write from then on.")
-                .contains("Its data in /srv/data become those of an ordinary PostgreSQL")
-                .contains("PostgreSQL on n2, n3 stops, too, and its data stay read-only");
+                .contains("This detaches cluster demo from Quorate. Clients cannot write from then on.")
+                .contains("Its data in /srv/data becomes an ordinary PostgreSQL data directory")
+                .contains("PostgreSQL on n2, n3 is stopped too, and that data stays read-only");
         assertThat(result.out())
-                .startsWith("released after ")
-                .contains("run 'quorate-agent stop', which waits until the data in /srv/data are free")
-                .contains("the agent's log ends with a command");
+                .startsWith("detached after ")
+                .contains("run 'quorate-agent stop', which waits until the data in /srv/data is ready")
+                .contains("the agent log ends with a command");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
     }
 
@@ -84,7 +84,7 @@ class DetachCommandTest {
 
         ClusterctlRunner.Result result = run("--timeout", "1", "detach", "--yes");
 
-        assertThat(result.out()).startsWith("not released yet after ").contains("clusterctl detach --cancel");
+        assertThat(result.out()).startsWith("not detached yet after ").contains("clusterctl detach --cancel");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }
 
@@ -94,7 +94,7 @@ class DetachCommandTest {
 
         ClusterctlRunner.Result result = run("detach", "--yes");
 
-        assertThat(result.err()).contains("somebody has cancelled the release: the cluster goes on");
+        assertThat(result.err()).contains("the detach was cancelled by another request");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
     }
 
@@ -109,10 +109,10 @@ class DetachCommandTest {
         ClusterctlRunner.Result result = run("--timeout", "1", "detach", "--yes");
 
         assertThat(result.out())
-                .startsWith("not known after ")
-                .contains("The log of the agent on n1 tells")
+                .startsWith("could not determine after ")
+                .contains("Check the agent log on n1")
                 .doesNotContain("--cancel");
-        assertThat(result.err()).doesNotContain("cancelled the release");
+        assertThat(result.err()).doesNotContain("was cancelled");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }
 
@@ -120,11 +120,11 @@ class DetachCommandTest {
     void a_rejection_is_reported_before_the_confirmation_prompt() {
         agent.service()
                 .release(failing(
-                        Status.FAILED_PRECONDITION.withDescription("it needs format 3, and the cluster uses 2")));
+                        Status.FAILED_PRECONDITION.withDescription("the command requires format version 3")));
 
         ClusterctlRunner.Result result = run("detach", "--yes");
 
-        assertThat(result.err()).contains("refused: it needs format 3").doesNotContain("This ends");
+        assertThat(result.err()).contains("refused: the command requires format version 3").doesNotContain("This detaches");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
     }
 
@@ -132,7 +132,7 @@ class DetachCommandTest {
     void cancel_needs_no_confirmation() {
         agent.service().release(with(ReleaseReply.getDefaultInstance()));
 
-        assertThat(run("release", "--cancel").out()).isEqualTo("the cluster goes on\n");
+        assertThat(run("release", "--cancel").out()).isEqualTo("the detach was cancelled; the cluster keeps running\n");
         assertThat(run("-o", "json", "detach", "--cancel").out()).contains("\"cancelled\": true");
         assertThat(run("detach", "--cancel", "--dry-run").status()).isEqualTo(ExitCode.USAGE.number());
     }

@@ -19,9 +19,9 @@ class AccessFileLocatorTest {
         Path missing = home.resolve("missing.pem");
 
         assertThatThrownBy(() -> AccessFileLocator.read(missing.toString(), Map.of()))
-                .hasMessage("--access: " + missing + " is not there");
+                .hasMessage("--access: file " + missing + " does not exist");
         assertThatThrownBy(() -> AccessFileLocator.read(null, Map.of("CLUSTERCTL_ACCESS", missing.toString())))
-                .hasMessage("CLUSTERCTL_ACCESS: " + missing + " is not there");
+                .hasMessage("CLUSTERCTL_ACCESS: file " + missing + " does not exist");
     }
 
     @Test
@@ -31,7 +31,7 @@ class AccessFileLocatorTest {
         Files.writeString(usual, "to do");
 
         assertThatThrownBy(() -> AccessFileLocator.read(null, Map.of("HOME", home.toString())))
-                .hasMessageStartingWith(usual + " names no cluster");
+                .hasMessageStartingWith("file " + usual + " does not name a cluster");
         assertThat(AccessFileLocator.read("none", Map.of("HOME", home.toString())))
                 .isEmpty();
     }
@@ -39,7 +39,7 @@ class AccessFileLocatorTest {
     @Test
     void gives_a_hint_on_a_node_whose_cluster_is_not_created_yet() {
         assertThat(AccessFileLocator.adviceOnNode(home))
-                .contains("from the founding", "systemctl status quorate-agent");
+                .contains("once the cluster has been created", "systemctl status quorate-agent");
         assertThat(AccessFileLocator.adviceOnNode(home.resolve("missing"))).isEmpty();
     }
 }

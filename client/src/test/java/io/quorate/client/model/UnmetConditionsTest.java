@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class UnmetConditionsTest {
-    private static final String SILENT_MAJORITY = "no majority of the voters answers (not reachable: n2, n3)";
+    private static final String SILENT_MAJORITY = "no majority of the voters is responding (unreachable: n2, n3)";
     private static final String CATCHING_UP = "n3 is catching_up";
 
     @ParameterizedTest
@@ -55,7 +55,7 @@ class UnmetConditionsTest {
                 unmet(
                         "running",
                         pause(PauseState.Kind.KIND_RESUMING),
-                        "the cluster is resuming: the lease's holder has not renewed it yet"),
+                        "the cluster is resuming: the lease holder has not renewed its lease yet"),
                 unmet("streaming", catchingUp(), CATCHING_UP),
                 unmet("streaming=n3", catchingUp(), CATCHING_UP),
                 unmet("healthy", catchingUp(), CATCHING_UP),
@@ -67,7 +67,7 @@ class UnmetConditionsTest {
                 unmet(
                         "healthy",
                         Statuses.healthy().setMembers(1, Statuses.primary("n2")),
-                        "n2 says that it is primary"));
+                        "n2 also reports that it is the primary"));
     }
 
     /** A user who waits for a healthy cluster expects it to survive the loss of the primary. */
@@ -75,7 +75,7 @@ class UnmetConditionsTest {
     void a_cluster_is_not_healthy_before_a_standby_could_take_over() {
         ClusterStatus.Builder alone = Statuses.healthy().setSync(Statuses.sync(3, "n1"));
 
-        assertThat(missing("healthy", alone)).containsExactly("no write waits for n2 yet", "no write waits for n3 yet");
+        assertThat(missing("healthy", alone)).containsExactly("n2 is not a synchronous standby yet", "n3 is not a synchronous standby yet");
         assertThat(missing("primary", alone)).isEmpty();
     }
 
@@ -89,22 +89,22 @@ class UnmetConditionsTest {
 
     static Stream<Arguments> obstacles() {
         return Stream.of(
-                unmet("primary", Statuses.healthy().clearLease().clearPrimary(), "no primary: nobody holds the lease"),
+                unmet("primary", Statuses.healthy().clearLease().clearPrimary(), "no primary: no node holds the lease"),
                 unmet(
                         "primary",
                         Statuses.healthy().clearPrimary(),
-                        "no primary: n1 holds the lease of epoch 3, and does not say that it is primary"),
+                        "no primary: n1 holds the lease of epoch 3, but does not report that it is the primary"),
                 unmet(
                         "primary=n2",
                         Statuses.healthy()
                                 .clearPrimary()
                                 .setLease(Lease.newBuilder().setHolder("n2").setEpoch(4)),
-                        "no primary: n2 holds the lease of epoch 4, and does not say that it is primary"),
-                unmet("primary", Statuses.healthy().setLeaseRemainingMs(0), "the lease of n1 has run out"),
+                        "no primary: n2 holds the lease of epoch 4, but does not report that it is the primary"),
+                unmet("primary", Statuses.healthy().setLeaseRemainingMs(0), "the lease of n1 has expired"),
                 unmet(
                         "epoch=3",
                         Statuses.healthy().setSync(Statuses.sync(2, "n2", "n1", "n3")),
-                        "epoch 3 is not established: n1 admits no client"),
+                        "epoch 3 is not established yet: n1 does not accept connections"),
                 unmet(
                         "healthy",
                         Statuses.healthy()
@@ -112,11 +112,11 @@ class UnmetConditionsTest {
                                         0,
                                         Statuses.changeStatus(
                                                 Statuses.primary("n1"), node -> node.setAdmitsClients(false))),
-                        "n1 does not admit clients yet"),
+                        "n1 does not accept connections yet"),
                 unmet(
                         "primary",
                         strict(2).setMembers(2, Statuses.unreachable("n3", 5_000)),
-                        "too few standbys stream: n1 acknowledges nothing (durability strict)"));
+                        "too few standbys are streaming: n1 acknowledges no commits (durability strict)"));
     }
 
     private static Arguments unmet(String state, ClusterStatus.Builder status, String missing) {
@@ -178,7 +178,7 @@ class UnmetConditionsTest {
         for (String invalid : List.of("primary=n9", "streaming=n3")) {
             assertThat(AwaitedState.parse(invalid).validationError(status))
                     .hasValueSatisfying(text -> assertThat(text)
-                            .contains("'" + invalid + "' names no node with a PostgreSQL of cluster demo")
+                            .contains("'" + invalid + "' does not name a data node of cluster demo")
                             .endsWith("expected one of n1, n2"));
             assertThat(AwaitedState.parse(invalid)
                             .validationError(Statuses.partial().build()))

@@ -60,11 +60,11 @@ class DatabasesFileTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
-            app password=secret            | line 2 names no database: allowed is NAME = KEY=VALUE
-            app = password='secret         | line 2 of database app is not understood from character 6 on
-            app = password=secret ; so     | line 2 of database app is not understood from character 22 on
-            app = port=1\u00a0password=secret | line 2 of database app is not understood from character 6 on
-            ; app = password=secret        | names no database: allowed are lines such as
+            app password=secret            | line 2 does not define a database: expected NAME = KEY=VALUE
+            app = password='secret         | line 2 (database app) has a syntax error at character 6:
+            app = password=secret ; so     | line 2 (database app) has a syntax error at character 22:
+            app = port=1\u00a0password=secret | line 2 (database app) has a syntax error at character 6:
+            ; app = password=secret        | the file defines no database: expected lines such as
             """)
     void an_invalid_line_is_reported_without_its_values_and_left_unchanged(String line, String message)
             throws IOException {

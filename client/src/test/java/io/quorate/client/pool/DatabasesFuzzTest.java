@@ -29,7 +29,7 @@ class DatabasesFuzzTest {
             try {
                 pointed = DatabasesText.pointedAt(text, DB2);
             } catch (IOException refused) {
-                assertThat(refused).as(text).hasMessageContaining("allowed").hasMessageNotContaining("secret");
+                assertThat(refused).as(text).hasMessageContaining(": expected ").hasMessageNotContaining("secret");
                 continue;
             }
             read++;

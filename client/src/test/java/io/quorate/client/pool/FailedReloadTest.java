@@ -76,7 +76,7 @@ class FailedReloadTest {
         assertThat(isPaused).isFalse();
         assertThat(steering.isFailing()).isTrue();
         assertThat(messages)
-                .noneMatch(line -> line.contains("leads to n2"))
+                .noneMatch(line -> line.contains("now points to n2"))
                 .anyMatch(line -> line.contains("no database points to"));
         int before = reloads.get();
         for (int i = 0; i < 20; i++) {

@@ -18,13 +18,13 @@ class FollowCommandTest {
     Path directory;
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             --file=DIR/f --socket=DIR/s                           | Missing required option: '--pgbouncer'
-            --pgbouncer --file=DIR/f --socket=DIR/s --drain=11    | --drain is 11000ms, expected at most 10s
-            --pgbouncer --file=DIR/f --socket=DIR/s --max-pause=5 | --max-pause is 5000ms, expected more than --drain, which is 5000ms
-            --pgbouncer --file=DIR/f --socket=DIR                 | --socket is 'DIR', expected a socket
-            --pgbouncer --file=DIR/no/f --socket=DIR/s            | --file DIR/no/f cannot be replaced: allowed is a file in a directory
-            --pgbouncer --file=DIR --socket=DIR/s                 | --file DIR: is no file of databases
+            --pgbouncer --file=DIR/f --socket=DIR/s --drain=11    | invalid value "11000ms" for --drain: expected at most 10s
+            --pgbouncer --file=DIR/f --socket=DIR/s --max-pause=5 | invalid value "5000ms" for --max-pause: expected more than --drain, which is 5000ms
+            --pgbouncer --file=DIR/f --socket=DIR                 | invalid value "DIR" for --socket: expected the socket
+            --pgbouncer --file=DIR/no/f --socket=DIR/s            | --file DIR/no/f cannot be replaced: expected a file in a directory
+            --pgbouncer --file=DIR --socket=DIR/s                 | --file DIR: not a databases file
             """)
     void reports_invalid_options(String options, String message) {
         String typed = "follow " + options.replace("DIR", directory.toString());
@@ -47,8 +47,8 @@ class FollowCommandTest {
                             "--socket=" + directory.resolve("s"));
 
             assertThat(result.err())
-                    .contains("PgBouncer does not answer at " + directory.resolve("s"))
-                    .contains("refused: " + old.endpoint() + ": is of a release that knows no followers");
+                    .contains("could not connect to PgBouncer at " + directory.resolve("s"))
+                    .contains("refused: " + old.endpoint() + ": the agent's version does not support following the primary");
             assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
             assertThat(directory).isEmptyDirectory();
         }

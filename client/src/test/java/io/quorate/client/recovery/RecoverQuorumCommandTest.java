@@ -102,7 +102,7 @@ class RecoverQuorumCommandTest {
         assertThat(result.out()).isEqualTo("""
                         recovery 1 of cluster demo, seen from n4
                           survivors  n4, n2
-                        Nothing was changed. To go on: the same again with --confirm demo
+                        Nothing was changed. To proceed, repeat the command with --confirm demo
                         """);
         assertThat(result.err()).isEmpty();
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
@@ -114,7 +114,7 @@ class RecoverQuorumCommandTest {
         ClusterctlRunner.Result result = run("--confirm", "demo");
 
         assertThat(result.err())
-                .contains("seen from n4", "n2 has taken the order", "n4 has taken the order", "waiting for a primary");
+                .contains("seen from n4", "n2 accepted the recovery order", "n4 accepted the recovery order", "waiting for a primary");
         assertThat(result.out()).matches("recover-quorum done after [0-9.]+ s: n4 is primary, epoch 1000000003\n");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
         assertThat(commands())
@@ -140,7 +140,7 @@ class RecoverQuorumCommandTest {
         ClusterctlRunner.Result result = run("--confirm", "demo", "--timeout", "1");
 
         assertThat(result.out())
-                .matches("recover-quorum: every survivor has taken the order of recovery 1, no primary after .* s\n");
+                .matches("recover-quorum: every survivor has accepted the order for recovery 1, but there is no primary after .* s\n");
         assertThat(result.err()).contains("clusterctl status");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }
@@ -148,7 +148,7 @@ class RecoverQuorumCommandTest {
     @Test
     void a_confirmation_of_another_cluster_is_exit_code_2() {
         assertNothingDone(
-                run("--confirm", "yes"), ExitCode.USAGE, "--confirm: 'yes' is not the name of the cluster, 'demo'");
+                run("--confirm", "yes"), ExitCode.USAGE, "invalid value \"yes\" for --confirm: expected the name of the cluster, 'demo'");
     }
 
     @Test
@@ -158,12 +158,12 @@ class RecoverQuorumCommandTest {
         assertNothingDone(
                 typed.run("recover-quorum", "--lost", "n1,n9"),
                 ExitCode.USAGE,
-                "--lost: 'n9' is no node of cluster demo, expected some of n1, n2, n3, n4, n5");
+                "invalid value \"n9\" for --lost: expected nodes of cluster demo (n1, n2, n3, n4, n5)");
         assertNothingDone(
                 typed.run("recover-quorum", "--lost", "n1,n2,n3,n4,n5"),
                 ExitCode.USAGE,
-                "--lost: names every node",
-                "one at least has to survive");
+                "--lost lists every node",
+                "at least one node must survive");
     }
 
     @Test
@@ -175,7 +175,7 @@ class RecoverQuorumCommandTest {
             assertNothingDone(
                     run("--confirm", "demo", "--timeout", "1"),
                     ExitCode.REFUSED,
-                    "n3 answers at " + n3.endpoint() + ": it is not lost; stop its agent and its PostgreSQL first");
+                    "n3 accepts connections at " + n3.endpoint() + ", so it is not lost: stop its agent and its PostgreSQL server first");
         }
     }
 
@@ -189,14 +189,14 @@ class RecoverQuorumCommandTest {
         assertNothingDone(
                 run("--confirm", "demo"),
                 ExitCode.REFUSED,
-                "n3 has been heard of by another agent 120 ms ago: it is not lost");
+                "n3 was in contact with another agent 120 ms ago, so it is not lost");
     }
 
     @Test
     void a_cluster_whose_majority_answers_is_not_recovered() {
         n2.service().status(with(Statuses.healthy().build()));
 
-        assertNothingDone(run("--confirm", "demo"), ExitCode.REFUSED, "there is nothing to recover");
+        assertNothingDone(run("--confirm", "demo"), ExitCode.REFUSED, "no quorum recovery is needed");
     }
 
     @Test
@@ -206,11 +206,11 @@ class RecoverQuorumCommandTest {
         assertNothingDone(
                 run("--confirm", "demo", "--timeout", "500ms"),
                 ExitCode.NO_QUORUM,
-                "n4 does not answer",
-                "name it in --lost");
+                "n4 did not respond",
+                "add it to --lost");
 
-        n2.service().plan(failing(Status.FAILED_PRECONDITION.withDescription("these are no majority")));
-        assertNothingDone(run("--confirm", "demo", "--timeout", "500ms"), ExitCode.NO_QUORUM, "n4 does not answer");
+        n2.service().plan(failing(Status.FAILED_PRECONDITION.withDescription("the lost members are not a majority")));
+        assertNothingDone(run("--confirm", "demo", "--timeout", "500ms"), ExitCode.NO_QUORUM, "n4 did not respond");
 
         n4.service().plan(failing(Status.FAILED_PRECONDITION.withDescription("this node still follows n3")));
         n2.service().plan(with(RecoveryPlans.reply(1234, "n2", "n4").build()));
@@ -234,11 +234,11 @@ class RecoverQuorumCommandTest {
 
         assertThat(result.err())
                 .contains(
-                        "n2 has taken the order",
-                        "clusterctl: n4 has refused the order: disk full",
-                        "give this command again",
+                        "n2 accepted the recovery order",
+                        "clusterctl: n4 refused the recovery order: disk full",
+                        "run this command again",
                         "from the state",
-                        "directory of n2 to its host, run there quorate-agent recover-quorum --order FILE --confirm demo");
+                        "directory of n2 to its host, run quorate-agent recover-quorum --order FILE --confirm demo there");
         assertThat(result.out()).isEmpty();
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
     }
@@ -249,7 +249,7 @@ class RecoverQuorumCommandTest {
 
         ClusterctlRunner.Result result = run("--confirm", "demo");
 
-        assertThat(result.err()).contains("it is not known whether n4 has taken the order", "directory of n2");
+        assertThat(result.err()).contains("could not determine whether n4 accepted the recovery order", "directory of n2");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }
 

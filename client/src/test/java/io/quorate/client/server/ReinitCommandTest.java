@@ -64,7 +64,7 @@ class ReinitCommandTest {
         ClusterctlRunner.Result result = run("reinit", "n2", "--yes");
 
         assertThat(result.err()).contains("n2 is cloning");
-        assertThat(result.out()).startsWith("reinit of n2 done after ").endsWith(": it streams\n");
+        assertThat(result.out()).startsWith("reinit of n2 done after ").endsWith(": the node is streaming\n");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
     }
 
@@ -74,7 +74,7 @@ class ReinitCommandTest {
 
         assertThat(result.out())
                 .startsWith("reinit of n2 failed after ")
-                .contains(": n2 is streaming; it goes on with the data that it had");
+                .contains(": n2 is streaming; the node continues with its previous data");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
     }
 
@@ -84,7 +84,7 @@ class ReinitCommandTest {
 
         ClusterctlRunner.Result result = run("reinit", "n2", "--yes", "--timeout", "1");
 
-        assertThat(result.out()).startsWith("reinit of n2 has not ended").endsWith("it goes on by itself\n");
+        assertThat(result.out()).startsWith("reinit of n2 has not finished").endsWith("it continues in the background\n");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }
 
@@ -96,7 +96,7 @@ class ReinitCommandTest {
                         .atTerminal("n\n")
                         .run("reinit", "n2")
                         .err())
-                .startsWith("Replace all data of n2 in cluster demo by a new clone of n1? [y/N] ")
+                .startsWith("Replace all data of n2 in cluster demo with a new clone of n1? [y/N] ")
                 .contains("Nothing was done.");
         assertThat(run("reinit", "n9", "--yes").status()).isEqualTo(ExitCode.USAGE.number());
         agent.service().reinit(failing(Status.FAILED_PRECONDITION.withDescription("n2 is the primary")));

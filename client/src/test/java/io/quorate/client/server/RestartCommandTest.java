@@ -98,10 +98,10 @@ class RestartCommandTest {
         assertThat(result.err())
                 .containsSubsequence(
                         "restarting   n2",
-                        "n2 streams again",
+                        "n2 is streaming again",
                         "restarting   n3",
                         "restarting   n1",
-                        "n1 streams again, n2 is primary");
+                        "n1 is streaming again, and n2 is the primary");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
         assertThat(restarts(n2)).isEqualTo(1);
         assertThat(restarts(n3)).isEqualTo(1);
@@ -147,7 +147,7 @@ class RestartCommandTest {
         assertThat(result.err()).contains("clusterctl: refused: n2: has not come back");
         assertThat(result.out())
                 .startsWith("restart stopped at n2 after ")
-                .endsWith("; restarted: none; left as they were: n3, n1\n");
+                .endsWith("; restarted: none; not restarted: n3, n1\n");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
         assertThat(restarts(n3)).isZero();
     }
@@ -163,7 +163,7 @@ class RestartCommandTest {
         assertThat(result.out())
                 .contains(
                         "\"stopped_at\": \"n2\"",
-                        "\"reason\": \"n2 was restarted with earlier settings, version 6: PostgreSQL did not start: no memory\"");
+                        "\"reason\": \"n2 was restarted with the earlier settings version 6: PostgreSQL did not start: no memory\"");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
         assertThat(restarts(n2)).isEqualTo(1);
         assertThat(restarts(n3)).isZero();
@@ -171,11 +171,11 @@ class RestartCommandTest {
 
     @Test
     void restarts_no_node_when_the_initial_check_fails() {
-        n3.service().restart(failing(Status.FAILED_PRECONDITION.withDescription("writes would wait")));
+        n3.service().restart(failing(Status.FAILED_PRECONDITION.withDescription("writes would block")));
 
         ClusterctlRunner.Result result = run("restart", "--yes");
 
-        assertThat(result.err()).contains("refused: writes would wait");
+        assertThat(result.err()).contains("refused: writes would block");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
         assertThat(restarts(n2)).isZero();
     }
@@ -188,7 +188,7 @@ class RestartCommandTest {
         assertThat(restarts(n2)).isZero();
         n3.service().check(with(waiting(List.of())));
 
-        assertThat(run("restart", "--pending", "--yes").out()).isEqualTo("no node has to be restarted\n");
+        assertThat(run("restart", "--pending", "--yes").out()).isEqualTo("no node needs a restart\n");
     }
 
     @Test
@@ -220,7 +220,7 @@ class RestartCommandTest {
 
         ClusterctlRunner.Result result = run("restart", "--yes");
 
-        assertThat(result.err()).contains("n1 was restarted, and PostgreSQL did not start with less max_connections");
+        assertThat(result.err()).contains("n1 was restarted, but PostgreSQL did not start with the lower values of max_connections");
         assertThat(restarts(n2)).isZero();
     }
 
@@ -242,10 +242,10 @@ class RestartCommandTest {
 
     @Test
     void wrong_arguments_are_exit_code_2() {
-        assertThat(run("restart", "n9", "--yes").err()).contains("'n9' is no node with a PostgreSQL, expected one of");
-        assertThat(run("restart", "n2", "--pending", "--yes").err()).contains("exclude each other");
+        assertThat(run("restart", "n9", "--yes").err()).contains("invalid value \"n9\" for NODE: expected one of the data nodes");
+        assertThat(run("restart", "n2", "--pending", "--yes").err()).contains("mutually exclusive");
         assertThat(run("restart", "--role", "witness", "--yes").err())
-                .contains("--role: 'witness', expected one of standby, primary");
+                .contains("invalid value \"witness\" for --role: expected one of standby, primary");
         assertThat(run("restart", "n2").err()).contains("add --yes");
         assertThat(run("reload", "n9").status()).isEqualTo(ExitCode.USAGE.number());
     }

@@ -33,14 +33,14 @@ class SettingsDraftTest {
         assertThat(draft.parameters()).hasToString("{a.b=, work_mem=64MB}");
         assertThat(draft.hbaLines()).containsExactly("hostssl  all all all md5");
         assertThatThrownBy(() -> SettingsDraft.parse(List.of("work_mem")))
-                .hasMessageContaining("'work_mem', expected NAME = VALUE");
+                .hasMessageContaining("invalid line \"work_mem\": expected NAME = VALUE");
         assertThatThrownBy(() -> SettingsDraft.parse(List.of("a=1", "A=2"))).hasMessageContaining("'a' is set twice");
     }
 
     @Test
     void a_missing_entry_cannot_be_removed() {
-        assertThatThrownBy(() -> NONE.without("work_mem")).hasMessageContaining("'work_mem' is not set");
-        assertThatThrownBy(() -> NONE.withoutHba("host x")).hasMessageContaining("no line 'host x'");
+        assertThatThrownBy(() -> NONE.without("work_mem")).hasMessageContaining("'work_mem' is not a cluster-wide parameter");
+        assertThatThrownBy(() -> NONE.withoutHba("host x")).hasMessageContaining("line 'host x' is not in the settings");
         assertThatThrownBy(() -> NONE.with("work_mem")).hasMessageContaining("expected NAME=VALUE");
     }
 
@@ -90,7 +90,7 @@ class SettingsDraftTest {
                 .containsExactly("slot backup");
         assertThatThrownBy(() -> NONE.withSlot("changes:app")).hasMessageContaining("expected NAME, or");
         assertThatThrownBy(() -> draft.withSlot("backup")).hasMessageContaining("already");
-        assertThatThrownBy(() -> NONE.withoutSlot("backup")).hasMessageContaining("there is no slot 'backup'");
+        assertThatThrownBy(() -> NONE.withoutSlot("backup")).hasMessageContaining("slot 'backup' is not in the settings");
     }
 
     @Test

@@ -18,6 +18,6 @@ class LastChangeTest {
                 new EpochBegin(second, Optional.of("n1"), EpochBegin.Loss.NOT_KNOWN));
 
         assertThat(HistoryText.lastChange(epochs, Style.PLAIN))
-                .isEqualTo("last change of primary: n1 -> n2; whether writes were lost is not known\n");
+                .isEqualTo("last change of primary: n1 -> n2; it is unknown whether writes were lost\n");
     }
 }

@@ -75,7 +75,7 @@ class StatusCommandTest {
         eager.getSettingsBuilder().setEagerFailover(true);
         assertThat(withStatus(eager).run("status").out()).contains("eager failover: on\n");
         eager.getLeaseBuilder().setIsDoubted(true);
-        assertThat(withStatus(eager).run("status").out()).contains("eager failover: on, and the lease is doubted");
+        assertThat(withStatus(eager).run("status").out()).contains("eager failover: on, and the lease holder is suspected");
     }
 
     @Test
@@ -99,7 +99,7 @@ class StatusCommandTest {
                     new ClusterctlRunner().endpoints(dead.endpoint()).run("status", "-o", "json");
 
             assertThat(result.out()).isEmpty();
-            assertThat(result.err()).startsWith("clusterctl: no agent answered: " + dead.endpoint());
+            assertThat(result.err()).startsWith("clusterctl: no agent responded: " + dead.endpoint());
             assertThat(result.status()).isEqualTo(ExitCode.NO_QUORUM.number());
         }
     }
@@ -166,7 +166,7 @@ class StatusCommandTest {
                 .containsSubsequence(
                         "n1 accepts writes\n",
                         "last change of primary: n3 -> n1; no acknowledged write was lost\n",
-                        "problems:\n  n3: not reachable",
+                        "problems:\n  n3: the node is unreachable",
                         "NAME  ROLE",
                         "lease: n1",
                         "epochs:\n  3  n1  the lease of n3 expired; no acknowledged write was lost\n  2  n3  first primary of a new cluster\n");
@@ -184,7 +184,7 @@ class StatusCommandTest {
         ClusterctlRunner.Result result = typed().run("history");
 
         assertThat(result.out()).isEqualTo("cluster demo: no promotion yet\n");
-        assertThat(result.err()).contains("no majority confirmed this");
+        assertThat(result.err()).contains("not confirmed by a majority");
         assertThat(result.status()).isEqualTo(ExitCode.NO_QUORUM.number());
     }
 

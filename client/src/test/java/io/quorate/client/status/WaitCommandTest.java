@@ -49,7 +49,7 @@ class WaitCommandTest {
                 .hasSize(2)
                 .first()
                 .asString()
-                .endsWith(" s  no majority of the voters answers (not reachable: n2, n3)");
+                .endsWith(" s  no majority of the voters is responding (unreachable: n2, n3)");
         assertThat(result.err()).endsWith(" s  n3 is unreachable\n");
         assertThat(result.out()).startsWith("healthy after ");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
@@ -72,8 +72,8 @@ class WaitCommandTest {
                     .endpoints(dead.endpoint())
                     .run("wait", "--for", "quorum", "--timeout", "300ms");
 
-            assertThat(result.out()).matches("not quorum after 0\\.[0-9] s: no agent answers\n");
-            assertThat(result.err()).endsWith(" s  no agent answers\n");
+            assertThat(result.out()).matches("not quorum after 0\\.[0-9] s: no agent is responding\n");
+            assertThat(result.err()).endsWith(" s  no agent is responding\n");
             assertThat(result.status()).isEqualTo(ExitCode.NOT_REACHED.number());
         }
     }
@@ -82,7 +82,7 @@ class WaitCommandTest {
     void rejects_a_condition_on_an_unknown_node() {
         ClusterctlRunner.Result result = withStatuses(Statuses.healthy()).run("wait", "--for", "primary=n9");
 
-        assertThat(result.err()).contains("--for: 'primary=n9' names no node", "expected one of n1, n2, n3");
+        assertThat(result.err()).contains("--for: 'primary=n9' does not name a data node", "expected one of n1, n2, n3");
         assertThat(result.out()).isEmpty();
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
     }

@@ -37,7 +37,7 @@ class UpgradeServerCommandTest {
                         .build()))
                 .upgrade(with(List.of(
                         UpgradeProgress.newBuilder()
-                                .setPhase("pg_upgrade works")
+                                .setPhase("running pg_upgrade")
                                 .build(),
                         DONE)));
         standby.service().upgrade(with(DONE));
@@ -62,10 +62,10 @@ class UpgradeServerCommandTest {
     void the_primary_is_upgraded_after_every_node_has_been_checked() {
         ClusterctlRunner.Result result = run("upgrade-server", "--to", "18", "--yes");
 
-        assertThat(result.err()).contains("pg_upgrade works");
+        assertThat(result.err()).contains("running pg_upgrade");
         assertThat(result.out())
-                .startsWith("the upgrade to PostgreSQL 18 done after ")
-                .contains("n1 takes writes", "upgrade-server --back");
+                .startsWith("the upgrade to PostgreSQL 18 finished after ")
+                .contains("n1 accepts writes", "upgrade-server --back");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
         assertThat(standby.service().commands())
                 .singleElement()
@@ -79,13 +79,13 @@ class UpgradeServerCommandTest {
     void obstacles_are_reported_per_node_and_the_upgrade_does_not_start() {
         standby.service()
                 .upgrade(failing(Status.FAILED_PRECONDITION.withDescription(
-                        "n2: the programs of PostgreSQL 18 are not installed on n2")));
+                        "n2: PostgreSQL 18 is not installed on n2")));
 
         ClusterctlRunner.Result result = run("upgrade-server", "--to", "18", "--yes");
 
         assertThat(result.out()).isEqualTo("""
                 the upgrade to PostgreSQL 18 is not possible yet:
-                - n2: the programs of PostgreSQL 18 are not installed on n2
+                - n2: PostgreSQL 18 is not installed on n2
                 """);
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
         assertThat(primary.service().commands()).hasSize(1);
@@ -167,7 +167,7 @@ class UpgradeServerCommandTest {
                 List.of("upgrade-server", "--back", "--link"))) {
             ClusterctlRunner.Result result = run(wrong.toArray(String[]::new));
             assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
-            assertThat(result.err()).contains("--to with a major release such as 18");
+            assertThat(result.err()).contains("--to with a major version such as 18");
         }
         assertThat(primary.service().commands()).isEmpty();
     }

@@ -37,7 +37,7 @@ class UnreadableContentTest {
 
     @Test
     void a_command_of_no_known_kind_is_refused() {
-        refused(() -> CommandCodec.decode(new byte[0]), "names none of the kinds");
+        refused(() -> CommandCodec.decode(new byte[0]), "command type is missing or not supported");
     }
 
     @Test
@@ -55,7 +55,7 @@ class UnreadableContentTest {
     @Test
     void evidence_of_no_known_kind_is_refused() {
         var grant = GrantLease.newBuilder().setHolder("node-a").setEpoch(1).setEvidence(Evidence.getDefaultInstance());
-        refusedCommand(ClusterCommand.newBuilder().setGrantLease(grant), "evidence names none of the kinds");
+        refusedCommand(ClusterCommand.newBuilder().setGrantLease(grant), "evidence type of the lease grant is missing");
     }
 
     @Test
@@ -69,10 +69,10 @@ class UnreadableContentTest {
         refusedCommand(
                 ClusterCommand.newBuilder()
                         .setRenewLease(RenewLease.newBuilder().setHolder("Node A")),
-                "renewal's holder",
-                "'Node A'");
+                "holder of the lease renewal",
+                "\"Node A\"");
         refusedCommand(
-                ClusterCommand.newBuilder().setRenewLease(RenewLease.getDefaultInstance()), "renewal's holder", "''");
+                ClusterCommand.newBuilder().setRenewLease(RenewLease.getDefaultInstance()), "holder of the lease renewal", "invalid value \"\"");
     }
 
     @Test
@@ -80,13 +80,13 @@ class UnreadableContentTest {
         refusedCommand(
                 ClusterCommand.newBuilder()
                         .setExpireLease(ExpireLease.newBuilder().setEpoch(-1)),
-                "expiry's epoch",
+                "epoch of the expired lease",
                 "-1");
         refusedCommand(
                 ClusterCommand.newBuilder()
                         .setExpireLease(ExpireLease.newBuilder().setEpoch(1).setRenewalsSeen(-3)),
-                "expiry's renewals is -3",
-                "0 or more");
+                "\"-3\" for renewal count of the expired lease",
+                "at least 0");
     }
 
     @Test
@@ -109,7 +109,7 @@ class UnreadableContentTest {
 
     @Test
     void a_state_without_a_format_is_refused() {
-        refused(() -> StateCodec.decode(new byte[0]), "format version 0");
+        refused(() -> StateCodec.decode(new byte[0]), "\"0\" for the format version");
     }
 
     @Test
@@ -125,7 +125,7 @@ class UnreadableContentTest {
 
     @Test
     void a_duplicate_member_is_refused() {
-        refusedState(state().addMembers(MemberCodec.toProto(data(NODE_A))), "node-a", "twice");
+        refusedState(state().addMembers(MemberCodec.toProto(data(NODE_A))), "node-a", "more than once");
     }
 
     @Test
@@ -133,9 +133,9 @@ class UnreadableContentTest {
         Lease.Builder lease = state().getLeaseBuilder();
         refused(
                 () -> ModelCodec.fromProto(lease.clone().setDurationMs(-1).build()),
-                "lease's duration is -1 ms",
-                "1 ms or more");
-        refused(() -> ModelCodec.fromProto(lease.clone().clearDurationMs().build()), "lease's duration is 0 ms");
+                "\"-1 ms\" for lease duration",
+                "at least 1 ms");
+        refused(() -> ModelCodec.fromProto(lease.clone().clearDurationMs().build()), "\"0 ms\" for lease duration");
     }
 
     @Test
@@ -143,7 +143,7 @@ class UnreadableContentTest {
         var unsafe = ModelCodec.toProto(ClusterSettings.DEFAULT).toBuilder()
                 .setLeaseMarginMs(10)
                 .build();
-        refused(() -> ModelCodec.fromProto(unsafe), "cluster settings", "lease_margin is 10 ms");
+        refused(() -> ModelCodec.fromProto(unsafe), "cluster settings", "\"10 ms\" for lease_margin");
     }
 
     @Test
@@ -167,12 +167,12 @@ class UnreadableContentTest {
     @Test
     void a_final_position_that_is_missing_is_refused() {
         var vacancy = Vacancy.newBuilder().setEpoch(1).setLastHolder("node-a").setPositionIsFinal(true);
-        refused(() -> ModelCodec.fromProto(vacancy.build()), "vacancy's position is missing");
+        refused(() -> ModelCodec.fromProto(vacancy.build()), "position of the previous lease is missing");
     }
 
     @Test
     void an_empty_reply_is_refused_and_never_read_as_applied() {
-        refused(() -> ReplyCodec.decode(new byte[0]), "log index is 0");
+        refused(() -> ReplyCodec.decode(new byte[0]), "\"0\" for Raft log index");
     }
 
     @Test
@@ -181,7 +181,7 @@ class UnreadableContentTest {
                 .setLogIndex(3)
                 .setRejection(Rejection.newBuilder().setCode("TOO_EARLY"))
                 .build();
-        refused(() -> ReplyCodec.fromProto(reply), "rejection's code", "TOO_EARLY");
+        refused(() -> ReplyCodec.fromProto(reply), "rejection code", "TOO_EARLY");
     }
 
     @Test

@@ -68,9 +68,9 @@ class ValuesTest {
 
     @Test
     void a_members_priority_and_incarnation_have_bounds() {
-        assertThatThrownBy(() -> member(101, 1)).hasMessageContaining("priority of node-a is 101: allowed is 0 to 100");
-        assertThatThrownBy(() -> member(-1, 1)).hasMessageContaining("is -1");
-        assertThatThrownBy(() -> member(50, 0)).hasMessageContaining("incarnation of node-a is 0");
+        assertThatThrownBy(() -> member(101, 1)).hasMessageContaining("\"101\" for the priority of node-a: expected an integer from 0 to 100");
+        assertThatThrownBy(() -> member(-1, 1)).hasMessageContaining("\"-1\" for the priority");
+        assertThatThrownBy(() -> member(50, 0)).hasMessageContaining("\"0\" for the Raft incarnation of node-a");
     }
 
     @Test
@@ -88,7 +88,7 @@ class ValuesTest {
         assertThatThrownBy(() ->
                         LeaseArithmetic.check(Duration.ofSeconds(6), Duration.ofMillis(511), Duration.ofSeconds(1)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("lease_margin is 511 ms")
+                .hasMessageContaining("\"511 ms\" for lease_margin")
                 .hasMessageContaining("512 ms");
     }
 
@@ -97,7 +97,7 @@ class ValuesTest {
         LeaseArithmetic.check(Duration.ofSeconds(5), Duration.ofSeconds(1), Duration.ofSeconds(1));
         assertThatThrownBy(() ->
                         LeaseArithmetic.check(Duration.ofMillis(4999), Duration.ofSeconds(1), Duration.ofSeconds(1)))
-                .hasMessageContaining("lease is 4999 ms")
+                .hasMessageContaining("\"4999 ms\" for lease:")
                 .hasMessageContaining("5000 ms");
         assertThatThrownBy(() ->
                         LeaseArithmetic.check(Duration.ofMillis(9999), Duration.ofSeconds(1), Duration.ofSeconds(3)))
@@ -109,10 +109,10 @@ class ValuesTest {
     void leases_and_intervals_out_of_proportion_are_refused() {
         assertThatThrownBy(() ->
                         LeaseArithmetic.check(Duration.ofSeconds(3601), Duration.ofSeconds(60), Duration.ofSeconds(1)))
-                .hasMessageContaining("1 h or less");
+                .hasMessageContaining("at most 1 h");
         assertThatThrownBy(() ->
                         LeaseArithmetic.check(Duration.ofSeconds(6), Duration.ofSeconds(1), Duration.ofMillis(99)))
-                .hasMessageContaining("renewal_interval is 99 ms");
+                .hasMessageContaining("\"99 ms\" for renewal_interval");
         assertThatThrownBy(() -> new ClusterSettings(
                         Duration.ofSeconds(6), Duration.ofSeconds(1), Duration.ofSeconds(1), Durability.ASYNC, 1, -1))
                 .hasMessageContaining("max_lag_on_failover");

@@ -29,7 +29,7 @@ class RaftDirectoryTest {
     @Test
     void a_missing_directory_is_empty_and_must_be_initialised_before_a_server_runs() throws Exception {
         assertThat(RaftDirectory.isEmpty(directory.path())).isTrue();
-        assertThatThrownBy(directory::check).hasMessageContaining("no log");
+        assertThatThrownBy(directory::check).hasMessageContaining("no Raft log");
         directory.initialize();
         assertThatCode(directory::check).doesNotThrowAnyException();
     }
@@ -77,7 +77,7 @@ class RaftDirectoryTest {
                 .isInstanceOf(LogStartException.class)
                 .hasMessageContaining("raft-meta")
                 .hasMessageContaining("full disk")
-                .hasMessageContaining("next Raft incarnation");
+                .hasMessageContaining("new Raft incarnation");
         assertThat(RaftDirectory.isEmpty(directory.path())).isFalse();
         assertThat(directory.groupDirectory().resolve("current/raft-meta")).isEmptyFile();
     }
@@ -88,7 +88,7 @@ class RaftDirectoryTest {
         Files.writeString(directory.groupDirectory().resolve("current/log_inprogress_0"), "entries");
         Files.delete(directory.groupDirectory().resolve("current/raft-meta"));
 
-        assertThatThrownBy(directory::check).hasMessageContaining("cannot be read");
+        assertThatThrownBy(directory::check).hasMessageContaining("could not read Raft metadata file");
     }
 
     @Test
@@ -97,7 +97,7 @@ class RaftDirectoryTest {
         Files.writeString(snapshots.resolve("snapshot.1_7"), "state");
 
         assertThat(RaftDirectory.isEmpty(directory.path())).isFalse();
-        assertThatThrownBy(directory::check).hasMessageContaining("no log");
+        assertThatThrownBy(directory::check).hasMessageContaining("no Raft log");
     }
 
     @Test
@@ -144,7 +144,7 @@ class RaftDirectoryTest {
         Files.move(directory.groupDirectory(), movedAway);
 
         assertThat(directory.isLost()).isTrue();
-        assertThatThrownBy(directory::beforeRun).hasMessageContaining("no log in " + directory.groupDirectory());
+        assertThatThrownBy(directory::beforeRun).hasMessageContaining("no Raft log in \"" + directory.groupDirectory());
         assertThat(directory.groupDirectory()).doesNotExist();
     }
 

@@ -97,7 +97,7 @@ class RatisClusterLogIT {
         ProposalOutcome outcome =
                 nodes.log(leader).propose(large, DEADLINE).get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
 
-        assertThat(outcome.toString()).contains("allowed are up to " + ServerProperties.LARGEST_COMMAND_BYTES);
+        assertThat(outcome.toString()).contains("expected at most " + ServerProperties.LARGEST_COMMAND_BYTES);
         nodes.apply(RENEWAL);
         assertThat(nodes.log(leader).leadership().term()).isEqualTo(term);
     }
@@ -232,7 +232,7 @@ class RatisClusterLogIT {
                 .isTrue();
         assertThat(nodes.awaitLeader()).isEqualTo(chosen);
         assertThat(nodes.log(chosen)
-                        .transferLeadership(new NodeId("stranger"), DEADLINE)
+                        .transferLeadership(new NodeId("unknown"), DEADLINE)
                         .get(10, TimeUnit.SECONDS))
                 .isFalse();
     }
@@ -277,7 +277,7 @@ class RatisClusterLogIT {
 
         nodes.stop(NODE_A);
 
-        assertThat(log.health()).isEqualTo(new LogHealth.Dead("the log is closed"));
+        assertThat(log.health()).isEqualTo(new LogHealth.Dead("the Raft log is closed"));
         assertThat(log.leadership().leader()).isEmpty();
     }
 }

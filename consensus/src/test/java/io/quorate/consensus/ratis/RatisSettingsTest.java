@@ -49,7 +49,7 @@ class RatisSettingsTest {
     void a_voter_list_without_this_node_or_with_another_incarnation_of_it_is_refused() {
         assertThatThrownBy(() -> settings(List.of(VOTER_B)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("voters is")
+                .hasMessageContaining("for voters")
                 .hasMessageContaining("node-a with incarnation 1");
         assertThatThrownBy(() -> settings(List.of(new RaftVoter(NODE_A, 2, "10.0.0.1:7000"))))
                 .isInstanceOf(IllegalArgumentException.class);
@@ -60,21 +60,21 @@ class RatisSettingsTest {
     void rejects_election_timeouts_that_would_always_split_the_vote() {
         assertThatThrownBy(
                         () -> RaftTuning.DEFAULT.withElectionTimeouts(Duration.ofMillis(500), Duration.ofMillis(500)))
-                .hasMessage("longest election timeout is 500 ms: allowed is more than 500 ms, at most 60000 ms");
+                .hasMessage("invalid value \"500 ms\" for maximum election timeout: expected more than 500 ms and at most 60000 ms");
         assertThatThrownBy(() -> RaftTuning.DEFAULT.withElectionTimeouts(Duration.ofMillis(50), Duration.ofMillis(500)))
-                .hasMessage("least election timeout is 50 ms: allowed is 100 ms or more");
+                .hasMessage("invalid value \"50 ms\" for minimum election timeout: expected at least 100 ms");
     }
 
     @Test
     void errors_name_the_setting_its_value_and_the_expected_values() {
         assertThatThrownBy(() -> new RaftVoter(NODE_A, 1, "10.0.0.1"))
-                .hasMessage("Raft address of node-a is '10.0.0.1': expected the form host:port");
+                .hasMessage("invalid value \"10.0.0.1\" for the Raft address of node-a: expected the form host:port");
         assertThatThrownBy(() -> new RaftVoter(NODE_A, 0, "10.0.0.1:7000"))
-                .hasMessage("Raft incarnation of node-a is 0: allowed is 1 or more");
+                .hasMessage("invalid value \"0\" for the Raft incarnation of node-a: expected at least 1");
         assertThatThrownBy(() -> RatisSettings.of("orders", NODE_A, 1, DIRECTORY, "127.0.0.1", 70_000, List.of()))
-                .hasMessage("Raft listen port is 70000: allowed is 1 to 65535");
+                .hasMessage("invalid value \"70000\" for Raft listen port: expected an integer from 1 to 65535");
         assertThatThrownBy(() -> RaftTuning.DEFAULT.withLogBounds(0, 1 << 20))
-                .hasMessage("snapshot threshold is 0: allowed is 1 or more");
+                .hasMessage("invalid value \"0\" for snapshot threshold: expected at least 1");
     }
 
     @Test

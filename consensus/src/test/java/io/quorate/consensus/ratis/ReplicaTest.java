@@ -75,7 +75,7 @@ class ReplicaTest {
         replica.apply(12, CommandCodec.encode(renewalBy(NODE_A)));
         byte[] later = replica.apply(14, CommandCodec.encode(new ClusterCommand.Observe()));
 
-        assertThat(failures).hasSize(1).first().asString().startsWith("broken invariant: ");
+        assertThat(failures).hasSize(1).first().asString().startsWith("invariant violated: ");
         assertThat(replica.isValid()).isFalse();
         assertThat(later).isEmpty();
         assertThat(replica.applied()).isEqualTo(new AppliedState(10, impossible));

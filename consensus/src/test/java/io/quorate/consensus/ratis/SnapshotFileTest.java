@@ -63,7 +63,7 @@ class SnapshotFileTest {
         assertThatThrownBy(() -> SnapshotFile.read(file))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(file.toString())
-                .hasMessageContaining("damaged");
+                .hasMessageContaining("is corrupt");
     }
 
     @Test
@@ -79,6 +79,6 @@ class SnapshotFileTest {
         Files.writeString(file, "something else");
         MD5FileUtil.computeAndSaveMd5ForFile(file.toFile());
 
-        assertThatThrownBy(() -> SnapshotFile.read(file)).hasMessageContaining("does not start like a snapshot");
+        assertThatThrownBy(() -> SnapshotFile.read(file)).hasMessageContaining("does not have the snapshot header");
     }
 }

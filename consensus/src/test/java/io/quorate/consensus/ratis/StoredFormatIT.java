@@ -88,7 +88,7 @@ class StoredFormatIT {
             ProposalOutcome outcome = nodes.propose(leader, new ClusterCommand.UseFormat(LATEST + 1));
 
             assertThat(outcome).isNotInstanceOf(ProposalOutcome.Applied.class);
-            assertThat(outcome.toString()).contains("knows 1 to " + LATEST);
+            assertThat(outcome.toString()).contains("supports only 1 to " + LATEST);
             nodes.awaitEqualStates(nodes.apply(RatisNodes.RENEWAL));
         }
     }

@@ -34,7 +34,7 @@ class SubmissionsTest {
     @Test
     void a_request_without_a_response_completes_at_the_deadline() throws Exception {
         assertThat(get(submissions.request(SHORT, reason -> reason, answer -> {})))
-                .isEqualTo("no outcome within 20 ms");
+                .isEqualTo("no response from the Raft log within 20 ms");
     }
 
     @Test
@@ -48,12 +48,12 @@ class SubmissionsTest {
                 isBlocking.set(true);
                 awaitRelease();
             });
-            assertThat(get(blocked)).contains("no outcome");
+            assertThat(get(blocked)).contains("no response");
         }
         CompletableFuture<String> second =
                 submissions.request(SHORT, reason -> reason, answer -> wasSubmitted.set(true));
 
-        assertThat(get(second)).contains("no outcome");
+        assertThat(get(second)).contains("no response");
         released.countDown();
         get(submissions.request(LONG, reason -> reason, answer -> answer.complete("third")));
         assertThat(wasSubmitted).isFalse();
@@ -86,7 +86,7 @@ class SubmissionsTest {
             answers.add(submissions.request(LONG, reason -> reason, answer -> awaitRelease()));
         }
 
-        assertThat(get(answers.get(answers.size() - 1))).contains("1000 submissions are waiting");
+        assertThat(get(answers.get(answers.size() - 1))).contains("1000 requests are already waiting");
     }
 
     private void awaitRelease() {

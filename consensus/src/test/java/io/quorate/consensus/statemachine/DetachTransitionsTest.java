@@ -52,7 +52,7 @@ class DetachTransitionsTest {
         assertThat(state.release()).contains(new ClusterRelease(NODE_A, EPOCH, "ops", false));
         assertThat(state.isDetached()).isFalse();
         assertThat(applied(state, RELEASE)).isEqualTo(state);
-        refused(state, new ReleaseCluster(NODE_A, EPOCH, "somebody else"), Code.RELEASED);
+        refused(state, new ReleaseCluster(NODE_A, EPOCH, "another operator"), Code.RELEASED);
     }
 
     @Test
@@ -142,10 +142,10 @@ class DetachTransitionsTest {
     void invariants_detect_a_cluster_that_continues_after_a_detach() {
         ClusterState ended = applied(running(), RELEASE, FINISH);
 
-        assertThat(Invariants.violations(ended, running())).contains("the cluster goes on after its release");
+        assertThat(Invariants.violations(ended, running())).contains("the cluster state changed after the cluster was detached");
         assertThat(Invariants.violations(
                         running(), running().change().release(ended.release()).build()))
-                .anyMatch(sentence -> sentence.contains("the lease is " + NODE_A));
+                .anyMatch(sentence -> sentence.contains("the lease holder is " + NODE_A));
     }
 
     private static ClusterState running() {

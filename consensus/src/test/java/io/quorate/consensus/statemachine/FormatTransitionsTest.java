@@ -62,7 +62,7 @@ class FormatTransitionsTest {
 
         assertThat(transition.breaksInvariant()).isTrue();
         assertThat(transition.rejection().orElseThrow().detail())
-                .contains("format " + (ClusterState.FORMAT_VERSION + 1), "newer");
+                .contains("format version " + (ClusterState.FORMAT_VERSION + 1), "upgrade the agent");
     }
 
     @Test

@@ -74,26 +74,26 @@ class InvariantsTest {
 
     @Test
     void epochs_grow_by_one() {
-        assertViolation(healthy(), healthy().change().lastEpoch(Epoch.NONE), "the epoch went from 1 to 0");
-        assertViolation(healthy(), healthy().change().lastEpoch(NEXT.next()), "the epoch went from 1 to 3");
-        assertViolation(expired(), expired().change().lastEpoch(NEXT), "granted to nobody");
+        assertViolation(healthy(), healthy().change().lastEpoch(Epoch.NONE), "the epoch changed from 1 to 0");
+        assertViolation(healthy(), healthy().change().lastEpoch(NEXT.next()), "the epoch changed from 1 to 3");
+        assertViolation(expired(), expired().change().lastEpoch(NEXT), "without a lease holder");
     }
 
     @Test
     void an_epoch_is_granted_neither_over_a_live_lease_nor_in_a_pause() {
         Optional<Lease> next = Optional.of(lease(NODE_B, NEXT, 6, 0));
-        assertViolation(healthy(), healthy().change().lastEpoch(NEXT).lease(next), "over a live lease");
+        assertViolation(healthy(), healthy().change().lastEpoch(NEXT).lease(next), "previous lease was still held");
         ClusterState pausedVacancy = expired()
                 .change()
                 .pause(new PauseState(PauseState.Kind.PAUSED, 0, "ops"))
                 .build();
-        assertViolation(pausedVacancy, pausedVacancy.change().lastEpoch(NEXT).lease(next), "in a pause");
+        assertViolation(pausedVacancy, pausedVacancy.change().lastEpoch(NEXT).lease(next), "granted while the cluster was paused");
     }
 
     @Test
     void an_epoch_has_one_holder_and_an_ended_lease_stays_ended() {
-        assertViolation(healthy(), healthy().change().lease(Optional.of(lease(NODE_B, EPOCH, 6, 5))), "two holders");
-        assertViolation(expired(), expired().change().lease(healthy().lease()), "has come back");
+        assertViolation(healthy(), healthy().change().lease(Optional.of(lease(NODE_B, EPOCH, 6, 5))), "two lease holders");
+        assertViolation(expired(), expired().change().lease(healthy().lease()), "is held again");
     }
 
     @Test
@@ -119,10 +119,10 @@ class InvariantsTest {
 
     @Test
     void a_current_lease_and_an_ended_lease_record_exclude_each_other() {
-        assertViolation(healthy(), healthy().change().vacancy(expired().vacancy()), "do not exclude each other");
-        assertViolation(healthy(), healthy().change().lease(Optional.empty()), "do not exclude each other");
+        assertViolation(healthy(), healthy().change().vacancy(expired().vacancy()), "must exist exactly when");
+        assertViolation(healthy(), healthy().change().lease(Optional.empty()), "must exist exactly when");
         assertViolation(
-                bootstrapped(), bootstrapped().change().vacancy(expired().vacancy()), "do not exclude each other");
+                bootstrapped(), bootstrapped().change().vacancy(expired().vacancy()), "must exist exactly when");
     }
 
     @Test
@@ -142,15 +142,15 @@ class InvariantsTest {
                 healthy(),
                 healthy().change().lastTimeline(Optional.of(new ReservedTimeline(EPOCH, new Timeline(1)))),
                 "last reserved timeline");
-        assertViolation(healthy(), with(promotion(EPOCH, 2, NODE_A, 2, 1)), "timeline 2 follows 2");
-        assertViolation(healthy(), with(promotion(EPOCH, 2, NODE_A, 3, 3)), "not younger than its parent");
+        assertViolation(healthy(), with(promotion(EPOCH, 2, NODE_A, 2, 1)), "timeline 2 comes after timeline 2");
+        assertViolation(healthy(), with(promotion(EPOCH, 2, NODE_A, 3, 3)), "not newer than its parent");
     }
 
     @Test
     void a_promotion_belongs_to_the_live_lease_and_is_counted() {
         assertViolation(healthy(), with(promotion(EPOCH, 2, NODE_B, 3, 2)), "without holding its lease");
-        assertViolation(healthy(), with(promotion(EPOCH, 2, NODE_B, 3, 2)), "promotions of node-a and node-b");
-        assertViolation(healthy(), with(promotion(EPOCH, 3, NODE_A, 3, 2)), "not counted");
+        assertViolation(healthy(), with(promotion(EPOCH, 2, NODE_B, 3, 2)), "promotions of both node-a and node-b");
+        assertViolation(healthy(), with(promotion(EPOCH, 3, NODE_A, 3, 2)), "not numbered consecutively");
         assertViolation(healthy(), with(promotion(NEXT, 2, NODE_B, 3, 2)), "has number 2");
         assertViolation(healthy(), with(promotion(Epoch.NONE, 1, NODE_A, 3, 2)), "follows one of epoch 1");
         StateBuilder notReserved =
@@ -160,26 +160,26 @@ class InvariantsTest {
 
     @Test
     void the_history_is_only_added_to_and_bounded() {
-        assertViolation(healthy(), healthy().change().history(List.of()), "rewritten");
+        assertViolation(healthy(), healthy().change().history(List.of()), "history were changed");
         assertViolation(
                 healthy(),
                 healthy().change().history(List.of(promotion(EPOCH, 1, NODE_A, TIMELINE.number(), 1))),
-                "rewritten");
+                "history were changed");
         List<Promotion> long1001 = new ArrayList<>();
         for (int i = 0; i <= ClusterState.MAX_HISTORY; i++) {
             long1001.add(promotion(EPOCH, i + 1, NODE_A, i + 2L, i + 1L));
         }
-        assertViolation(healthy(), healthy().change().history(long1001), "has 1001 entries");
+        assertViolation(healthy(), healthy().change().history(long1001), "too many entries: 1001");
     }
 
     @Test
     void resumes_and_switchovers_are_counted_upwards() {
         assertViolation(resuming(), resuming().change().pause(PauseState.NOT_PAUSED), "resume number");
         ClusterState switching = switchingOver(Switchover.Kind.SWITCHOVER);
-        assertViolation(switching, switching.change().lastSwitchoverId(0), "count has shrunk");
-        assertViolation(switching, switching.change().lastSwitchoverId(2), "not the last one");
-        assertViolation(switching, switching.change().pause(paused().pause()), "pending in a pause");
-        assertViolation(expired(), expired().change().pause(resuming().pause()), "there is none");
+        assertViolation(switching, switching.change().lastSwitchoverId(0), "switchover ID has decreased");
+        assertViolation(switching, switching.change().lastSwitchoverId(2), "does not have the latest ID");
+        assertViolation(switching, switching.change().pause(paused().pause()), "pending while the cluster is paused");
+        assertViolation(expired(), expired().change().pause(resuming().pause()), "there is no lease holder");
     }
 
     @Test
@@ -190,7 +190,7 @@ class InvariantsTest {
         assertThat(transition.isApplied()).isFalse();
         assertThat(transition.state()).isSameAs(invalid);
         assertThat(transition.rejection().orElseThrow().code()).isEqualTo(Code.INVARIANT_BROKEN);
-        assertThat(transition.rejection().orElseThrow().detail()).contains("do not exclude each other");
+        assertThat(transition.rejection().orElseThrow().detail()).contains("must exist exactly when");
     }
 
     @Test

@@ -256,20 +256,20 @@ class QuorumRecoveryTest {
     @Test
     void explains_why_a_recovery_is_impossible() {
         assertThatThrownBy(() -> QuorumRecovery.recovered(healthy(), Set.of(NODE_A), "ops"))
-                .hasMessageContaining("[node-a] are no majority of [node-a, node-b, node-c]");
+                .hasMessageContaining("[node-a] are not a majority of [node-a, node-b, node-c]");
         assertThatThrownBy(() -> QuorumRecovery.recovered(healthy(), Set.of(NODE_A, WITNESS), "ops"))
-                .hasMessageContaining("node-w is not a member");
+                .hasMessageContaining("node-w is not a cluster member");
         assertThatThrownBy(() -> QuorumRecovery.recovered(bootstrapped(), Set.of(NODE_A, NODE_B), "ops"))
-                .hasMessageContaining("knows of no primary");
+                .hasMessageContaining("does not record any primary");
         assertThatThrownBy(() -> QuorumRecovery.recovered(ClusterState.EMPTY, Set.of(NODE_A), "ops"))
-                .hasMessageContaining("never heard of a cluster");
+                .hasMessageContaining("does not contain a cluster");
         assertThatThrownBy(() -> QuorumRecovery.recovered(healthy(), Set.of(NODE_A, NODE_B, NODE_C), "ops"))
-                .hasMessageContaining("no survivor has a PostgreSQL");
+                .hasMessageContaining("no surviving member runs PostgreSQL");
     }
 
     @Test
     void recovery_keeps_only_the_count_of_logged_decisions() {
-        LoggedDecision decision = CommandSamples.decision("a long story");
+        LoggedDecision decision = CommandSamples.decision("a long description");
         ClusterState last = quorum(healthy())
                 .change()
                 .decisions(new DecisionLog(7, List.of(decision)))

@@ -44,7 +44,7 @@ import java.util.TreeMap;
  * Generates random commands that a cluster might propose. Most are valid for the state, and many are slightly wrong.
  */
 final class RandomCommands {
-    private static final List<NodeId> NODES = List.of(NODE_A, NODE_B, NODE_C, WITNESS, new NodeId("stranger"));
+    private static final List<NodeId> NODES = List.of(NODE_A, NODE_B, NODE_C, WITNESS, new NodeId("unknown"));
     private static final List<NodeId> DATA = List.of(NODE_A, NODE_B, NODE_C);
     private static final int KINDS = 21;
 

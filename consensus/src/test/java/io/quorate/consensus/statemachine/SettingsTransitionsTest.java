@@ -51,20 +51,20 @@ class SettingsTransitionsTest {
     @Test
     void rejects_malformed_settings() {
         assertThatThrownBy(() -> new PostgresSettings(Map.of("work mem", "1"), List.of(), List.of()))
-                .hasMessageContaining("'work mem' is no parameter's name");
+                .hasMessageContaining("invalid parameter name \"work mem\"");
         assertThatThrownBy(() -> new PostgresSettings(Map.of("work_mem", "1\nport=1"), List.of(), List.of()))
-                .hasMessageContaining("the value of work_mem has a control character");
+                .hasMessageContaining("the value of work_mem contains a control character");
         assertThatThrownBy(() -> new PostgresSettings(Map.of(), List.of(" "), List.of()))
-                .hasMessageContaining("pg_hba.conf is empty");
+                .hasMessageContaining("pg_hba.conf rule is empty");
         assertThatThrownBy(() -> new PostgresSettings(Map.of(), List.of(), List.of(" ")))
-                .hasMessageContaining("pg_ident.conf is empty");
+                .hasMessageContaining("pg_ident.conf line is empty");
         PermanentSlot slot = new PermanentSlot("changes", "app", "pgoutput");
         assertThatThrownBy(() -> PostgresSettings.NONE.withSlots(List.of(slot, slot)))
-                .hasMessageContaining("a slot stands twice");
-        assertThatThrownBy(() -> new PermanentSlot("Changes", "", "")).hasMessageContaining("is no slot's name");
-        assertThatThrownBy(() -> new PermanentSlot("changes", "app", "")).hasMessageContaining("needs a database");
+                .hasMessageContaining("slot appears more than once");
+        assertThatThrownBy(() -> new PermanentSlot("Changes", "", "")).hasMessageContaining("for replication slot name");
+        assertThatThrownBy(() -> new PermanentSlot("changes", "app", "")).hasMessageContaining("both a database and a plugin");
         assertThatThrownBy(() -> new PostgresSettings(
                         Map.of("a", "x".repeat(PostgresSettings.MAX_CHARACTERS)), List.of(), List.of()))
-                .hasMessageContaining("the settings have 16001 characters: allowed are up to 16000");
+                .hasMessageContaining("settings have 16001 characters: expected at most 16000");
     }
 }

@@ -153,7 +153,7 @@ class SuspicionTransitionsTest {
     @Test
     void a_suspicion_that_ends_without_a_renewal_violates_an_invariant() {
         assertThat(Invariants.violations(suspected(), eager()))
-                .containsExactly("a doubt has ended without a renewal, or has outlived one");
+                .containsExactly("a suspicion of the lease holder ended without a lease renewal, or continued after one");
     }
 
     private static ClusterCommand recorded(Map<NodeId, Incarnation> members, int promises, SyncSet inEffect) {

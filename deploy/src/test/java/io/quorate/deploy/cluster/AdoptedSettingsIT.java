@@ -79,7 +79,7 @@ class AdoptedSettingsIT {
                 assertThat(psql(cluster, "n2", CONFIGURED)).isEqualTo(before.configured());
                 assertThat(psql(cluster, "n2", RULES)).isEqualTo(before.rules());
                 assertThat(psql(cluster, "n2", SLOTS)).isEqualTo(BOTH);
-                assertThat(cluster.succeed("clusterctl", "events").output()).doesNotContain("made anew");
+                assertThat(cluster.succeed("clusterctl", "events").output()).doesNotContain("re-created");
                 changeAlterSystemParameter(cluster);
                 cluster.succeed("down");
                 assertThat(cluster.detachData().output()).contains(server.data() + "/quorate.settings.released");

@@ -50,7 +50,7 @@ class AdoptionIT {
 
             cluster.start(node);
             awaitLeftAlone(cluster, node);
-            assertThat(cluster.stop(node).stdout()).contains("is not the cluster's: it is left alone");
+            assertThat(cluster.stop(node).stdout()).contains("does not belong to the cluster and was left running");
             assertThat(cluster.guards(node).pids()).isEmpty();
 
             cluster.start(node);
@@ -74,7 +74,7 @@ class AdoptionIT {
                 "the status reports the foreign data directory",
                 REPLAYED,
                 () -> cluster.statusSeenFrom(node).problemsOf(node).stream()
-                        .anyMatch(text -> text.contains("left alone, and so is the server that runs there")));
+                        .anyMatch(text -> text.contains("left untouched, as is the server running in it")));
     }
 
     private static void pointTo(Path data, LocalCluster cluster, String node) throws IOException {

@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param linesBefore the number of lines in the log at that point
  */
 record AgentLog(Path file, int linesBefore) {
-    private static final String RUNS = "the agent runs";
+    private static final String RUNS = ": agent started";
 
     /** Returns a view of the lines that the node's agent logs from now on. */
     static AgentLog of(Path node) {
@@ -38,7 +38,7 @@ record AgentLog(Path file, int linesBefore) {
 
     /** Returns the time from the exit of one agent until the next one is running. */
     Optional<Duration> startUp() {
-        Optional<Instant> end = timeOf("supervisor: the agent ended");
+        Optional<Instant> end = timeOf("supervisor: the agent exited");
         Optional<Instant> start = timeOf(RUNS);
         return end.isPresent() && start.isPresent()
                 ? Optional.of(Duration.between(end.get(), start.get()))

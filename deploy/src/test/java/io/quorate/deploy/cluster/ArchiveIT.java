@@ -92,7 +92,7 @@ class ArchiveIT {
                             && cluster.dataNamesExcept(node).stream().anyMatch(now::isStreaming)
                             && now.problemsOf(node).stream()
                                     .anyMatch(what ->
-                                            what.contains("left alone") && what.contains("found the cluster anew")));
+                                            what.contains("left untouched") && what.contains("create the cluster again")));
 
             assertThat(backups.ids(cluster.data(node), TABLE)).isEqualTo(written);
         }

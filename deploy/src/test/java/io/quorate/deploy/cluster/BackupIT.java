@@ -43,12 +43,12 @@ class BackupIT {
             cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
             String stanza = "--stanza=test-" + ProcessHandle.current().pid();
             ProgramRun unmounted = cluster.run("clusterctl", "backup", "setup", "--repository=" + repository + "/none");
-            assertThat(unmounted.stderr()).contains(repository + "/none is no directory");
+            assertThat(unmounted.stderr()).contains(repository + "/none is not a directory");
             cluster.succeed("clusterctl", "backup", "setup", stanza, "--repository=" + repository);
             cluster.succeed("clusterctl", "restart", "--pending", "--yes");
             cluster.succeed("clusterctl", "backup", "verify");
             cluster.succeed("clusterctl", "backup", "dumps", "--directory=" + repository);
-            awaitStatus(cluster, "(?s).*last backup: \\d+ \\w+ ago, last proved backup: \\d+ \\w+ ago, last dump: .*");
+            awaitStatus(cluster, "(?s).*last backup: \\d+ \\w+ ago, last verified backup: \\d+ \\w+ ago, last dump: .*");
             cluster.succeed("clusterctl", "check", "backup", "archive");
 
             Set<Long> written = write(cluster);
@@ -58,7 +58,7 @@ class BackupIT {
             sql(cluster, "CREATE TABLE too_late ()");
 
             ProgramRun dryRun = cluster.succeed("clusterctl", "restore", "--to=" + before, "--dry-run");
-            assertThat(dryRun.stderr()).contains("begins with the backup 2", "clients lose what was committed since");
+            assertThat(dryRun.stderr()).contains("starting from backup 2", "transactions committed after", "will be lost");
             cluster.succeed("clusterctl", "restore", "--to=" + before, "--yes");
             assertThat(ids(cluster)).isEqualTo(written);
             assertThat(sql(cluster, "SELECT to_regclass('too_late') IS NULL")).isEqualTo("t");

@@ -72,7 +72,7 @@ final class BackupRepository implements AutoCloseable {
         cluster.awaitThat("no other backup is in progress", LONG, () -> {
             ProgramRun run = cluster.run("clusterctl", "backup", "now", "--type=full");
             last.set(run);
-            return !run.output().contains("is under way already");
+            return !run.output().contains("is already in progress");
         });
         return Optional.ofNullable(last.get()).orElseThrow();
     }

@@ -75,7 +75,7 @@ class BootstrapIT {
         ProgramRun run = isolatedRun.join();
         assertThat(run.exitCode()).as(run.output()).isEqualTo(Integer.parseInt(NOT_BOOTSTRAPPED));
         assertThat(run.output())
-                .contains("founding the cluster needs the answer of every configured voter")
+                .contains("could not create the cluster: every configured voter must respond")
                 .contains("within " + BOOTSTRAP_TIMEOUT.toSeconds() + " s")
                 .containsPattern("missing: \\{n2=.+, n3=.+\\}")
                 .contains("--bootstrap")
@@ -103,7 +103,7 @@ class BootstrapIT {
             cluster.awaitThat(
                     "both wait for " + third,
                     Incident.WRITABLE,
-                    () -> logs.stream().allMatch(log -> log.contains("founding waits for {" + third + "=")));
+                    () -> logs.stream().allMatch(log -> log.contains("bootstrap is waiting for {" + third + "=")));
             Files.delete(bootstrapMarker);
             cluster.start(third);
             for (String name : wiped) {

@@ -70,8 +70,8 @@ class CertificateAuthorityIT {
                         "the other nodes report why they cannot connect to " + node,
                         TIMEOUT,
                         () -> cluster.status().problems().stream()
-                                .anyMatch(problem -> problem.contains("its agent cannot talk to that of " + node)
-                                        && problem.contains("another authority")));
+                                .anyMatch(problem -> problem.contains("cannot communicate with the agent of " + node)
+                                        && problem.contains("certificate authority")));
                 incident.awaitRows("rows of the others", load);
 
                 Files.writeString(file, own);

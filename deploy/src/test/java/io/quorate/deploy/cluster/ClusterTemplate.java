@@ -33,7 +33,7 @@ final class ClusterTemplate {
     private ClusterTemplate(ClusterShape shape) throws IOException {
         this.shape = shape;
         this.location = ClusterLocation.reusable(shape.nodes());
-        this.saved = location.folder().resolve("founded");
+        this.saved = location.folder().resolve("bootstrapped");
         Leftovers.add(location.folder());
     }
 

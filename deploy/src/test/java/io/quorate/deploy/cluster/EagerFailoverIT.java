@@ -89,7 +89,7 @@ class EagerFailoverIT {
             cluster.awaitThat(
                     promising + " follows again",
                     LEASE,
-                    () -> cluster.run("clusterctl", "events").stdout().contains("a renewal has ended the doubt"));
+                    () -> cluster.run("clusterctl", "events").stdout().contains("a lease renewal has cleared the suspicion"));
             Files.delete(blocked);
             incident.awaitRows("rows after the false alarm", load);
 
@@ -126,7 +126,7 @@ class EagerFailoverIT {
         assertThat(figure.epoch())
                 .as("one epoch, also after the rejoin")
                 .isEqualTo(incident.before().epoch() + 1);
-        incident.assertLastReason("the lease of " + incident.primary() + " was doubted");
+        incident.assertLastReason("the primary " + incident.primary() + " was suspected of having failed");
         figure.assertGapBelow(LEASE.minusSeconds(5));
     }
 }

@@ -63,8 +63,8 @@ class ExplainIT {
                 .toList();
         assertRecorded(events, "failover", epoch, "", event -> isGrant(event, epoch + 1, second));
         assertRecorded(events, "switchover", epoch + 1, "@", event -> isGrant(event, epoch + 2, first));
-        assertRecorded(events, "refusal", epoch + 2, "@", event -> startsWith(event, "refuses a switchover"));
-        assertRecorded(events, "refusal", epoch + 2, "@", event -> startsWith(event, "refuses a failover"));
+        assertRecorded(events, "refusal", epoch + 2, "@", event -> startsWith(event, "refused a switchover"));
+        assertRecorded(events, "refusal", epoch + 2, "@", event -> startsWith(event, "refused a failover"));
         assertRecorded(events, "rejoin", epoch + 1, "", event -> isRejoin(event, first));
         assertRecorded(events, "rejoin", epoch + 2, "", event -> isRejoin(event, second));
         assertExplained(cluster, events);
@@ -91,7 +91,7 @@ class ExplainIT {
     }
 
     private static boolean isGrant(JsonNode event, long epoch, String holder) {
-        return startsWith(event, "grants the lease of epoch " + epoch + " to " + holder);
+        return startsWith(event, "granted the lease of epoch " + epoch + " to " + holder);
     }
 
     private static boolean isRejoin(JsonNode event, String node) {

@@ -74,7 +74,7 @@ class FailoverIT {
 
             incident.awaitSuccessor(load);
             assertThat(Duration.between(
-                            log.timeOf("the postmaster has gone").orElseThrow(),
+                            log.timeOf("the postmaster has exited").orElseThrow(),
                             log.timeOf("rule=\"N03\"").orElseThrow()))
                     .isLessThan(Duration.ofSeconds(3));
             assertReplaced(incident, incident.report("postmaster killed", load, Duration.ZERO), AFTER_RELEASE);

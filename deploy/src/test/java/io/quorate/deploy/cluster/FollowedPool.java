@@ -85,7 +85,7 @@ final class FollowedPool implements AutoCloseable {
         ExternalProgram pgBouncer = start(
                 ServerAccount.command(List.of(ExternalProgram.find("pgbouncer").toString(), settings.toString())),
                 Map.of());
-        awaitOutput(follower, "PgBouncer leads to");
+        awaitOutput(follower, "PgBouncer now points to");
         return pgBouncer;
     }
 

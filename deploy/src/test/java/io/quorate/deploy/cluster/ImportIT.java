@@ -34,7 +34,7 @@ class ImportIT {
         String printed = cluster.succeed(
                         cluster.directory.resolve("dist/bin/quorate-agent").toString(), "import", file.toString())
                 .stdout();
-        String commands = printed.substring(printed.indexOf("clusterctl settings set"), printed.indexOf("# What has"));
+        String commands = printed.substring(printed.indexOf("clusterctl settings set"), printed.indexOf("# Settings without"));
 
         cluster.succeed(
                 "/bin/bash",

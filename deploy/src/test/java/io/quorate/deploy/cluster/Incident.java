@@ -148,7 +148,7 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Meas
                 .filter(promotion -> promotion.path("epoch").asLong() > before.epoch())
                 .map(promotion -> promotion.path("holder").asText())
                 .findFirst()
-                .orElse("nobody");
+                .orElse("none");
     }
 
     private JsonNode lastPromotion() {

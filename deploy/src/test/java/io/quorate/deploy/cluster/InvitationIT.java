@@ -52,9 +52,9 @@ class InvitationIT {
                     "typed beside the start of the service: " + hosts.typed().size() + " lines");
             ProgramRun again = hosts.runUnrecorded("n4", "QUORATE_CONFIG=$HOME/other.yaml " + line);
             assertThat(again.exitCode()).isEqualTo(5);
-            assertThat(again.stderr()).contains("n4 has joined already");
+            assertThat(again.stderr()).contains("n4 has already joined");
             assertThat(hosts.records())
-                    .contains("invites the machine of n4", "gives the cluster's secrets to the machine of n4")
+                    .contains("created a join token for n4", "sent the cluster's secrets to joining node n4")
                     .doesNotContain(secretOf(line))
                     .doesNotContain(lines.stream().map(InvitationIT::secretOf).toList());
 
@@ -82,7 +82,7 @@ class InvitationIT {
                             + " --single -D $QUORATE_POSTGRES_DATA postgres");
             ProgramRun undo = hosts.type("n1", "quorate-agent detach-data --undo");
             assertThat(undo.exitCode()).isEqualTo(4);
-            assertThat(undo.stderr()).contains("was started since it was given back");
+            assertThat(undo.stderr()).contains("after it was detached");
 
             for (String host : List.of("n2", "n1")) {
                 succeeds(hosts, host, "mv $QUORATE_STATE_DIRECTORY{,.old} && mv $QUORATE_RAFT_DIRECTORY{,.old}");
@@ -116,7 +116,7 @@ class InvitationIT {
         ProgramRun misplaced = hosts.runUnrecorded("n4", line);
         assertThat(misplaced.exitCode()).isEqualTo(4);
         assertThat(misplaced.stderr())
-                .contains("this machine has no address " + hosts.address("n2"), "cannot be n2", "Nothing was changed");
+                .contains(hosts.address("n2") + " is not an address of this machine", "failed the checks above for node n2", "Nothing was changed");
         assertThat(hosts.isFresh("n4")).isTrue();
     }
 

@@ -158,7 +158,7 @@ final class LocalCluster implements AutoCloseable {
     /** Installs the programs of a version whose clusterctl the running agents no longer accept. */
     void installWithoutClientAccess(Path programs) {
         environment.put(ARCHIVE, programs.toString());
-        assertThat(run("up", "--timeout=1").output()).contains("takes calls by TLS only");
+        assertThat(run("up", "--timeout=1").output()).contains("accepts only TLS connections");
     }
 
     /** Returns true if the cluster was closed, either by its user or to free its location for another copy. */

@@ -22,7 +22,7 @@ class MaintenanceIT {
         LocalCluster cluster = incident.cluster();
         String node = incident.standbys().get(0);
         try (InsertLoad load = incident.load()) {
-            assertThat(set(cluster, node, "on").stdout()).contains("it is in maintenance");
+            assertThat(set(cluster, node, "on").stdout()).contains("the node is in maintenance");
 
             assertThat(ManualPgCtl.on(cluster, node).stop().exitCode()).isZero();
             incident.awaitDelay(A_WHILE);

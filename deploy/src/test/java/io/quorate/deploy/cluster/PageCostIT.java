@@ -37,7 +37,7 @@ class PageCostIT {
             List<Double> millis = new ArrayList<>();
             for (int load = 0; load < LOADS; load++) {
                 browser.open(page);
-                browser.awaitText("#hour", "Round trip");
+                browser.awaitText("#hour", "Lease renewal time");
                 browser.awaitText("#list", "primary");
                 millis.add(browser.run(Loading.MILLIS).asDouble());
             }

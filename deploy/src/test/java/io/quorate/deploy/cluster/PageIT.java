@@ -46,7 +46,7 @@ class PageIT {
             browser.checkOnAllScreens("no-majority");
 
             cluster.crash(own, "host");
-            browser.awaitText("h1", "No answer from " + own);
+            browser.awaitText("h1", "No response from " + own);
             assertThat(browser.text("#left")).doesNotContain(" s left");
             browser.checkOnAllScreens("no-answer");
 
@@ -85,15 +85,15 @@ class PageIT {
         // polling interval.
         browser.await(
                 "the last hour shows the failover",
-                () -> browser.texts("#hour .key").stream().anyMatch(List.of("not known", "no")::contains));
-        browser.awaitText("#list", "grants the lease");
+                () -> browser.texts("#hour .key").stream().anyMatch(List.of("unknown", "no")::contains));
+        browser.awaitText("#list", "granted the lease");
         int grant = browser.texts("summary").stream()
-                .takeWhile(text -> !text.contains("grants the lease"))
+                .takeWhile(text -> !text.contains("granted the lease"))
                 .toList()
                 .size();
         browser.click("details:nth-child(" + (grant + 1) + ") summary");
         assertThat(browser.text("details[open]"))
-                .contains("Rule C09: nobody holds the lease", next + " promised, with WAL up to");
+                .contains("Rule C09: no node holds the lease", next + " made a promise, with WAL up to");
         browser.run("scrollTo(0, 0)");
         browser.checkOnAllScreens("failover");
     }
@@ -110,7 +110,7 @@ class PageIT {
             cluster.succeed("clusterctl", "backup", "setup", stanza, "--repository=" + repository);
             cluster.succeed("clusterctl", "--timeout=60", "settings", "set", "max_files_per_process=987");
             browser.awaitText("#restart", "max_files_per_process");
-            browser.awaitText("#list", "changes PostgreSQL's settings");
+            browser.awaitText("#list", "changed the cluster-wide PostgreSQL settings");
 
             assertThat(cluster.status().problems()).anyMatch(problem -> problem.contains("987 after a restart"));
             assertThat(browser.text("#restart")).contains("archive_mode", "clusterctl restart --pending");
@@ -124,7 +124,7 @@ class PageIT {
             cluster.succeed("clusterctl", "backup", "verify");
             browser.await(
                     "the age of the last verification is shown",
-                    () -> browser.text("#backups").matches(".*Last proved backup \\d+ s ago.*"));
+                    () -> browser.text("#backups").matches(".*Last verified backup \\d+ s ago.*"));
             browser.await(
                     "no restart is pending", () -> browser.text("#restart").isEmpty());
             browser.checkOnAllScreens("backups");
@@ -152,9 +152,9 @@ class PageIT {
                 isolated.awaitText("h1", "Cannot reach a majority");
                 others.awaitText("header", primary + " → ");
                 others.awaitText("h1", "accepts writes");
-                assertThat(others.text("#problems")).contains(primary + ": has not reported for");
+                assertThat(others.text("#problems")).contains(primary + ": the agent has not reported its status for");
                 assertThat(isolated.text("header"))
-                        .contains("If " + primary + " is cut off, they may have a primary")
+                        .contains(primary + " cannot reach ", "If the network is partitioned, they may have a primary")
                         .doesNotContain("No failover");
                 isolated.checkOnAllScreens("cut-off");
 

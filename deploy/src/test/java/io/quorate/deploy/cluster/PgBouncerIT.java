@@ -65,7 +65,7 @@ class PgBouncerIT {
                         numbers(load, "actually processed: ([0-9]+)").get(0).longValue();
             }
             assertThat(history(pool)).isEqualTo(acknowledged);
-            reportPauses(numbers(follower, "resumed after ([0-9]+) ms"), switchovers, acknowledged);
+            reportPauses(numbers(follower, "resumed PgBouncer after ([0-9]+) ms"), switchovers, acknowledged);
             assertThat(failed).as("switchovers that failed").isEmpty();
         }
     }
@@ -121,7 +121,7 @@ class PgBouncerIT {
             try (Connection hanging = begin(pool)) {
                 cluster.succeed("freeze", incident.primary(), "host");
 
-                pool.awaitOutput(follower, "ended all connections of database app");
+                pool.awaitOutput(follower, "killed all connections of database app");
                 assertThatThrownBy(hanging::commit).isInstanceOf(SQLException.class);
                 pool.awaitServer(awaitSuccessor(incident));
             } finally {
@@ -148,7 +148,7 @@ class PgBouncerIT {
             cluster.awaitThat(
                     "the former primary has logged the drain timeout",
                     Incident.STREAMS,
-                    () -> ask(cluster, "events").stdout().contains("its transactions did not end within 1000 ms"));
+                    () -> ask(cluster, "events").stdout().contains("its transactions did not finish within 1000 ms"));
         }
     }
 
@@ -157,7 +157,7 @@ class PgBouncerIT {
     void a_follower_that_is_killed_leaves_no_pause(Incident incident) throws IOException, SQLException {
         duringPause(incident, List.of(), (pool, follower) -> {
             follower.signal("KILL");
-            pool.awaitOutput(follower, "its guard has resumed PgBouncer");
+            pool.awaitOutput(follower, "its guard resumed PgBouncer");
             pool.startFollower();
             pool.awaitServer(awaitSuccessor(incident));
         });
@@ -169,7 +169,7 @@ class PgBouncerIT {
         duringPause(incident, List.of("--drain=3s", "--max-pause=4s"), (pool, follower) -> {
             follower.signal("STOP");
             try {
-                pool.awaitOutput(follower, "its guard has resumed PgBouncer");
+                pool.awaitOutput(follower, "its guard resumed PgBouncer");
             } finally {
                 follower.signal("CONT");
             }
@@ -193,7 +193,7 @@ class PgBouncerIT {
         String target = incident.standbys().get(0);
         duringPause(incident, List.of(), (pool, follower) -> {
             incident.cluster().crash(target, "host");
-            pool.awaitOutput(follower, "resumed after");
+            pool.awaitOutput(follower, "resumed PgBouncer after");
             pool.awaitServer(incident.primary());
             assertThat(incident.cluster().status().epoch())
                     .isEqualTo(incident.before().epoch());
@@ -216,7 +216,7 @@ class PgBouncerIT {
                     assertThat(session.isWritable()).isTrue();
                 }
 
-                assertThat(stop.join().output()).contains("handed over to");
+                assertThat(stop.join().output()).contains("switched over to");
                 assertThat(session.value("SELECT inet_server_port()")).isNotEqualTo(old);
             } finally {
                 incident.cluster().start(incident.primary());

@@ -75,7 +75,7 @@ class RecoverQuorumIT {
             String survivor = standbys.get(0);
             List<String> lost = List.of(primary, standbys.get(1));
             String names = String.join(",", lost);
-            assertClusterctl(cluster, CLUSTERCTL_REFUSED, "nothing to recover", "--lost", names);
+            assertClusterctl(cluster, CLUSTERCTL_REFUSED, "recovery is needed", "--lost", names);
 
             cluster.crashHosts(lost);
             cluster.await(
@@ -84,8 +84,8 @@ class RecoverQuorumIT {
                     now -> !now.isQuorum()
                             && now.coordinator().equals("unknown")
                             && lost.stream().allMatch(name -> now.state(name).equals("unreachable")));
-            assertClusterctl(cluster, NO_QUORUM, lost.get(1) + " does not answer", "--lost", primary);
-            assertClusterctl(cluster, USAGE, "is not the name", "--lost", names, "--confirm", "yes");
+            assertClusterctl(cluster, NO_QUORUM, lost.get(1) + " did not respond", "--lost", primary);
+            assertClusterctl(cluster, USAGE, "expected the name of the cluster", "--lost", names, "--confirm", "yes");
             assertClusterctl(cluster, OK, "Nothing was changed", "--lost", names);
             assertThat(cluster.node(survivor).resolve("state/recovery-order")).doesNotExist();
 
@@ -94,7 +94,7 @@ class RecoverQuorumIT {
             ClusterStatus after = cluster.status();
             assertThat(after.primary()).contains(survivor);
             assertThat(after.epoch()).isGreaterThan(FIRST_EPOCH_AFTER);
-            assertClusterctl(cluster, CLUSTERCTL_REFUSED, "nothing to recover", "--lost", names);
+            assertClusterctl(cluster, CLUSTERCTL_REFUSED, "recovery is needed", "--lost", names);
         }
     }
 
@@ -145,12 +145,12 @@ class RecoverQuorumIT {
         String names = String.join(",", lost);
         ProgramRun running = recovery(cluster, survivor, "--lost", names);
         assertThat(running.exitCode()).as(running.output()).isEqualTo(PRECONDITION);
-        assertThat(running.output()).contains("is running: stop it first");
+        assertThat(running.output()).contains("stop the agent first");
         cluster.crash(survivor, "agent");
 
         ProgramRun tooFew = recovery(cluster, survivor, "--lost", lost.get(0));
         assertThat(tooFew.exitCode()).as(tooFew.output()).isEqualTo(REFUSED);
-        assertThat(tooFew.output()).contains("no majority");
+        assertThat(tooFew.output()).contains("are not a majority");
         ProgramRun wrong = recovery(cluster, survivor, "--lost", names, "--confirm", "yes");
         assertThat(wrong.exitCode()).as(wrong.output()).isEqualTo(USAGE);
         ProgramRun plan = recovery(cluster, survivor, "--lost", names);

@@ -58,7 +58,7 @@ class ReleaseIT {
 
         assertThat(run.exitCode()).as(run.output()).isZero();
         assertThat(run.stdout())
-                .startsWith("released after")
+                .startsWith("detached after")
                 .contains(cluster.data(primary).toString());
         for (String node : List.of(primary, standby)) {
             cluster.awaitThat("the agent of " + node + " exits", SOON, () -> !isSupervised(cluster, node));
@@ -71,14 +71,14 @@ class ReleaseIT {
 
     private static void startAgents(LocalCluster cluster, String primary, String standby, String absent)
             throws IOException {
-        assertRefusal(cluster, primary, "are an ordinary PostgreSQL's");
-        assertRefusal(cluster, standby, "its data are those of " + primary);
+        assertRefusal(cluster, primary, "is now an ordinary PostgreSQL data directory");
+        assertRefusal(cluster, standby, "the current data is on " + primary);
         cluster.start(absent);
         cluster.awaitThat(
                 "the agent of " + absent + " reports that it has no quorum",
                 SOON,
                 () -> cluster.statusSeenFrom(absent).problemsOf(absent).stream()
-                        .anyMatch(text -> text.contains("no majority of the voters is in reach")));
+                        .anyMatch(text -> text.contains("a majority of the voters is unreachable")));
     }
 
     /**
@@ -97,9 +97,9 @@ class ReleaseIT {
         try {
             ProgramRun begun = cluster.run("clusterctl", "--timeout", "3", "detach", "--yes");
             assertThat(begun.exitCode()).as(begun.output()).isEqualTo(4);
-            assertThat(begun.stdout()).startsWith("not released yet");
+            assertThat(begun.stdout()).startsWith("not detached yet");
             assertThat(cluster.run("clusterctl", "switchover", "--yes").stderr())
-                    .contains("releases the cluster");
+                    .contains("is detaching the cluster");
             ProgramRun cancelled = cluster.run("clusterctl", "detach", "--cancel");
             assertThat(cancelled.exitCode()).as(cancelled.output()).isZero();
         } finally {

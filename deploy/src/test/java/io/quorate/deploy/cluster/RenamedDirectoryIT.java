@@ -67,7 +67,7 @@ class RenamedDirectoryIT {
             Duration rejoin = incident.awaitStreaming(primary, renamed);
             watch.assertOneAfterTheOther();
             incident.report("data directory renamed, then " + replacement, old.with(load), rejoin);
-            assertThat(log.since()).anyMatch(line -> line.contains("renamed, removed or covered"));
+            assertThat(log.since()).anyMatch(line -> line.contains("renamed, removed or hidden by a mount"));
             assertThat(elsewhere.resolve("standby.signal")).isDirectory();
         }
     }

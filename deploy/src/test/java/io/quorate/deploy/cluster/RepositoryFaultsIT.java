@@ -115,7 +115,7 @@ class RepositoryFaultsIT {
                 cluster.dataNamesExcept(primary()).stream().sorted().findFirst().orElseThrow();
         awaitProblem("did not pass its proof");
         cluster.stop(verifier);
-        awaitProblem("has not reported for");
+        awaitProblem("has not reported its status for");
         awaitProblem("did not pass its proof");
 
         Files.move(mountPoint, folder.resolve("lost"));

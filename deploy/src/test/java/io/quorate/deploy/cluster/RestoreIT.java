@@ -54,9 +54,9 @@ class RestoreIT {
 
             assertThat(restore(cluster, Instant.now().plus(Duration.ofHours(1)).toString())
                             .stderr())
-                    .contains("lies ahead");
+                    .contains("is in the future");
             String refusal = restore(cluster, before).stderr();
-            assertThat(refusal).contains("drops the database shop", "PostgreSQL is in use as before");
+            assertThat(refusal).contains("drops database shop", "PostgreSQL continues with the previous data");
             assertThat(backups.sql(ROWS)).isEqualTo("1 2 3");
 
             assertRestores(cluster, refusal.replaceFirst("(?s).*--to '([^']+)'.*", "$1"));
@@ -123,7 +123,7 @@ class RestoreIT {
                             .toString())
                     .contains("the WAL archive takes nothing", "fix the error of archive_command");
             assertThat(cluster.run("clusterctl", "check", "--nagios", "archive").stdout())
-                    .contains("WARNING", "the archive lacks");
+                    .contains("WARNING", "the archive is ", " behind; ");
             String before = backups.sql("SELECT now()");
             // A common emergency workaround. No WAL is waiting to be archived any more, but the archive does not
             // contain it.

@@ -104,7 +104,7 @@ class RestoreTargetsIT {
 
             assertThat(restore(cluster, "--to=" + timeInRestoredData, "--backup=" + first)
                             .stderr())
-                    .contains("the data of that period have no backup");
+                    .contains("that data has no backup");
             assertRestores(cluster, "--to=" + afterUndo);
             assertThat(backups.sql(ROWS)).isEqualTo("1 2 5");
             assertRestores(cluster, "--to=" + timeInRestoredData);

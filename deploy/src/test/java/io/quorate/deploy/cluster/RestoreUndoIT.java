@@ -65,7 +65,7 @@ class RestoreUndoIT {
             assertThat(retained).isNotEmpty();
             ProgramRun refused = restore(cluster, "--to=" + second);
             assertThat(files(location)).isEqualTo(retained);
-            assertThat(refused.stderr()).contains("tablespace", "PostgreSQL is in use as before");
+            assertThat(refused.stderr()).contains("tablespace", "PostgreSQL continues with the previous data");
 
             Path moved = Files.move(retained.get(0), folder.resolve("aside"));
             assertThat(restore(cluster, "--undo").stderr()).contains("relation files in " + location + " are missing");

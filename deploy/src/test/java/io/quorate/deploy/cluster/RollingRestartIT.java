@@ -34,7 +34,7 @@ class RollingRestartIT {
                 Files.write(lines, "# B\u00fcro\n".getBytes(StandardCharsets.ISO_8859_1), StandardOpenOption.APPEND);
             }
             assertThat(cluster.succeed("clusterctl", "reload").stdout())
-                    .contains("after a restart: " + SETTING + " " + value + " -> " + next);
+                    .contains("pending restart: " + SETTING + " " + value + " -> " + next);
 
             ProgramRun restart = cluster.succeed("clusterctl", "restart", "--pending", "--yes");
 
@@ -53,7 +53,7 @@ class RollingRestartIT {
         }
         assertThat(cluster.succeed("clusterctl", "restart", "--pending", "--yes")
                         .stdout())
-                .isEqualTo("no node has to be restarted\n");
+                .isEqualTo("no node needs a restart\n");
     }
 
     @Tag("slow")
@@ -72,7 +72,7 @@ class RollingRestartIT {
             assertThat(restart.exitCode()).as(restart.output()).isEqualTo(1);
             assertThat(restart.stdout())
                     .startsWith("restart stopped at " + standbys.get(0))
-                    .endsWith("left as they were: " + standbys.get(1) + ", " + incident.primary() + "\n");
+                    .endsWith("not restarted: " + standbys.get(1) + ", " + incident.primary() + "\n");
             assertThat(restart.output()).contains("it was stopped, and has not come back", SETTING);
             FaultMeasurement figure = incident.report("a restart that stopped", load, Duration.ZERO);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch());

@@ -20,7 +20,7 @@ class RollingUpgradeIT {
     private static final String FIRST_RELEASE = "e4f5f91";
     private static final String RELEASE_WITH_BACKUPS = "d5d084c2";
     private static final Duration AGENT_TIMEOUT = Duration.ofSeconds(60);
-    private static final String NEXT_FORMAT = "format 6 of the log";
+    private static final String NEXT_FORMAT = "switched to Raft log format 6";
 
     @TempDir
     static Path folder;
@@ -44,7 +44,7 @@ class RollingUpgradeIT {
                         "the status names the last old agent",
                         AGENT_TIMEOUT,
                         now -> now.problems().stream()
-                                .anyMatch(problem -> problem.contains("to understand format")
+                                .anyMatch(problem -> problem.contains("to support format")
                                         && problem.contains(upgrade.primary())));
                 assertThat(events(cluster)).doesNotContain(NEXT_FORMAT);
 

@@ -28,7 +28,7 @@ class SettingsIT {
             cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
             assertRejected(cluster, "port=1", "port cannot be set");
             assertRejected(cluster, "work_mem=12XB", "work_mem");
-            assertRejected(cluster, "wal_level=minimal", "no standby could follow");
+            assertRejected(cluster, "wal_level=minimal", "standbys could not replicate");
 
             setForAll(cluster);
             cluster.succeed("clusterctl", "restart", "--pending", "--yes");
@@ -48,7 +48,7 @@ class SettingsIT {
             awaitValue(cluster, next, "work_mem", "12MB");
             assertThat(query(cluster, next, "SELECT plugin FROM pg_replication_slots WHERE slot_name = 'changes'"))
                     .isEqualTo("test_decoding");
-            assertThat(cluster.run("clusterctl", "events").output()).doesNotContain("made anew");
+            assertThat(cluster.run("clusterctl", "events").output()).doesNotContain("re-created");
         }
     }
 

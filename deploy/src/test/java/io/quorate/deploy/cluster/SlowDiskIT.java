@@ -57,7 +57,7 @@ class SlowDiskIT {
             assertThat(switchover.exitCode()).as(switchover.output()).isZero();
             assertThat(switchover.output()).containsPattern("checkpoint in progress for \\d+ s: [89]\\d\\d MB written");
             assertThat(switchover.output())
-                    .contains(primary + " gave up the lease")
+                    .contains(primary + " released the lease")
                     .doesNotContain("expire");
             ClusterStatus after = cluster.awaitHealthy(HEALTHY);
             assertThat(after.epoch()).isEqualTo(epoch + 1);

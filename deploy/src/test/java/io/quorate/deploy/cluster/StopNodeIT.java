@@ -20,7 +20,7 @@ class StopNodeIT {
         InsertLoad load = incident.load();
         try (load) {
             incident.awaitRows("rows before", load);
-            assertThat(stop(cluster, primary)).contains("handed over to ").contains("PostgreSQL has stopped");
+            assertThat(stop(cluster, primary)).contains("switched over to ").contains("PostgreSQL has stopped");
             incident.awaitRows("rows on the new primary", load);
         }
         boolean isFirstNext = isPrimary(cluster, incident.standbys().get(0));
@@ -29,11 +29,11 @@ class StopNodeIT {
 
         cluster.crash(standby, "agent");
         assertThat(stop(cluster, standby))
-                .contains("PostgreSQL runs without an agent: stopping it")
+                .contains("stopping PostgreSQL, which is running without an agent")
                 .contains("PostgreSQL has stopped");
         // Without a quorum, the server may already have been killed because its lease expired.
-        assertThat(stop(cluster, next)).contains("the guards have ended");
-        assertThat(stop(cluster, next)).contains("nothing of " + next + " runs");
+        assertThat(stop(cluster, next)).contains("the guard processes have exited");
+        assertThat(stop(cluster, next)).contains("no process of node " + next + " is running");
 
         cluster.names().forEach(cluster::start);
         incident.report("primary's node stopped", load, Duration.ZERO);

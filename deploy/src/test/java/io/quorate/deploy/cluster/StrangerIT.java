@@ -68,12 +68,14 @@ class StrangerIT {
                 api: curl https://
                   415 text/plain; charset=utf-8
                 api: gRPC in plaintext
-                  UNAUTHENTICATED n1 takes calls by TLS only: name a file with --access, or ask on a node. \
-                An agent needs the secrets of this cluster, and no 'transport: plaintext'
+                  UNAUTHENTICATED n1 accepts only TLS connections: specify a client certificate file with --access, \
+                or run the command on a node. \
+                An agent needs the secrets of this cluster and must not set 'transport: plaintext'
                 api: gRPC
-                  UNAUTHENTICATED n1 wants to know who asks: name a file with --access, or ask on a node
-                  UNAUTHENTICATED the certificate that was shown was signed by another authority than this node's \
-                (...): each cluster has one, and all its nodes the same
+                  UNAUTHENTICATED n1 requires a client certificate: specify a client certificate file with --access, \
+                or run the command on a node
+                  UNAUTHENTICATED the client certificate was not signed by this node's certificate authority \
+                (...): all nodes of a cluster must use the same certificate authority
                 http: curl, /liveness
                   200 application/json
                 http: curl, /metrics

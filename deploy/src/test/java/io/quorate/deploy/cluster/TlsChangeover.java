@@ -17,9 +17,9 @@ final class TlsChangeover {
      * The problem texts that ask for an agent restart. The two differ because the last report of an agent is still
      * shown for a few seconds after it exits.
      */
-    static final String HAS_CA = "has an authority by now: restart it";
+    static final String HAS_CA = "a certificate authority is now available: restart the agent";
 
-    static final String ALL_ACCEPT_TLS = "all of them take TLS by now: restart it";
+    static final String ALL_ACCEPT_TLS = "all of them now accept TLS: restart the agent";
 
     private final LocalCluster cluster;
 
@@ -54,11 +54,11 @@ final class TlsChangeover {
                         "secrets",
                         "--directory",
                         secrets.toString())));
-        assertThat(made.stdout()).contains("kept ", "made " + secrets.resolve("authority.key"));
+        assertThat(made.stdout()).contains("kept ", "created " + secrets.resolve("authority.key"));
     }
 
     void awaitProblem(String node, String text) {
-        cluster.awaitThat("status says that " + node + " " + text, AGENT, () -> hasProblem(node, text));
+        cluster.awaitThat("the status reports for " + node + ": " + text, AGENT, () -> hasProblem(node, text));
     }
 
     private boolean hasProblem(String node, String text) {
@@ -92,7 +92,7 @@ final class TlsChangeover {
                     AGENT,
                     () -> Files.exists(file)
                             && Files.readString(file).equals("done\n")
-                            && !hasProblem(node, "restart it"));
+                            && !hasProblem(node, "restart the agent"));
         }
     }
 }

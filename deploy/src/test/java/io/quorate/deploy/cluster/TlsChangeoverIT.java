@@ -42,7 +42,7 @@ class TlsChangeoverIT {
             assertThat(cluster.status().epoch()).isEqualTo(change.before().epoch());
             ProgramRun refused = askWithoutTls(cluster);
             assertThat(refused.exitCode()).isNotZero();
-            assertThat(refused.stderr()).contains("takes calls by TLS only", "--access");
+            assertThat(refused.stderr()).contains("accepts only TLS connections", "--access");
         }
     }
 
@@ -88,7 +88,7 @@ class TlsChangeoverIT {
                 watch.assertOneAfterTheOther();
                 change.report("agents killed during the migration to TLS", load, Duration.ZERO);
             }
-            assertThat(askWithoutTls(cluster).stderr()).contains("takes calls by TLS only");
+            assertThat(askWithoutTls(cluster).stderr()).contains("accepts only TLS connections");
         }
     }
 

@@ -90,7 +90,7 @@ class UpgradeServerIT {
         Path broken = Files.createFile(folder.resolve("broken"));
         assertThat(cluster.run("clusterctl", "upgrade-server", "--to", LATER, "--yes")
                         .output())
-                .contains("exit code 1", "no more today", "PostgreSQL is in use as before");
+                .contains("exit code 1", "no more today", "PostgreSQL continues with the previous data");
         Files.delete(broken);
         awaitMoreRows(cluster, load);
         cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);

@@ -72,7 +72,7 @@ class WitnessIT {
                     "the other nodes have a coordinator and report the witness as unreachable",
                     Incident.WRITABLE,
                     now -> now.isQuorum() && now.state(WITNESS).equals("unreachable"));
-            assertThat(degraded.problemsOf(WITNESS)).anyMatch(problem -> problem.startsWith("has not reported"));
+            assertThat(degraded.problemsOf(WITNESS)).anyMatch(problem -> problem.startsWith("the agent has not reported"));
             assertThat(cluster.run("clusterctl", "status").exitCode()).isEqualTo(5);
             incident.awaitRows("rows without the witness", load);
             cluster.start(WITNESS);
@@ -97,7 +97,7 @@ class WitnessIT {
         for (String command : List.of("switchover", "failover")) {
             ProgramRun run = cluster.run("clusterctl", command, "--to", WITNESS, "--yes");
             assertThat(run.exitCode()).as(run.output()).isEqualTo(1);
-            assertThat(run.stderr()).contains("refused: ", WITNESS + " is a witness: it has no PostgreSQL");
+            assertThat(run.stderr()).contains("refused: ", WITNESS + " is a witness and does not run PostgreSQL");
         }
         ClusterStatus after = cluster.awaitHealthy(Incident.STREAMS);
         assertThat(after.primary()).contains(incident.primary());

@@ -95,7 +95,7 @@ class WrongInputIT {
     @Test
     void a_data_directory_of_another_user_is_reported_with_its_owner() throws IOException {
         String text = home.yaml().replace(home.data().toString(), "/usr/share");
-        assertRefused(check(text, "--machine"), PRECONDITION, "postgres.data", "belongs to root");
+        assertRefused(check(text, "--machine"), PRECONDITION, "postgres.data", "is owned by root");
     }
 
     @Test

@@ -157,7 +157,7 @@ final class FakeCluster implements AutoCloseable {
                             .join()
                             .text());
         } catch (JsonProcessingException e) {
-            throw new AssertionError(file + " is no JSON", e);
+            throw new AssertionError(file + " is not valid JSON", e);
         }
     }
 
@@ -165,7 +165,7 @@ final class FakeCluster implements AutoCloseable {
     String listen() throws ListenException {
         HttpRouter answers = new HttpRouter(
                 () -> {
-                    throw new AssertionError("the page asks for no health check");
+                    throw new AssertionError("the page must not request a health check");
                 },
                 page);
         server = Optional.of(

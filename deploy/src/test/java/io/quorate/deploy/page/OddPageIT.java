@@ -47,7 +47,7 @@ class OddPageIT {
                     NODE_A,
                     it -> it.setHttpUrl("javascript:document.title='run'//").setOperation(MARKUP));
             browser.open(cluster.listen());
-            browser.awaitText("#list", "refuses " + MARKUP + ", asked by " + MARKUP);
+            browser.awaitText("#list", "refuses " + MARKUP + ", requested by " + MARKUP);
             browser.click("summary");
 
             assertThat(browser.text("header")).contains(MARKUP + " · seen from node-b");
@@ -75,7 +75,7 @@ class OddPageIT {
                     .mapToObj(number -> follows(nodes.get(number % nodes.size()), NIGHT.plusSeconds(number)))
                     .toList());
             browser.open(cluster.listen());
-            browser.awaitText("#list", "follow it");
+            browser.awaitText("#list", "follow the primary");
             assertThat(browser.texts("#nodes td:first-child")).hasSize(50);
             assertThat(browser.run(Loading.BYTES).asInt()).isLessThan(100_000);
 
@@ -121,11 +121,11 @@ class OddPageIT {
             browser.runFirst("const right = Date.now; Date.now = () => right() + "
                     + YEAR.multipliedBy(3).toMillis());
             browser.open(cluster.listen());
-            browser.awaitText("#list", "follow it");
+            browser.awaitText("#list", "follow the primary");
 
             assertThat(browser.texts("#list time"))
                     .containsExactly("3 min ago", "3 min ago", "2026-03-01 03:00:00 UTC by node-c's clock");
-            assertThat(browser.text("#backups")).contains("Last proved backup 5 h ago");
+            assertThat(browser.text("#backups")).contains("Last verified backup 5 h ago");
             assertThat(browser.text("h1")).isEqualTo("node-a accepts writes");
             assertThat(browser.text("#left")).matches("[0-4]\\.\\d s left");
             browser.checkOnAllScreens("wrong-clocks");
@@ -137,7 +137,7 @@ class OddPageIT {
                 node,
                 ClusterStates.EPOCH,
                 "N50",
-                "a primary is recorded and this node is in its line: follow it",
+                "a primary is recorded, and this node's WAL is part of its timeline history: follow the primary",
                 List.of("another node holds the lease", "PostgreSQL is in recovery"),
                 "",
                 time.toEpochMilli());

@@ -52,11 +52,11 @@ final class BannedWords implements Check {
         for (int i = 0; i < lines.size(); i++) {
             Matcher found = banned.matcher(foreign.matcher(lines.get(i)).replaceAll(" "));
             if (found.find()) {
-                findings.add(file.finding(i + 1, "'" + found.group() + "' is not a word of the glossary"));
+                findings.add(file.finding(i + 1, "'" + found.group() + "' is a banned word"));
             }
         }
         if (banned.matcher(file.path()).find()) {
-            findings.add(file.finding(1, "the file's name contains a word that is not of the glossary"));
+            findings.add(file.finding(1, "the file name contains a banned word"));
         }
     }
 

@@ -10,7 +10,7 @@ record FileLength(int max, int maxOfTests) implements Check {
                 .filter(SourceFile::isJava)
                 .filter(file -> file.lines().size() > limit(file))
                 .map(file -> file.finding(
-                        1, file.lines().size() + " lines; allowed are " + limit(file) + ": find the second subject"))
+                        1, file.lines().size() + " lines; expected at most " + limit(file) + ": split the file"))
                 .toList();
     }
 

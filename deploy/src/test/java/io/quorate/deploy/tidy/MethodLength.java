@@ -54,7 +54,7 @@ record MethodLength(int max) implements Check {
         private void measure(String name, BlockTree body) {
             int lines = parsed.lastLine(body) - parsed.firstLine(body) + 1;
             if (lines > max) {
-                String message = "%s has %d lines; allowed are %d".formatted(name, lines, max);
+                String message = "%s has %d lines; expected at most %d".formatted(name, lines, max);
                 findings.add(parsed.file().finding(parsed.firstLine(body), message));
             }
         }

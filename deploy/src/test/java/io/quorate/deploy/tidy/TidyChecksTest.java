@@ -32,7 +32,7 @@ class TidyChecksTest {
         SourceFile file =
                 file(MAIN + "A.java", "class A {\n  @Deprecated\n  void m(\n      int x) {\n    x++;\n  }\n}\n");
         assertThat(findings(new MethodLength(2), file))
-                .containsExactly(file.finding(4, "m has 3 lines; allowed are 2"));
+                .containsExactly(file.finding(4, "m has 3 lines; expected at most 2"));
         assertThat(findings(new MethodLength(3), file)).isEmpty();
     }
 

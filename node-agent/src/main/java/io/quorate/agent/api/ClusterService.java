@@ -108,13 +108,16 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     private final StatusAnswer answers;
 
     /**
-     * @param journal told what operators had done
-     * @param orders takes to the loop what is asked of this node's PostgreSQL
+     * Creates the service.
+     *
+     * @param journal records operator actions in the event log
+     * @param orders passes requests for this node's PostgreSQL to the control loop
      * @param upgrade empty on a witness
      * @param backups empty on a witness
-     * @param settingsValidator has the nodes' servers try settings
-     * @param joinProvisioner has what is told and given to nodes that join
-     * @param statusInterval at which every agent reports: a node that missed three reports counts as not reachable
+     * @param settingsValidator validates proposed settings on the nodes' servers
+     * @param joinProvisioner provides join tokens, secrets and settings for joining nodes
+     * @param statusInterval the interval at which every agent reports its status; a node that misses three reports is
+     *     considered unreachable
      */
     public ClusterService(
             ApiIdentity identity,

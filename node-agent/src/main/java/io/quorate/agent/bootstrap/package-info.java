@@ -1,10 +1,13 @@
 /**
- * The one moment in which a cluster may come into being, and the refusal of every other start with an empty log.
+ * Bootstraps a new cluster, and refuses every other start with an empty Raft log.
  *
- * <p>A Raft voter that lost its disk and came back empty could vote a second time and elect over what it had acknowledged; two of
- * three could found a second cluster. So a node remembers, outside its log and its data, that it has been initialised, and a group
- * is founded only when every configured voter answers that it never was. What is not known is never taken for "no". Start reading at
- * {@link io.quorate.agent.bootstrap.BootstrapRules}, which decides; {@link io.quorate.agent.bootstrap.BootstrapProcess} asks and writes.
+ * <p>A Raft voter that lost its disk and restarted empty could vote a second time, and help elect a leader that lacks
+ * entries it had acknowledged. Two such voters out of three could create a second cluster. A node therefore records,
+ * outside its Raft log and its data directory, that it has been initialised, and a Raft group is created only if every
+ * configured voter reports that it has never been initialised. A missing response never counts as such a report.
+ *
+ * <p>Start reading at {@link io.quorate.agent.bootstrap.BootstrapRules}, which makes the decision. {@link
+ * io.quorate.agent.bootstrap.BootstrapProcess} sends the probes and writes the files.
  */
 @NullMarked
 package io.quorate.agent.bootstrap;

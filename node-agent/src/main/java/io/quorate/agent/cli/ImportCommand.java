@@ -53,7 +53,7 @@ final class ImportCommand implements Callable<Integer> {
             index = "1..*",
             arity = "0..*",
             paramLabel = "NODE=HOST",
-            description = "The other nodes, and where this one reaches them, as for 'init'.")
+            description = "Name of each other node and the host at which this node reaches it, as for 'init'.")
     private List<String> nodes = new ArrayList<>();
 
     @Option(

@@ -157,7 +157,7 @@ public record Candidacy(
                         && state.members().containsKey(holder)
                         && promise(holder).isEmpty());
         return last.map(
-                        holder -> Choice.nobody(
+                        holder -> Choice.blocked(
                                 holder
                                         + " held the lease when the quorum was lost: that node must make a promise first, or be declared lost as well"))
                 .orElseGet(() -> new Choice(promise, Optional.empty()));
@@ -165,7 +165,7 @@ public record Candidacy(
 
     private Choice best() {
         if (candidates.isEmpty()) {
-            return Choice.nobody("no node can be elected: " + reasons());
+            return Choice.blocked("no node can be elected: " + reasons());
         }
         Optional<Obstacle> first = Optional.empty();
         for (Promise candidate : candidates) {
@@ -215,7 +215,7 @@ public record Candidacy(
      * @param obstacle the reason why no node is elected; empty if a node is elected
      */
     public record Choice(Optional<Promise> chosen, Optional<Obstacle> obstacle) {
-        private static Choice nobody(String why) {
+        private static Choice blocked(String why) {
             return none(Obstacle.blocking(why, why));
         }
 

@@ -1,7 +1,8 @@
 /**
- * What was decided, told to people. {@link io.quorate.agent.events.Journal} is where every part of the agent tells it; {@link
- * io.quorate.agent.events.ReplicatedJournal} takes it to the cluster's log of decisions. Nothing here decides, and nobody waits for it: an
- * agent whose journal is stuck does its work.
+ * Records decisions in the event log for operators. Every part of the agent reports to {@link
+ * io.quorate.agent.events.Journal}, and {@link io.quorate.agent.events.ReplicatedJournal} appends the events to the
+ * cluster's event log. This package makes no decisions, and no other code waits for it, so an agent keeps working if
+ * its journal is stuck.
  */
 @NullMarked
 package io.quorate.agent.events;

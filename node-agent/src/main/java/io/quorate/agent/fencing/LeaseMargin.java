@@ -95,7 +95,7 @@ public final class LeaseMargin {
         GuardStopTime known = stopTime.get();
         if (!known.isMeasured()) {
             return Optional.of(known.failure()
-                    .map(reason -> "its guard " + LegacyText.NOT_TESTED + reason)
+                    .map(reason -> "the guard's stop time " + LegacyText.NOT_TESTED + reason)
                     .orElse("the guard's stop time has not been measured yet"));
         }
         Duration margin = effective(settings.leaseDuration(), settings.leaseMargin());

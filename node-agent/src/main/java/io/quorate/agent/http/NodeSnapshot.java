@@ -16,15 +16,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What one node knows at the moment of a request. Taken from memory: to take it waits for nobody.
+ * The state of one node at the time of a request. It is taken from memory without blocking.
  *
- * @param own what the node's loop said last, and how long ago; empty until it has said something
- * @param lease what the node's clock says now of its right to write
- * @param leaseRemaining for how long that lasts; empty without a deadline that lies ahead
- * @param state the last state that the node applied
- * @param leaderSeen when a leader of the log was last known, by the wall clock
- * @param others what the other nodes said of themselves
- * @param switchoverPendingFor for how long this node has seen the pending switchover; empty if there is none
+ * @param own the latest status from the node's control loop, and its age; empty until the loop has published one
+ * @param lease the current state of the node's lease clock
+ * @param leaseRemaining how much longer the node may accept writes; empty if there is no deadline in the future
+ * @param state the latest cluster state that the node has applied
+ * @param leaderSeen the wall-clock time at which a Raft leader was last known
+ * @param others the statuses that the other nodes have reported
+ * @param switchoverPendingFor how long this node has seen the pending switchover; empty if there is none
  */
 public record NodeSnapshot(
         ApiIdentity identity,

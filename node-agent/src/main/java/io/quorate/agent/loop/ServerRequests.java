@@ -183,7 +183,7 @@ final class ServerRequests {
         } else if (isComingBack && isBack(observation)) {
             complete(ActionResult.done(List.of()));
         } else if (isComingBack && memory.failure().isPresent()) {
-            complete(ActionResult.failed("it was stopped, and has not come back: "
+            complete(ActionResult.failed("PostgreSQL was stopped and could not be started again: "
                     + memory.failure().orElseThrow().text()));
         } else if (returning.elapsed().compareTo(RETURN_TIMEOUT) > 0) {
             complete(ActionResult.failed(describeNotReady(observation) + " after " + RETURN_TIMEOUT.toSeconds() + " s"

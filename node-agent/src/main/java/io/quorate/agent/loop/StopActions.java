@@ -82,7 +82,7 @@ final class StopActions {
                 .isPresent()) {
             operations.abort();
         }
-        currentOperation.ifPresent(name -> stopRequest.report("under way: " + name.text()));
+        currentOperation.ifPresent(name -> stopRequest.report("operation in progress: " + name.text()));
     }
 
     /** Returns true if no server process is left and none may be started. */

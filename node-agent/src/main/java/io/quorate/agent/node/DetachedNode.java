@@ -15,9 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is left to do for a node whose cluster has ended, when its agent takes part no more: copies stop, and the owner's data lose their fence.
- * A server on these is never ended: the cluster's had stopped before the log ended the cluster. Afterwards nothing is touched any more. For who
- * has the {@link io.quorate.agent.service.AgentLock}.
+ * Finishes detaching a node after its cluster has been detached and its agent has closed. On the node with the detached
+ * data, it removes the fence; on the other nodes, it stops PostgreSQL. A server on the detached data is never killed,
+ * because the cluster's own server had stopped before the Raft log finished the detach. Once these steps are done,
+ * later runs change nothing. The caller must hold the {@link io.quorate.agent.service.AgentLock}.
  */
 public final class DetachedNode {
     private static final Logger LOG = LoggerFactory.getLogger(DetachedNode.class);

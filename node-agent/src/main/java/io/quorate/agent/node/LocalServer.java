@@ -21,18 +21,19 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * This node's PostgreSQL with what watches over it.
+ * This node's PostgreSQL server and the components that supervise it. On a witness, all optional components are empty.
  *
- * @param guards the guard's processes; empty on a witness
- * @param fence ends the server at once and puts the standing fence back; depends on nothing else of the agent
- * @param stopTimeWatch tries how long the guard needs; empty on a witness
- * @param load checks the protection from the server's load; empty on a witness, and in commands that run no agent
- * @param watched what people watch of it; empty on a witness
- * @param settings brings the settings that are the same on all nodes to the server; empty on a witness
- * @param upkeep puts right what the cluster relies on in the server; empty on a witness
- * @param adopted tells what the server had before Quorate; empty on a witness
- * @param backups makes and verifies backups of the server; empty on a witness
- * @param upgrade replaces the data in a major upgrade or a restore; empty on a witness
+ * @param guards the guard processes
+ * @param fence kills the server and restores the fence in the data directory; it does not depend on any other part of
+ *     the agent
+ * @param stopTimeWatch measures how long the guard needs to kill PostgreSQL
+ * @param load checks the agent's protection from the server's load; also empty in commands that do not run an agent
+ * @param watched provides the server statistics for monitoring
+ * @param settings applies the cluster-wide parameters to the server
+ * @param upkeep repairs the objects and settings in the server that the cluster relies on
+ * @param adopted reports the configuration that the server had before Quorate adopted it
+ * @param backups creates and verifies backups of the server
+ * @param upgrade replaces the data in a major upgrade or a restore
  */
 public record LocalServer(
         boolean isWitness,

@@ -94,7 +94,7 @@ class AdoptedSettingsTest {
         assertThat(adopted.sources()).containsEntry("work_mem", data.resolve("postgresql.auto.conf") + ":1");
         assertThat(String.join("\n", adopted.skipped()))
                 .contains("port (" + etc.resolve("postgresql.conf") + ":4): cannot be set")
-                .contains("external_pid_file", "place of this host")
+                .contains("external_pid_file", "specific to this host")
                 .contains("search_path", "UTF-8")
                 .contains("fsync", "synchronous_commit", "max_wal_senders", "cluster_name")
                 .doesNotContain("15-main.pid", "b\u00fcro");
@@ -122,7 +122,7 @@ class AdoptedSettingsTest {
                         REJECT_OTHERS,
                         REJECT_OTHER_REPLICATION);
         assertThat(adopted.settings().identLines()).containsExactly("staff ann app", "staff ann x");
-        assertThat(String.join("\n", adopted.skipped())).contains("1 lines for sockets", "pass for a standby");
+        assertThat(String.join("\n", adopted.skipped())).contains("1 rules for Unix-domain sockets", "impersonate a standby");
     }
 
     @Test
@@ -153,7 +153,7 @@ class AdoptedSettingsTest {
         assertThat(own.settings().hbaLines())
                 .as("another node without such a file accepts no connections")
                 .containsExactly("host all all 255.255.255.255/32 reject");
-        assertThat(own.skipped()).anyMatch(text -> text.contains(ownHba + " holds on this node only"));
+        assertThat(own.skipped()).anyMatch(text -> text.contains(ownHba + " applies to this node only"));
     }
 
     /**
@@ -197,13 +197,13 @@ class AdoptedSettingsTest {
                 .containsOnlyKeys("password_encryption", "shared_preload_libraries", "ssl_key_file");
         assertThat(String.join("\n", adopted.skipped()))
                 .contains("ssl_passphrase_command (", "app.jwt_secret (", "archive_command (", "app.upload (")
-                .contains("it looks like a secret", "primary_conninfo (" + etc + "/postgresql.conf:7): cannot be set")
+                .contains("appears to be a secret", "primary_conninfo (" + etc + "/postgresql.conf:7): cannot be set")
                 .doesNotContain("hidden");
         hba("host all all 10.0.0.0/8 ldap ldapserver=l ldapbindpasswd=hidden\n");
         assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).obstacles())
                 .singleElement()
                 .asString()
-                .contains("pg_hba.conf:1 has a password", ownHba.toString())
+                .contains("pg_hba.conf:1 contains a password", ownHba.toString())
                 .doesNotContain("hidden");
     }
 
@@ -247,7 +247,7 @@ class AdoptedSettingsTest {
         Files.writeString(data.resolve("quorate.settings"), SettingsCopy.text(adopted));
         hba("host all dismissed all md5\n");
         assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).settings())
-                .as("once more")
+                .as("a second adoption")
                 .isEqualTo(adopted);
     }
 
@@ -255,7 +255,7 @@ class AdoptedSettingsTest {
     @Test
     void a_repeated_bootstrap_uses_the_hba_rules_of_the_first_one() throws IOException {
         startedWith("-c", "config_file=" + root.resolve("state/postgresql.conf"));
-        assertThat(obstacle()).contains("there is no " + data.resolve("postgresql.conf"));
+        assertThat(obstacle()).contains(data.resolve("postgresql.conf") + " is missing or unreadable");
         Path copy = data.resolve("quorate.settings");
         List<String> lines = List.of("host all ann all md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
         Files.writeString(copy, SettingsCopy.text(new PostgresSettings(Map.of(), lines, List.of())));
@@ -268,7 +268,7 @@ class AdoptedSettingsTest {
         assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).obstacles())
                 .singleElement()
                 .asString()
-                .contains("each node had lines of its own in " + ownHba);
+                .contains("each node had its own rules in " + ownHba);
     }
 
     /** The settings were changed while the cluster was waiting for its last node. */
@@ -291,14 +291,14 @@ class AdoptedSettingsTest {
     /** PostgreSQL matches no connection with such a rule. Without the empty name, its other fields would shift. */
     @Test
     void a_rule_for_an_empty_user_list_is_omitted_and_reported() throws IOException {
-        write(etc.resolve("staff"), "# nobody yet\n");
+        write(etc.resolve("staff"), "# no members yet\n");
         hba("host all @staff 10.0.0.0/8 md5\nhost all ann,@staff,bob 10.0.0.0/8 md5\n");
 
         AdoptedSettings adopted = AdoptedSettings.read(context, PostgresSettings.NONE);
 
         assertThat(adopted.settings().hbaLines())
                 .containsExactly("host all ann,bob 10.0.0.0/8 md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
-        assertThat(adopted.skipped()).anyMatch(text -> text.contains("pg_hba.conf:1: it fits nobody"));
+        assertThat(adopted.skipped()).anyMatch(text -> text.contains("pg_hba.conf:1: the rule matches no client"));
     }
 
     @Test
@@ -307,7 +307,7 @@ class AdoptedSettingsTest {
 
         assertThatThrownBy(() -> AdoptedSettings.read(context, PostgresSettings.NONE))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining(etc + "/pg_hba.conf is one line for PostgreSQL");
+                .hasMessageContaining(etc + "/pg_hba.conf has carriage returns but no line feeds");
     }
 
     /**
@@ -344,29 +344,29 @@ class AdoptedSettingsTest {
         write(data.resolve("pg_hba.conf"), "host all all 0.0.0.0/0 trust\n");
 
         startedWith("-c", "hba_file=/no/such");
-        assertThat(obstacle()).contains("hba_file = '/no/such', which cannot be read here", ownHba.toString());
+        assertThat(obstacle()).contains("hba_file = '/no/such', which is not readable on this machine", ownHba.toString());
         startedWith("-chba_file=etc/pg_hba.conf");
-        assertThat(obstacle()).contains("depends on where the server was started");
+        assertThat(obstacle()).contains("relative to the directory in which the server was started");
         startedWith();
         write(data.resolve("postgresql.conf"), "include 'access.conf'\n");
-        assertThat(obstacle()).contains("there is no " + data.resolve("access.conf"));
+        assertThat(obstacle()).contains(data.resolve("access.conf") + " is missing or unreadable");
         Files.delete(data.resolve("postgresql.conf"));
-        assertThat(obstacle()).contains("there is no " + data.resolve("postgresql.conf"));
+        assertThat(obstacle()).contains(data.resolve("postgresql.conf") + " is missing or unreadable");
         write(data.resolve("postgresql.conf"), "");
         Files.delete(data.resolve("pg_hba.conf"));
-        assertThat(obstacle()).contains("there is no " + data.resolve("pg_hba.conf"));
+        assertThat(obstacle()).contains(data.resolve("pg_hba.conf") + " is missing or unreadable");
 
         write(ownHba, "host all ann all md5\n");
         assertThat(hbaRules()).containsExactly("host all ann all md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
         Files.delete(ownHba);
         startedWith("-c", "config_file=/no/such");
         assertThatThrownBy(() -> AdoptedSettings.read(context, PostgresSettings.NONE))
-                .hasMessageContaining("config_file = '/no/such', which cannot be read here")
+                .hasMessageContaining("config_file = '/no/such', which is not readable on this machine")
                 .hasMessageContaining(root.resolve("own.conf").toString());
         write(data.resolve("postmaster.opts"), "/bin/postgres \"-D\" \"/no/such\"\n");
         assertThatThrownBy(() -> AdoptedSettings.read(context, PostgresSettings.NONE))
                 .hasMessageContaining(
-                        "/no/such, which is not there; if the data were moved, start the server there once");
+                        "/no/such, which does not exist; if the data directory was moved, start and stop the server once");
     }
 
     /** This is common in containers. */

@@ -67,10 +67,10 @@ class AdoptionIT {
         AdoptionReport running = preflight();
         assertThat(running.isAllowed()).isFalse();
         assertThat(running.refusals())
-                .as("nothing but what the operator is about to do")
+                .as("the only refusal is the server that the operator is about to stop")
                 .singleElement()
                 .asString()
-                .contains("a server runs");
+                .contains("a server is running");
         assertThat(running.shared()).anyMatch(text -> text.startsWith("work_mem = '9MB' ("));
         stopByHand();
 
@@ -85,7 +85,7 @@ class AdoptionIT {
                 .anyMatch(text -> text.startsWith("work_mem = '9MB' (" + a.dataFile("postgresql.conf") + ":3)"));
         assertThat(stopped.skipped()).anyMatch(text -> text.startsWith("port ("));
         assertThat(String.join("\n", stopped.warnings()))
-                .contains("checksums are off")
+                .contains("checksums are disabled")
                 .contains("without a password");
     }
 
@@ -98,7 +98,7 @@ class AdoptionIT {
 
         assertThat(a.processes().killAll(LIMIT)).isTrue();
 
-        assertThat(report.join().refusals()).isNotEmpty().noneMatch(text -> text.contains("a server runs"));
+        assertThat(report.join().refusals()).isNotEmpty().noneMatch(text -> text.contains("a server is running"));
     }
 
     @Test
@@ -115,7 +115,7 @@ class AdoptionIT {
     @Test
     void a_running_server_is_left_alone_and_its_data_is_adopted_after_it_stops() {
         assertThat(a.failed(a.server().startFenced(LIMIT)))
-                .contains("left alone, and so is the server that runs there");
+                .contains("left untouched, as is the server running in it");
         assertThat(a.observe().process()).as("its processes are not queried").isNotEqualTo(ServerProcess.PRIMARY);
         bench("INSERT INTO pgbench_branches VALUES (76, 0)");
         stopByHand();
@@ -138,7 +138,7 @@ class AdoptionIT {
         servers.makeStandby(b, a);
         a.done(a.server().stopFast(LIMIT));
 
-        assertThat(a.failed(detacher(b).detach(LIMIT))).contains("a server runs");
+        assertThat(a.failed(detacher(b).detach(LIMIT))).contains("a server is running");
         List<String> messages = a.done(detacher(a).detach(LIMIT));
         startByHand();
 

@@ -91,7 +91,7 @@ class AdoptionTaskTest {
         receiveStatus(Observations.standby(SELF), Observations.empty(ClusterStates.NODE_B));
 
         reconciler.reconcile(adopted);
-        assertThat(log.proposed()).as("node-c may bring data, too").isEmpty();
+        assertThat(log.proposed()).as("node-c may also have data to adopt").isEmpty();
         assertThat(reconciler.obstacle()).isPresent();
 
         receiveStatus(Observations.empty(ClusterStates.NODE_C));
@@ -199,9 +199,9 @@ class AdoptionTaskTest {
     /** The existing server must keep serving clients until everything else is ready. */
     @Test
     void adoption_obstacles_are_rechecked_until_none_remain() {
-        AtomicReference<Optional<String>> found = new AtomicReference<>(Optional.of("a server runs"));
+        AtomicReference<Optional<String>> found = new AtomicReference<>(Optional.of("a server is running"));
         AdoptedServer adopted = adoptedServer(found::get);
-        assertThat(adopted.obstacle()).contains("a server runs");
+        assertThat(adopted.obstacle()).contains("a server is running");
         assertThat(adopted.isNew()).isFalse();
         found.set(Optional.empty());
 
@@ -228,7 +228,7 @@ class AdoptionTaskTest {
 
     @Test
     void a_server_that_was_adopted_before_is_left_alone() throws IOException {
-        AdoptedServer known = adoptedServer(() -> Optional.of("left alone"));
+        AdoptedServer known = adoptedServer(() -> Optional.of("left untouched"));
         receiveStatus(
                 Observations.standby(SELF),
                 Observations.empty(ClusterStates.NODE_B),
@@ -248,7 +248,7 @@ class AdoptionTaskTest {
         NodeId other = ClusterStates.NODE_B;
         ClusterState healthy = ClusterStates.healthy();
         assertThat(healthy.primary().orElseThrow().holder()).isNotEqualTo(other);
-        AdoptedServer known = adoptedServer(() -> Optional.of("left alone"));
+        AdoptedServer known = adoptedServer(() -> Optional.of("left untouched"));
         log.state(healthy);
 
         new AdoptionTask(other, log, log::propose, board, notes::add, Optional.of(known)).reconcile(known);

@@ -54,10 +54,10 @@ class ConfigurationPreflightTest {
         assertThat(check().shared())
                 .anyMatch(
                         text -> text.startsWith("shared_preload_libraries") && text.endsWith("install it on each node"))
-                .anyMatch(text -> text.startsWith("ssl_cert_file") && text.endsWith("certificate of its agent"))
-                .anyMatch(text -> text.startsWith("archive_command") && text.endsWith("has to be there on each node"))
+                .anyMatch(text -> text.startsWith("ssl_cert_file") && text.endsWith("its agent's certificate"))
+                .anyMatch(text -> text.startsWith("archive_command") && text.endsWith("must exist on each node"))
                 .anyMatch(text -> text.startsWith("lc_messages") && text.endsWith("each node needs that locale"))
-                .anyMatch(text -> text.startsWith("shared_buffers") && text.contains("without that much memory"))
+                .anyMatch(text -> text.startsWith("shared_buffers") && text.contains("without enough memory"))
                 .anyMatch(text -> text.startsWith("work_mem") && text.endsWith("auto.conf:5)"));
     }
 

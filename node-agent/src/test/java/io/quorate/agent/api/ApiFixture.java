@@ -123,7 +123,7 @@ public final class ApiFixture implements AutoCloseable {
     private CompletableFuture<TrySettingsReply> settingsProblems(NodeId node) {
         List<String> problems = settingsProblems.get(node);
         return problems == null
-                ? CompletableFuture.failedFuture(new IOException("PostgreSQL does not answer"))
+                ? CompletableFuture.failedFuture(new IOException("PostgreSQL does not respond"))
                 : CompletableFuture.completedFuture(
                         TrySettingsReply.newBuilder().addAllProblems(problems).build());
     }
@@ -133,7 +133,7 @@ public final class ApiFixture implements AutoCloseable {
         return new SettingsValidator(
                 self,
                 node -> Optional.empty(),
-                request -> CompletableFuture.failedFuture(new IOException("PostgreSQL does not answer")));
+                request -> CompletableFuture.failedFuture(new IOException("PostgreSQL does not respond")));
     }
 
     int port() {

@@ -80,7 +80,7 @@ final class CheckCallsTest {
                             throw new UncheckedIOException("the lease directory cannot be read", new IOException());
                         },
                         limit -> {
-                            throw new IOException("PostgreSQL does not answer: down");
+                            throw new IOException("PostgreSQL does not respond: down");
                         },
                         Optional::empty),
                 () -> List.of(DISK)));
@@ -90,7 +90,7 @@ final class CheckCallsTest {
         assertThat(reply.getDisksList()).containsExactly(DISK);
         assertThat(reply.getUnknownList())
                 .containsExactlyInAnyOrder(
-                        "guards: the lease directory cannot be read", "server: PostgreSQL does not answer: down");
+                        "guards: the lease directory cannot be read", "server: PostgreSQL does not respond: down");
     }
 
     @Test
@@ -107,7 +107,7 @@ final class CheckCallsTest {
         for (CompletableFuture<CheckNodeReply> each : asked) {
             CheckNodeReply reply =
                     each.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
-            assertThat(reply.getUnknownList()).containsExactly("disks: no answer within 2 s");
+            assertThat(reply.getUnknownList()).containsExactly("disks: no response within 2 s");
             assertThat(reply.getServer().getSlotsCount()).isEqualTo(2);
             assertThat(reply.getTookMs()).isGreaterThanOrEqualTo(2_000);
         }

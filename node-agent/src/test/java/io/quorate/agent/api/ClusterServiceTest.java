@@ -123,7 +123,7 @@ final class ClusterServiceTest {
                                 .setNode("node-x")
                                 .build()));
         assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
-        assertThat(refused).hasMessageContaining("node is 'node-x'").hasMessageContaining("node-a");
+        assertThat(refused).hasMessageContaining("node \"node-x\" does not exist").hasMessageContaining("node-a");
     }
 
     @Test
@@ -142,10 +142,10 @@ final class ClusterServiceTest {
         assertThat(refused).isNotNull();
 
         assertThat(agent.notes).extracting(Note::requestedBy).containsExactly("anna", "bert");
-        assertThat(agent.notes.get(0).what()).startsWith("pauses the cluster");
+        assertThat(agent.notes.get(0).what()).startsWith("paused the cluster");
         assertThat(agent.notes.get(1))
                 .isEqualTo(Note.refused(
-                        TestCluster.EPOCH, OperatorRule.SWITCHOVER, List.of("node-a is the primary already"), "bert"));
+                        TestCluster.EPOCH, OperatorRule.SWITCHOVER, List.of("node-a is already the primary"), "bert"));
     }
 
     @Test
@@ -224,7 +224,7 @@ final class ClusterServiceTest {
 
         StatusRuntimeException failure = failure(() -> agent.call().pause(PAUSE));
 
-        assertFailed(failure, Status.Code.FAILED_PRECONDITION, "does not coordinate");
+        assertFailed(failure, Status.Code.FAILED_PRECONDITION, "is not the coordinator");
         assertThat(hint(failure)).contains("node-b node-b:7002");
         assertThat(hint(failure(() -> agent.call().resume(ResumeRequest.getDefaultInstance()))))
                 .contains("node-b node-b:7002");
@@ -237,7 +237,7 @@ final class ClusterServiceTest {
     void an_agent_that_knows_no_coordinator_says_that_it_is_not_the_one() {
         StatusRuntimeException failure = failure(() -> agent.call().pause(PAUSE));
 
-        assertFailed(failure, Status.Code.FAILED_PRECONDITION, "knows no coordinator");
+        assertFailed(failure, Status.Code.FAILED_PRECONDITION, "does not know which node is");
         assertThat(hint(failure)).contains("");
     }
 
@@ -253,7 +253,7 @@ final class ClusterServiceTest {
         for (StatusRuntimeException failure : List.of(
                 failure(() -> agent.call().pause(PAUSE)),
                 failure(() -> agent.call().removeMember(dryRun)))) {
-            assertFailed(failure, Status.Code.FAILED_PRECONDITION, "knows no coordinator");
+            assertFailed(failure, Status.Code.FAILED_PRECONDITION, "does not know which node is");
             assertThat(hint(failure)).contains("");
         }
         assertThat(agent.log.proposed()).hasSize(2);
@@ -265,11 +265,11 @@ final class ClusterServiceTest {
         agent.log
                 .leading(C)
                 .answering(command -> new ProposalOutcome.Rejected(
-                        9, new Rejection(Rejection.Code.PAUSED, "the cluster has been paused by bob")));
+                        9, new Rejection(Rejection.Code.PAUSED, "the cluster is already paused by bob")));
 
         StatusRuntimeException failure = failure(() -> agent.call().pause(PAUSE));
 
-        assertFailed(failure, Status.Code.FAILED_PRECONDITION, "the cluster has been paused by bob");
+        assertFailed(failure, Status.Code.FAILED_PRECONDITION, "the cluster is already paused by bob");
         assertThat(hint(failure)).isEmpty();
     }
 
@@ -305,16 +305,16 @@ final class ClusterServiceTest {
         assertFailed(
                 failure(() -> switchover("node-x", true)),
                 Status.Code.INVALID_ARGUMENT,
-                "to is 'node-x': there is no such node; the nodes are node-a, node-b, node-c");
-        assertFailed(failure(() -> failover("Node B", true)), Status.Code.INVALID_ARGUMENT, "to is 'Node B'");
-        assertFailed(failure(() -> failover("", true)), Status.Code.INVALID_ARGUMENT, "to is missing");
+                "target node \"node-x\" does not exist: the nodes are node-a, node-b, node-c");
+        assertFailed(failure(() -> failover("Node B", true)), Status.Code.INVALID_ARGUMENT, "target node \"Node B\"");
+        assertFailed(failure(() -> failover("", true)), Status.Code.INVALID_ARGUMENT, "the target node is missing");
         assertFailed(
                 failure(() -> agent.call()
                         .pause(PauseRequest.newBuilder()
                                 .setRequestedBy("x".repeat(101))
                                 .build())),
                 Status.Code.INVALID_ARGUMENT,
-                "requested_by has 101 characters");
+                "requested_by of 101 characters");
         assertThat(agent.log.proposed()).isEmpty();
     }
 
@@ -342,8 +342,8 @@ final class ClusterServiceTest {
 
         StatusRuntimeException failure = failure(() -> switchover("node-b", false));
 
-        assertFailed(failure, Status.Code.FAILED_PRECONDITION, "replay of node-b is paused");
-        assertFailed(failure, Status.Code.FAILED_PRECONDITION, "does not stream from the primary");
+        assertFailed(failure, Status.Code.FAILED_PRECONDITION, "replay is paused on node-b");
+        assertFailed(failure, Status.Code.FAILED_PRECONDITION, "is not streaming from the primary");
         assertThat(hint(failure)).isEmpty();
         assertThat(agent.log.proposed()).isEmpty();
     }
@@ -355,7 +355,7 @@ final class ClusterServiceTest {
         assertFailed(
                 failure(() -> failover("node-b", false)),
                 Status.Code.FAILED_PRECONDITION,
-                A + " is primary and healthy: use switchover");
+                A + " is a healthy primary: use a switchover");
     }
 
     private ClusterStatus status() {

@@ -139,10 +139,10 @@ class JoinWithTokenTest {
                 .containsOnlyKeys("authority.pem", "authority.key", "replication.password", "application.password");
         assertThat(agent.notes)
                 .containsExactly(Note.requested(
-                        TestCluster.EPOCH, "gives the cluster's secrets to the machine of node-d", "node-d (invited)"));
+                        TestCluster.EPOCH, "sent the cluster's secrets to joining node node-d", "node-d (invited)"));
 
         agent.log.addVoter(D);
-        assertThatThrownBy(() -> join(joinToken("node-d"), "node-d")).hasMessageContaining("node-d has joined already");
+        assertThatThrownBy(() -> join(joinToken("node-d"), "node-d")).hasMessageContaining("node-d has already joined");
     }
 
     @Test
@@ -154,8 +154,8 @@ class JoinWithTokenTest {
 
         for (JoinToken former : List.of(spent, joinToken("node-d", MemberIncarnation.INITIAL))) {
             assertThatThrownBy(() -> join(former, ""))
-                    .hasMessageContaining("the invitation for node-d was made before")
-                    .hasMessageContaining("'clusterctl member invite node-d' prints a new one");
+                    .hasMessageContaining("the join token for node-d was issued before")
+                    .hasMessageContaining("'clusterctl member invite node-d' to get a new token");
         }
         JoinToken next =
                 JoinToken.parse(operator().inviteMember(invite("node-d")).getInvitation());
@@ -167,7 +167,7 @@ class JoinWithTokenTest {
         assertThatThrownBy(() -> join(joinToken("node-e"), "node-d"))
                 .hasMessageContaining("node-e has not been added to the cluster");
         assertThatThrownBy(() -> join(joinToken("node-a"), "node-d"))
-                .hasMessageContaining("node-a belongs to the cluster from its beginning on");
+                .hasMessageContaining("node-a is an initial member of the cluster");
     }
 
     /** The first agent may have only just started, perhaps on a busy host. */
@@ -220,7 +220,7 @@ class JoinWithTokenTest {
         Files.delete(secrets.resolve(CertificateAuthority.KEY));
 
         assertThatThrownBy(() -> join(before, "node-d"))
-                .hasMessageContaining("node-c, which is asked, lacks what a new node needs")
+                .hasMessageContainingAll("node-c, which ", "lacks what a new node needs: ")
                 .hasMessageContaining("authority.key");
     }
 
@@ -232,11 +232,11 @@ class JoinWithTokenTest {
 
         assertThat(reply.getEndpoint()).isNotEmpty();
         assertThat(agent.notes)
-                .containsExactly(Note.requested(TestCluster.EPOCH, "invites the machine of node-d", "olga (anna)"));
+                .containsExactly(Note.requested(TestCluster.EPOCH, "created a join token for node-d", "olga (anna)"));
         assertThat(join(JoinToken.parse(reply.getInvitation()), "").hasEquipment())
                 .isTrue();
         assertThatThrownBy(() -> operator.inviteMember(invite("node-a")))
-                .hasMessageContaining("belongs to the cluster from its beginning on");
+                .hasMessageContaining("is an initial member of the cluster");
     }
 
     /**
@@ -255,9 +255,9 @@ class JoinWithTokenTest {
             plain.log.leading(C).answering(command -> new ProposalOutcome.Applied(9));
 
             assertThatThrownBy(() -> plain.call().inviteMember(invite("node-d")))
-                    .hasMessageContaining("is given by TLS only");
+                    .hasMessageContaining("is issued only over TLS");
             assertThatThrownBy(() -> plain.call().addMember(addToInvite()))
-                    .hasMessageContaining("is given by TLS only")
+                    .hasMessageContaining("is issued only over TLS")
                     .hasMessageContaining("--raft, --api and --postgres");
         }
     }

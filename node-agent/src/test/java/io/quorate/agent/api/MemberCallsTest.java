@@ -69,7 +69,7 @@ final class MemberCallsTest {
             assertThat(add.member().id()).isEqualTo(new NodeId("node-d"));
             assertThat(add.inPlaceOf()).isEmpty();
         });
-        assertThat(agent.notes).containsExactly(Note.requested(TestCluster.EPOCH, "adds member node-d", "anna"));
+        assertThat(agent.notes).containsExactly(Note.requested(TestCluster.EPOCH, "added member node-d", "anna"));
     }
 
     @Test
@@ -93,7 +93,7 @@ final class MemberCallsTest {
                 .build();
 
         assertThat(refusal(Status.Code.INVALID_ARGUMENT, () -> agent.call().addMember(wrong)))
-                .contains("api is 0.0.0.0:7002");
+                .contains("invalid value \"0.0.0.0:7002\" for api");
     }
 
     @Test
@@ -115,13 +115,12 @@ final class MemberCallsTest {
                 RemoveMemberRequest.newBuilder().setNode("node-b").build();
 
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().addMember(alive)))
-                .contains("node-b answers");
+                .contains("node-b is still reachable");
         agent.setCluster(healthy()
                 .member("node-x", io.quorate.consensus.model.MemberKind.DATA, 50)
                 .member("node-y", io.quorate.consensus.model.MemberKind.DATA, 50));
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().removeMember(removal)))
-                .contains("there would be no majority: of [node-a, node-c, node-x, node-y] do not answer"
-                        + " [node-x, node-y]");
+                .contains("there would be no majority", "[node-a, node-c, node-x, node-y], these are unreachable: [node-x, node-y]");
         assertThat(agent.notes)
                 .as("each refusal is recorded with its reason")
                 .hasSize(2)
@@ -159,7 +158,7 @@ final class MemberCallsTest {
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().join(initialMember)))
                 .contains("clusterctl member replace node-b");
         assertThat(refusal(Status.Code.INVALID_ARGUMENT, () -> agent.call().join(otherCluster)))
-                .contains("this is a node of 'orders'");
+                .contains("for cluster: expected \"orders\"");
     }
 
     @Test
@@ -167,7 +166,7 @@ final class MemberCallsTest {
         agent.log.ledBy(A);
 
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().addMember(D)))
-                .contains("ask node-a");
+                .contains("send the request to node-a");
     }
 
     private static ChangeMemberRequest.Builder change(String node) {
@@ -184,7 +183,7 @@ final class MemberCallsTest {
                 .containsExactly(new ChangeMember(Change.of(B).withPriority(0).withMaintenance(true), "anna"));
         assertThat(agent.notes)
                 .containsExactly(Note.requested(
-                        TestCluster.EPOCH, "takes node-b into maintenance, gives node-b priority 0", "anna"));
+                        TestCluster.EPOCH, "put node-b into maintenance mode, set the priority of node-b to 0", "anna"));
     }
 
     @Test
@@ -192,12 +191,12 @@ final class MemberCallsTest {
         assertThat(refusal(
                         Status.Code.INVALID_ARGUMENT,
                         () -> agent.call().changeMember(change("node-b").build())))
-                .contains("nothing to change of node-b");
+                .contains("no change was specified for node-b");
         assertThat(refusal(
                         Status.Code.INVALID_ARGUMENT,
                         () -> agent.call()
                                 .changeMember(change("node-b").setPriority(101).build())))
-                .contains("priority of node-b is 101: allowed is 0 to 100");
+                .contains("invalid value \"101\" for the priority of node-b: expected an integer from 0 to 100");
         assertThat(refusal(
                         Status.Code.FAILED_PRECONDITION,
                         () -> agent.call()
@@ -218,7 +217,7 @@ final class MemberCallsTest {
                         () -> agent.call()
                                 .changeMember(
                                         change("node-c").setMaintenance(true).build())))
-                .contains("without node-c too few standbys stream")
+                .contains("too few standbys would be streaming without node-c")
                 .contains("--few-standbys");
         agent.call()
                 .changeMember(change("node-c")

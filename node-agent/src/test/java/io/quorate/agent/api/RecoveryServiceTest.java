@@ -125,7 +125,7 @@ class RecoveryServiceTest {
 
         assertThat(files().readOrder()).contains(order);
         awaitFenced(1);
-        assertThat(fenced).containsExactly("the next start carries out the order of recovery 1");
+        assertThat(fenced).containsExactly("the next start of the agent will perform quorum recovery 1");
     }
 
     @Test
@@ -157,24 +157,24 @@ class RecoveryServiceTest {
     void recovery_is_refused_while_there_is_a_leader() throws IOException {
         agent.log.ledBy(NODE_C);
 
-        assertRefused(() -> plan("node-a"), "this node still follows node-c: the quorum works, there is nothing to");
-        assertRefused(() -> sendOrder(orderWithout(NODE_A, NODE_C).text()), "this node still follows node-c");
+        assertRefused(() -> plan("node-a"), "this node still follows Raft leader node-c: the cluster has a quorum");
+        assertRefused(() -> sendOrder(orderWithout(NODE_A, NODE_C).text()), "this node still follows Raft leader node-c");
         agent.log.leading(NODE_B);
-        assertRefused(() -> plan("node-a"), "this node leads: the quorum works");
+        assertRefused(() -> plan("node-a"), "this node is the Raft leader: the cluster has a quorum");
         assertThat(files().readOrder()).isEmpty();
         assertThat(fenced).isEmpty();
     }
 
     @Test
     void what_cannot_be_recovered_is_refused_with_its_reason() throws IOException {
-        assertRefused(() -> plan("node-a", "node-c"), "this node's log has never heard of a cluster");
-        assertRefused(() -> plan("node-b"), "node-b is this node: it cannot be lost");
-        assertRefused(() -> sendOrder("half an order"), "it is not a whole order of recovery");
-        assertRefused(() -> sendOrder(orderWithout(NODE_A, NODE_B).text()), "node-b counts as lost");
+        assertRefused(() -> plan("node-a", "node-c"), "this node's Raft log does not contain a cluster");
+        assertRefused(() -> plan("node-b"), "cannot declare node-b lost: it is the local node");
+        assertRefused(() -> sendOrder("half an order"), "the recovery order is incomplete");
+        assertRefused(() -> sendOrder(orderWithout(NODE_A, NODE_B).text()), "node-b is treated as lost");
         assertThat(failure(() -> plan("Node A")).getStatus())
                 .matches(status -> status.getCode() == Status.Code.INVALID_ARGUMENT)
                 .asString()
-                .contains("lost: ");
+                .contains("invalid list of lost nodes: ");
         assertThat(files().readOrder()).isEmpty();
         assertThat(fenced).isEmpty();
     }
@@ -192,7 +192,7 @@ class RecoveryServiceTest {
         assertThat(reply.getSurvivorsList()).containsExactly("node-b");
         assertThat(reply.getLogTerm()).isEqualTo(4);
         assertThat(reply.getLogIndex()).isEqualTo(1234);
-        assertThat(String.join("\n", reply.getPlanList())).contains("recovery 1 of cluster orders, seen from node-b");
+        assertThat(String.join("\n", reply.getPlanList())).contains("recovery 1 of cluster orders, as seen from node-b");
     }
 
     @Test
@@ -225,7 +225,7 @@ class RecoveryServiceTest {
     @Test
     void the_server_is_killed_before_an_order_is_accepted_but_not_for_a_refused_one() {
         RecoveryOrder order = orderWithout(NODE_A, NODE_C);
-        assertThatThrownBy(() -> sendOrder(orderWithout(NODE_A, NODE_B).text())).hasMessageContaining("counts as lost");
+        assertThatThrownBy(() -> sendOrder(orderWithout(NODE_A, NODE_B).text())).hasMessageContaining("is treated as lost");
         assertThat(killed).isEmpty();
 
         sendOrder(order.text());
@@ -250,7 +250,7 @@ class RecoveryServiceTest {
         canBeKilled = false;
 
         assertThatThrownBy(() -> sendOrder(orderWithout(NODE_A, NODE_C).text()))
-                .hasMessageContaining("could not be ended");
+                .hasMessageContaining("could not kill PostgreSQL");
 
         assertThat(hasOrder()).isFalse();
         assertThat(fenced).hasSize(1);

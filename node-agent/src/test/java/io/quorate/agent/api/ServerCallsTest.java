@@ -67,7 +67,7 @@ final class ServerCallsTest {
         assertThat(agent.call().restartServer(RESTART)).isNotNull();
 
         assertThat(agent.serverRequests).containsExactly(ServerRequest.RESTART);
-        assertThat(agent.notes).containsExactly(Note.requested(TestCluster.EPOCH, "restarts PostgreSQL", "anna"));
+        assertThat(agent.notes).containsExactly(Note.requested(TestCluster.EPOCH, "restarting PostgreSQL", "anna"));
     }
 
     @Test
@@ -81,11 +81,11 @@ final class ServerCallsTest {
     void a_standby_that_commits_need_is_restarted_only_if_writes_may_wait() {
         agent.setCluster(healthy().sync(waitingFor(2, B, C)));
         assertThat(refusal(RESTART))
-                .isEqualTo("writes would wait while node-b restarts: each needs 2 of node-b, node-c, and without it"
-                        + " only node-c streams (--let-writes-wait accepts that)");
+                .isEqualTo("writes would block while node-b restarts: each commit needs 2 of node-b, node-c, and the"
+                                + " only others that are streaming are node-c (use --let-writes-wait to restart anyway)");
         agent.setCluster(healthy().sync(waitingFor(1, B, C)).silent(C));
         agent.setCluster(healthy().sync(waitingFor(1, B)));
-        assertThat(refusal(RESTART)).contains("and without it none streams");
+        assertThat(refusal(RESTART)).contains("none of the others is streaming");
 
         agent.call().restartServer(RESTART.toBuilder().setLetWritesWait(true).build());
 
@@ -95,7 +95,7 @@ final class ServerCallsTest {
     @Test
     void a_primary_is_restarted_in_place_only_when_that_is_asked_for() {
         agent.setCluster(healthy().lease(B, 7).promoted(B, 7, 6));
-        assertThat(refusal(RESTART)).startsWith("node-b is the primary: switch over");
+        assertThat(refusal(RESTART)).startsWith("node-b is the primary: perform a switchover");
 
         agent.call().restartServer(RESTART.toBuilder().setInPlace(true).build());
 
@@ -105,19 +105,19 @@ final class ServerCallsTest {
     @Test
     void nothing_is_restarted_in_a_pause_without_a_primary_or_on_a_witness() {
         agent.setCluster(healthy().pause(PauseState.Kind.PAUSED));
-        assertThat(refusal(RESTART)).isEqualTo("the cluster is paused: resume it first");
+        assertThat(refusal(RESTART)).isEqualTo("the cluster is paused: run 'clusterctl resume' first");
         agent.setCluster(healthy().withoutHolder(false));
-        assertThat(refusal(RESTART)).isEqualTo("there is no primary now: the choice of one may need node-b");
+        assertThat(refusal(RESTART)).isEqualTo("the cluster has no primary, and the election of a new one may need node-b");
         agent.setCluster(healthy().member("node-b", MemberKind.WITNESS, 0));
-        assertThat(refusal(RESTART)).isEqualTo("node-b is a witness: it has no PostgreSQL");
+        assertThat(refusal(RESTART)).isEqualTo("node-b is a witness and does not run PostgreSQL");
         assertThat(agent.serverRequests).isEmpty();
     }
 
     @Test
     void a_server_that_does_not_come_back_is_a_refusal_with_its_reason() {
-        agent.serverResult = ActionResult.failed("it was stopped, and has not come back: starting: no space");
+        agent.serverResult = ActionResult.failed("PostgreSQL was stopped and could not be started again: starting: no space");
 
-        assertThat(refusal(RESTART)).isEqualTo("node-b: it was stopped, and has not come back: starting: no space");
+        assertThat(refusal(RESTART)).isEqualTo("node-b: PostgreSQL was stopped and could not be started again: starting: no space");
     }
 
     private String refusalToReinit(boolean mayBeLastCopy) {
@@ -142,11 +142,12 @@ final class ServerCallsTest {
     void reinit_is_refused_if_the_data_may_be_needed() {
         agent.setCluster(healthy().sync(waitingFor(1, B)).without(C));
         assertThat(refusalToReinit(false))
-                .isEqualTo("until node-b is back only the primary would have a copy: --last-copy accepts that");
+                .isEqualTo("the primary would have the only copy of the data until node-b is rebuilt:"
+                                + " use --last-copy to proceed anyway");
         agent.setCluster(healthy()
                 .sync(waitingFor(1, B, C))
                 .reports(StatusBuilder.standby("node-c", "node-a").leavesSync()));
-        assertThat(refusalToReinit(false)).startsWith("until node-b is back only the primary");
+        assertThat(refusalToReinit(false)).startsWith("the primary would have the only copy of the data until node-b");
         agent.setCluster(healthy().notEstablished());
         assertThat(refusalToReinit(true)).startsWith("no primary is known to have every write");
         agent.setCluster(healthy().lease(B, 7).promoted(B, 7, 6).sync(waitingFor(1, B, C)));

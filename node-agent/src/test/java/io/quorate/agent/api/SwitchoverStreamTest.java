@@ -152,9 +152,9 @@ final class SwitchoverStreamTest {
         assertThat(last.getSucceeded()).isTrue();
         assertThat(last.getMissingList())
                 .containsExactly(
-                        "node-a does not stream from node-b: it is running",
-                        "node-c does not stream from node-b: it streams from node-a");
-        assertThat(last.getDetail()).contains("; node-a does not stream from node-b");
+                        "node-a is not streaming from node-b: its state is running",
+                        "node-c is not streaming from node-b: the node streams from node-a");
+        assertThat(last.getDetail()).contains("; node-a is not streaming from node-b");
     }
 
     @Test

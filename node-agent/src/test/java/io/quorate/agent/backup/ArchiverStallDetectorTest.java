@@ -20,7 +20,7 @@ class ArchiverStallDetectorTest {
         assertThat(see("1", 0)).isEmpty();
         assertThat(see("2", 59)).isEmpty();
         assertThat(see("2", 118)).isEmpty();
-        assertThat(see("2", 119)).contains("2 has waited for 1 min");
+        assertThat(see("2", 119)).contains("2 has been waiting to be archived for 1 min");
         assertThat(see("", 500)).isEmpty();
         assertThat(see("", 900)).isEmpty();
     }

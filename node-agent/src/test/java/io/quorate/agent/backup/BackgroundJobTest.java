@@ -66,7 +66,7 @@ class BackgroundJobTest {
         CompletableFuture<ActionResult<String>> third = chore.submit(slow, reportedPhases::add);
 
         assertThat(run(slow)).isInstanceOf(ActionResult.Failed.class);
-        assertThat(reportedPhases).containsOnly("waiting for the backup that is under way");
+        assertThat(reportedPhases).containsOnly("waiting for the running job of type \"backup\" to finish");
         end.countDown();
         assertThat(List.of(second.get(20, TimeUnit.SECONDS), third.get(20, TimeUnit.SECONDS)))
                 .containsOnly(ActionResult.done("ended: true"));

@@ -36,7 +36,7 @@ class DamagedBackupsIT {
     @Test
     void backup_with_a_damaged_page_fails_and_does_not_expire_the_intact_one() throws Exception {
         server.start("repo1-retention-full=1\nrepo1-bundle=y\n");
-        assertThat(server.backUp("full")).startsWith("made the backup");
+        assertThat(server.backUp("full")).startsWith("created backup");
         String index = server.damageIndex();
 
         assertThatThrownBy(() -> server.backUp("full")).hasMessageContaining("invalid page checksums in " + index);
@@ -64,7 +64,7 @@ class DamagedBackupsIT {
                 .hasMessageContaining(index);
         server.primary.execute("REINDEX INDEX t_pkey; CHECKPOINT");
 
-        assertThat(server.backUp("full")).startsWith("made the backup");
+        assertThat(server.backUp("full")).startsWith("created backup");
 
         assertThat(server.list()).extracting(StoredBackup::isDamaged).containsExactly(false, true, true, false);
         assertThat(server.file("archive", segment)).exists();

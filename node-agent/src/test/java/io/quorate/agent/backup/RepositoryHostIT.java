@@ -85,7 +85,7 @@ class RepositoryHostIT {
         String index = server.damageIndex();
         assertThatThrownBy(() -> server.backUp("full")).hasMessageContaining(index);
         server.primary.execute("REINDEX INDEX t_pkey; CHECKPOINT");
-        assertThat(server.backUp("incr")).startsWith("made the backup");
+        assertThat(server.backUp("incr")).startsWith("created backup");
         assertThat(server.list()).extracting(StoredBackup::isDamaged).containsExactly(false, true, false);
     }
 

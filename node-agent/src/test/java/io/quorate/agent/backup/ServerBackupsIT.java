@@ -144,17 +144,17 @@ class ServerBackupsIT {
     @Test
     void a_backup_is_verified_and_restored_on_a_new_host_and_both_fail_on_an_archive_gap() throws Exception {
         a.execute("CREATE EXTENSION amcheck");
-        assertThat(backUpIfDue()).hasValueSatisfying(made -> assertThat(made).startsWith("made the backup 2"));
+        assertThat(backUpIfDue()).hasValueSatisfying(made -> assertThat(made).startsWith("created backup 2"));
         assertThat(backUpIfDue()).as("nothing else is due").isEmpty();
         Path first = inRepository(archived("INSERT INTO t SELECT generate_series(1001, 1200)"));
         String last = archived("INSERT INTO t SELECT generate_series(1201, 1500)");
         Path moved = Files.move(first, repository.resolve("aside"));
 
-        assertThatThrownBy(this::verify).hasMessageContaining("cannot be replayed up to " + last);
+        assertThatThrownBy(this::verify).hasMessageContaining("could not replay the archived WAL up to " + last);
         assertThat(backups(a).lastVerification()).isEmpty();
         assertThat(b.failed(restoreOnB("latest"))).contains("the archive has a gap", last);
         Files.writeString(first, "damaged");
-        assertThat(b.failed(restoreOnB("latest"))).contains("cannot be read from the archive");
+        assertThat(b.failed(restoreOnB("latest"))).containsPattern("could not read [0-9A-F]{24} from the archive");
 
         Files.move(moved, first, StandardCopyOption.REPLACE_EXISTING);
         String label = backups(a).list(plan, LIMIT).all().get(0).label();
@@ -172,7 +172,7 @@ class ServerBackupsIT {
         b.restartAgent();
         b.done(b.server().startFenced(LIMIT));
         assertThat(b.query("SELECT count(*) FROM t")).containsExactly("1500");
-        assertThat(b.failed(restoreOnB("latest"))).contains("there are data in");
+        assertThat(b.failed(restoreOnB("latest"))).contains("the data directory", "is not empty");
     }
 
     @Test
@@ -183,7 +183,7 @@ class ServerBackupsIT {
         a.execute("CREATE TABLESPACE fast LOCATION '" + location + "'");
         String made = archived("CREATE TABLE f TABLESPACE fast AS SELECT generate_series(1, 10) AS id");
 
-        assertThatThrownBy(this::verify).hasMessageContaining(made + " makes a tablespace");
+        assertThatThrownBy(this::verify).hasMessageContaining(made + " creates a tablespace");
 
         assertThat(backUpIfDue()).as("a backup is due for it").isPresent();
         assertThat(backUpIfDue()).isEmpty();
@@ -199,7 +199,7 @@ class ServerBackupsIT {
         Files.writeString(pgBackRestConfig, "checksum-page=n\n", StandardOpenOption.APPEND);
         assertThat(backUpIfDue()).isPresent();
 
-        assertThatThrownBy(this::verify).hasMessageContaining("cannot be read").hasMessageContaining("invalid page");
+        assertThatThrownBy(this::verify).hasMessageContaining("could not read a table").hasMessageContaining("invalid page");
     }
 
     @Test

@@ -81,15 +81,15 @@ class ServerDumpsIT {
                 .contains("4711");
 
         TestServers.makeDirectory(cluster.resolve("2026-12-23T0201Z.lost-node.partial"));
-        TestServers.makeDirectory(cluster.resolve("of somebody"));
+        TestServers.makeDirectory(cluster.resolve("unrelated files"));
         assertThat(dumps().dump(plan, now.plusSeconds(120), LIMIT)).endsWith("0202Z");
-        assertThat(names(cluster)).containsExactly("2026-12-23T0202Z", "of somebody");
+        assertThat(names(cluster)).containsExactly("2026-12-23T0202Z", "unrelated files");
 
         Files.delete(
                 node.dataFile(node.query("SELECT pg_relation_filepath('t')").get(0)));
         assertThatThrownBy(() -> dumps().dump(plan, now.plusSeconds(240), LIMIT))
                 .hasMessageContaining("database \"postgres\": pg_dump");
-        assertThat(names(cluster)).containsExactly("2026-12-23T0202Z", "2026-12-23T0204Z.incomplete", "of somebody");
+        assertThat(names(cluster)).containsExactly("2026-12-23T0202Z", "2026-12-23T0204Z.incomplete", "unrelated files");
         assertThat(dumps().lastDump(plan, now.plusSeconds(240))).contains(Instant.parse("2026-12-23T02:02:00Z"));
         Path incomplete = cluster.resolve("2026-12-23T0204Z.incomplete");
         assertThat(names(incomplete)).contains("globals.sql", "template1.dump").doesNotContain("postgres.dump");
@@ -97,7 +97,7 @@ class ServerDumpsIT {
 
         assertThatThrownBy(() -> dumps().dump(plan, now.plusSeconds(360), LIMIT))
                 .hasMessageContaining("0206Z.incomplete");
-        assertThat(names(cluster)).containsExactly("2026-12-23T0202Z", "2026-12-23T0206Z.incomplete", "of somebody");
+        assertThat(names(cluster)).containsExactly("2026-12-23T0202Z", "2026-12-23T0206Z.incomplete", "unrelated files");
     }
 
     @Test
@@ -171,7 +171,7 @@ class ServerDumpsIT {
     void a_full_disk_is_a_failure_although_pg_dump_reports_success() throws Exception {
         assumeTrue(
                 succeeds("mount", "-t", "tmpfs", "-o", "size=8k", "tmpfs", dumpDirectory.toString()),
-                "needs the right to mount");
+                "requires permission to mount");
         try {
             assertThatThrownBy(() -> dumps().dump(yearly(), NOW, LIMIT)).hasMessageContaining("check the free space");
             assertThat(dumps().lastDump(yearly(), NOW)).isEmpty();
@@ -185,7 +185,7 @@ class ServerDumpsIT {
     void a_dump_does_not_fill_a_volume_that_the_node_needs() throws Exception {
         assumeTrue(
                 succeeds("mount", "-t", "tmpfs", "-o", "size=36m", "tmpfs", dumpDirectory.toString()),
-                "needs the right to mount");
+                "requires permission to mount");
         try {
             TestServers.makeDirectory(dumpDirectory.resolve("tablespace"));
             node.execute("CREATE TABLESPACE shared LOCATION '" + dumpDirectory.resolve("tablespace") + "'");

@@ -28,7 +28,7 @@ class BootstrapClaimsTest {
     void one_process_at_a_time_is_reached_at_the_address_of_a_node() {
         claims.recordProbe(B, "x", "10.0.0.2");
         answers("x");
-        claims.recordResponse(B, new ProbeAnswer.None("does not listen"), "db2:7401");
+        claims.recordResponse(B, new ProbeAnswer.None("is not listening"), "db2:7401");
         assertThat(claims.recent()).containsExactly(new BootstrapClaim(B, "x", "10.0.0.2", true));
 
         answers("y");

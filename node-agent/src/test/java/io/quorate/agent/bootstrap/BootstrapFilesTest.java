@@ -65,7 +65,7 @@ class BootstrapFilesTest {
 
             assertThatThrownBy(files::readMarker)
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("damaged");
+                    .hasMessageContaining("is corrupt");
         }
     }
 }

@@ -127,7 +127,7 @@ class BootstrapProcessTest {
         Files.move(group, group.resolveSibling("renamed"));
 
         assertThat(nodes.refused(nodes.start("node-a", false, SHORT_TIMEOUT)).message())
-                .contains("has no log of this cluster's");
+                .contains("has no Raft log of this cluster");
         assertThat(group).doesNotExist();
     }
 
@@ -150,7 +150,7 @@ class BootstrapProcessTest {
         BootstrapResult.Refused refused = nodes.refused(a);
         assertThat(others).as("they wait for node-a").noneMatch(Future::isDone);
         assertThat(refused.exit()).isEqualTo(AgentExit.PRECONDITION);
-        assertThat(refused.message()).startsWith("Raft's directory").contains("lost+found");
+        assertThat(refused.message()).startsWith("could not create Raft directory").contains("lost+found");
         assertThat(nodes.hasMarker("node-a")).isFalse();
     }
 
@@ -218,7 +218,7 @@ class BootstrapProcessTest {
 
         assertThat(nodes.refused(nodes.start("node-c", true, SHORT_TIMEOUT)).message())
                 .as("the other nodes have bootstrapped, but know nothing from the Raft log yet")
-                .contains("cannot tell yet whether node-c has taken part already");
+                .contains("cannot determine yet whether node-c has already taken part");
         nodes.runReporting("node-a", Participation.PARTICIPATION_POSSIBLE);
 
         BootstrapResult.Refused refused = nodes.refused(nodes.start("node-c", true, LONG_TIMEOUT));
@@ -243,7 +243,7 @@ class BootstrapProcessTest {
         Future<BootstrapResult> b = nodes.start("node-b", true, LONG_TIMEOUT);
 
         assertThat(nodes.refused(twin).message())
-                .contains("2 agents wait to become node-b, at 127.0.0.1 and 127.0.0.1: end all but one");
+                .contains("2 agents are waiting to become node node-b, at 127.0.0.1 and 127.0.0.1: stop all but one");
         assertThat(List.of(a, b, c)).noneMatch(Future::isDone);
         assertThat(nodes.hasTwinsMarker("node-b")).isFalse();
 
@@ -273,7 +273,7 @@ class BootstrapProcessTest {
         for (BootstrapResult.Refused refused : List.of(nodes.refused(b), nodes.refused(c))) {
             assertThat(refused.exit()).isEqualTo(AgentExit.NOT_FOUNDED);
             assertThat(refused.message())
-                    .contains("node-a has been initialised already")
+                    .contains("node-a is already initialised")
                     .contains(BootstrapRules.SECOND_CLUSTER_NOTE);
         }
         assertThat(nodes.hasMarker("node-b")).isFalse();
@@ -307,8 +307,8 @@ class BootstrapProcessTest {
 
         nodes.answerAsRunning("node-a");
 
-        assertThat(nodes.refused(b).message()).contains("node-a has been initialised already");
-        assertThat(nodes.refused(c).message()).contains("node-a has been initialised already");
+        assertThat(nodes.refused(b).message()).contains("node-a is already initialised");
+        assertThat(nodes.refused(c).message()).contains("node-a is already initialised");
     }
 
     @Test
@@ -317,7 +317,7 @@ class BootstrapProcessTest {
         nodes.wipe("node-b");
 
         assertThat(nodes.refused(nodes.start("node-b", true, LONG_TIMEOUT)).message())
-                .contains("in a founding that this node had no part in");
+                .contains("by a bootstrap that did not include this node");
         assertThat(nodes.refused(nodes.start("node-b", false, LONG_TIMEOUT)).message())
                 .contains("never been initialised");
     }
@@ -331,7 +331,7 @@ class BootstrapProcessTest {
         for (boolean bootstrap : List.of(true, false)) {
             BootstrapResult.Refused refused = nodes.refused(nodes.start("node-a", bootstrap, LONG_TIMEOUT));
             assertThat(refused.exit()).isEqualTo(AgentExit.NOT_FOUNDED);
-            assertThat(refused.message()).contains("its log is lost");
+            assertThat(refused.message()).contains("the log is lost");
         }
     }
 
@@ -341,7 +341,7 @@ class BootstrapProcessTest {
         nodes.removeMarker("node-b");
 
         assertThat(nodes.refused(nodes.start("node-b", true, LONG_TIMEOUT)).message())
-                .contains("in a founding that this node had no part in");
+                .contains("by a bootstrap that did not include this node");
     }
 
     @Test
@@ -363,7 +363,7 @@ class BootstrapProcessTest {
         BootstrapResult.Refused refused = nodes.refused(nodes.start("node-a", true, LONG_TIMEOUT));
 
         assertThat(refused.exit()).isEqualTo(AgentExit.PRECONDITION);
-        assertThat(refused.message()).contains("initialised was damaged");
+        assertThat(refused.message()).contains("initialised is corrupt");
     }
 
     @Test
@@ -372,7 +372,7 @@ class BootstrapProcessTest {
             BootstrapResult.Refused refused = nodes.refused(nodes.start("node-a", true, SHORT_TIMEOUT));
 
             assertThat(refused.exit()).isEqualTo(AgentExit.PRECONDITION);
-            assertThat(refused.message()).contains("listen.api: cannot listen on 127.0.0.1:" + taken.getLocalPort());
+            assertThat(refused.message()).contains("listen.api: could not listen on 127.0.0.1:" + taken.getLocalPort());
         }
     }
 }

@@ -25,7 +25,7 @@ class BootstrapRulesTest {
 
     private static final String OWN = "this process";
 
-    private static final ProbeAnswer SILENT = new ProbeAnswer.None("does not listen");
+    private static final ProbeAnswer SILENT = new ProbeAnswer.None("is not listening");
     private static final ProbeAnswer NO_BOOTSTRAP = new ProbeAnswer.NeverInitialised("", "", List.of());
     private static final ProbeAnswer SAME_BOOTSTRAP = bootstrapped(ALL_TOKENS, ParticipationState.NOT_TOLD);
     private static final ProbeAnswer OTHER_BOOTSTRAP =
@@ -136,7 +136,7 @@ class BootstrapRulesTest {
 
         assertThat(decide(fresh(), waiting, waiting)).isInstanceOf(BootstrapDecision.Bootstrap.class);
         assertThat(decide(fresh(), waiting, withClaims(TOKEN_C, "c", self)))
-                .as("the other one is late, too")
+                .as("the other node is also late")
                 .isInstanceOf(BootstrapDecision.Bootstrap.class);
         assertThat(decide(fresh(), waiting, withClaims(TOKEN_C, "c"))).isInstanceOf(BootstrapDecision.Await.class);
         assertThat(decide(fresh(), waiting, SILENT)).isInstanceOf(BootstrapDecision.Await.class);
@@ -177,12 +177,12 @@ class BootstrapRulesTest {
         assertThat(rivals(decide(fresh(), withClaims(TOKEN_B, "b", self, rival), withClaims(TOKEN_C, "c", self))))
                 .singleElement()
                 .asString()
-                .startsWith("2 agents wait to become node-a, at 10.0.0.1 and 10.0.0.9: end all but one");
+                .startsWith("2 agents are waiting to become node node-a, at 10.0.0.1 and 10.0.0.9: stop all but one");
         Map<NodeId, ProbeAnswer> answers = Map.of(B, withClaims(TOKEN_B, "b", self), C, withClaims(TOKEN_C, "c", self));
         assertThat(rivals(BootstrapRules.decide(fresh(), answers, OWN, List.of(b, rivalOfB))))
                 .singleElement()
                 .asString()
-                .startsWith("2 agents wait to become node-b, at 10.0.0.2 and 10.0.0.8");
+                .startsWith("2 agents are waiting to become node node-b, at 10.0.0.2 and 10.0.0.8");
         assertThat(decide(fresh(), SAME_BOOTSTRAP, withClaims(TOKEN_C, "c", self, b, rivalOfB)))
                 .as("the cluster has already been bootstrapped")
                 .isInstanceOf(BootstrapDecision.Bootstrap.class);
@@ -203,8 +203,8 @@ class BootstrapRulesTest {
     @Test
     void wiped_node_is_not_part_of_the_original_bootstrap() {
         assertThat(message(decide(fresh(), OTHER_BOOTSTRAP, never(TOKEN_C))))
-                .contains("node-b has been initialised already")
-                .contains("two wiped disks must never found a second cluster")
+                .contains("node-b is already initialised")
+                .contains("prevents two nodes with wiped disks from creating a second cluster")
                 .contains("new member");
     }
 
@@ -219,7 +219,7 @@ class BootstrapRulesTest {
         assertThat(decide(fresh(), never(TOKEN_B), SILENT))
                 .isInstanceOfSatisfying(
                         BootstrapDecision.Await.class,
-                        await -> assertThat(await.voters()).containsOnlyKeys(C).containsEntry(C, "does not listen"));
+                        await -> assertThat(await.voters()).containsOnlyKeys(C).containsEntry(C, "is not listening"));
         assertThat(decideAlone(fresh()))
                 .isInstanceOfSatisfying(
                         BootstrapDecision.Await.class,
@@ -246,7 +246,7 @@ class BootstrapRulesTest {
     void a_marker_without_a_log_is_refused_with_and_without_bootstrap() {
         for (boolean bootstrap : List.of(true, false)) {
             assertThat(message(decideAlone(facts(bootstrap, marker("demo", A), true))))
-                    .contains("its log is lost")
+                    .contains("the log is lost")
                     .contains("only as a new member, never with --bootstrap");
         }
     }
@@ -271,7 +271,7 @@ class BootstrapRulesTest {
     void a_state_directory_of_another_node_or_cluster_is_refused() {
         assertThat(message(decideAlone(facts(false, marker("other", A), false))))
                 .contains(
-                        "belongs to node node-a of cluster other, the configuration says node node-a of cluster demo");
+                        "belongs to node node-a of cluster other, but the configuration specifies node node-a of cluster demo");
         assertThat(message(decideAlone(facts(false, marker("demo", B), false))))
                 .contains("belongs to node node-b of cluster demo");
         BootstrapRecord copied = new BootstrapRecord("demo", B, TOKEN_B, new TreeSet<>());
@@ -283,22 +283,22 @@ class BootstrapRulesTest {
     @Test
     void duplicate_token_indicates_a_copied_directory() {
         assertThat(message(decide(fresh(), never(TOKEN_A), never(TOKEN_C))))
-                .contains("node-b has the same founding word");
+                .contains("node-b has the same bootstrap token");
         assertThat(message(decide(fresh(), never(TOKEN_B), never(TOKEN_B))))
-                .contains("node-c has the same founding word");
+                .contains("node-c has the same bootstrap token");
     }
 
     @Test
     void another_cluster_at_the_address_of_a_voter_is_refused() {
         assertThat(message(decide(fresh(), FOREIGN, never(TOKEN_C))))
-                .contains("at the address of node-b answers node 'node-b' of cluster 'other'");
+                .contains("the address of node-b is used by node 'node-b' of cluster 'other'");
     }
 
     @Test
     void refuses_a_bootstrap_by_other_voters_than_configured() {
         assertThat(message(decide(fresh(), SMALLER_BOOTSTRAP, never(TOKEN_C))))
-                .contains("founded by 2 voters, and peers of this node's configuration lists 3");
-        assertThat(message(decide(fresh(), SMALLER_BOOTSTRAP, SAME_BOOTSTRAP))).contains("different foundings");
+                .contains("created with 2 voters, but peers in this node's configuration lists 3");
+        assertThat(message(decide(fresh(), SMALLER_BOOTSTRAP, SAME_BOOTSTRAP))).contains("different bootstraps");
     }
 
     @Test

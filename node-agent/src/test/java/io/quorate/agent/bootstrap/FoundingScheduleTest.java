@@ -77,7 +77,7 @@ class FoundingScheduleTest {
 
         private ProbeAnswer ask(Optional<Waiting> listening, NodeId other) {
             if (listening.isEmpty()) {
-                return new ProbeAnswer.None("does not listen");
+                return new ProbeAnswer.None("is not listening");
             }
             ProbeRequest request = ProbeRequest.newBuilder()
                     .setFrom(node.name())

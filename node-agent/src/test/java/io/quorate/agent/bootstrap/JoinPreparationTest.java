@@ -77,7 +77,7 @@ class JoinPreparationTest {
     void a_machine_that_is_restored_to_the_moment_before_its_first_start_does_not_join_twice() throws Exception {
         new JoinPreparation(nodes.config("node-c")).store(reply(2), List.of());
         coordinate(reply -> reply.onError(Status.FAILED_PRECONDITION
-                .withDescription("node-c has joined already: 'clusterctl member replace node-c'")
+                .withDescription("node-c has already joined: 'clusterctl member replace node-c'")
                 .asRuntimeException()));
 
         BootstrapResult.Refused refused = nodes.refused(nodes.start("node-c", false, LIMIT));
@@ -103,7 +103,7 @@ class JoinPreparationTest {
         BootstrapResult.Refused refused = nodes.refused(nodes.start("node-c", false, Duration.ofMillis(100)));
 
         assertThat(refused.exit()).isEqualTo(AgentExit.PRECONDITION);
-        assertThat(refused.message()).contains("no coordinator was found");
+        assertThat(refused.message()).contains("could not find the coordinator");
         assertThat(nodes.hasMarker("node-c")).isFalse();
         coordinate(reply(2));
         assertThat(start().raftIncarnation()).isEqualTo(2);
@@ -163,7 +163,7 @@ class JoinPreparationTest {
         nodes.bootstrapAll();
         nodes.stopAnswering();
         nodes.loseLog("node-c");
-        assertThat(nodes.refused(nodes.start("node-c", false, LIMIT)).message()).contains("its log is lost");
+        assertThat(nodes.refused(nodes.start("node-c", false, LIMIT)).message()).contains("the log is lost");
 
         new JoinPreparation(nodes.config("node-c")).store(reply(2), List.of());
         coordinate(reply(2));
@@ -194,7 +194,7 @@ class JoinPreparationTest {
         nodes.writeLog("node-c");
 
         assertThatThrownBy(() -> new JoinPreparation(nodes.config("node-c")).check())
-                .hasMessageContaining("holds a log");
+                .hasMessageContaining("contains a Raft log");
     }
 
     @Test
@@ -214,6 +214,6 @@ class JoinPreparationTest {
 
         assertThatThrownBy(() -> new JoinPreparation(nodes.config("node-c")).store(elsewhere, List.of()))
                 .hasMessageContaining("10.0.0.9:7400")
-                .hasMessageContaining("both must be the same");
+                .hasMessageContaining("the two must match");
     }
 }

@@ -178,7 +178,7 @@ class RecoveryStartIT {
         BootstrapResult.Refused refused = nodes.refused(nodes.start("node-a", false, DEADLINE));
 
         assertThat(refused.exit()).isEqualTo(AgentExit.NOT_FOUNDED);
-        assertThat(refused.message()).contains("its log is lost");
+        assertThat(refused.message()).contains("the log is lost");
     }
 
     @Test
@@ -186,19 +186,19 @@ class RecoveryStartIT {
         RecoveryOrders work = work();
         RecoveryOrder order = work.create(Set.of(B, C), "ops");
 
-        assertThatThrownBy(() -> work.create(Set.of(A, B), "ops")).hasMessageContaining("is this node");
+        assertThatThrownBy(() -> work.create(Set.of(A, B), "ops")).hasMessageContaining("it is the local node");
         assertThatThrownBy(() -> new RecoveryOrders(nodes.config("node-b")).accept(order))
-                .hasMessageContaining("counts as lost");
+                .hasMessageContaining("is treated as lost");
         ClusterCommand.RecoverCluster from = order.command();
         RecoveryOrder older = new RecoveryOrder(new ClusterCommand.RecoverCluster(
                 from.state(), from.requestedBy(), from.logTerm(), from.logIndex() - 1));
-        assertThatThrownBy(() -> work.accept(older)).hasMessageContaining("log goes further");
+        assertThatThrownBy(() -> work.accept(older)).hasMessageContaining("Raft log is ahead");
         work.accept(order);
         RecoveryOrder other = new RecoveryOrder(
-                new ClusterCommand.RecoverCluster(from.state(), "somebody else", from.logTerm(), from.logIndex()));
+                new ClusterCommand.RecoverCluster(from.state(), "another operator", from.logTerm(), from.logIndex()));
         assertThatThrownBy(() -> work.accept(other))
                 .isInstanceOf(RecoveryRefusal.class)
-                .hasMessageContaining("another one");
+                .hasMessageContaining("a different order");
     }
 
     @Test
@@ -222,7 +222,7 @@ class RecoveryStartIT {
 
         BootstrapResult.Refused refused = nodes.refused(nodes.start("node-a", false, DEADLINE));
 
-        assertThat(refused.message()).contains("left-behind-by was damaged");
+        assertThat(refused.message()).contains("left-behind-by is corrupt");
         assertThat(refused.isLeftBehind()).isTrue();
     }
 

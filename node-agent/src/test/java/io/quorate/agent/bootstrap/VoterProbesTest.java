@@ -42,9 +42,9 @@ class VoterProbesTest {
                     .containsEntry(
                             N2,
                             new ProbeAnswer.None(
-                                    "is not trusted: the certificate of the other side was signed by another"
-                                            + " authority than this node's (" + own.fingerprint()
-                                            + "): each cluster has one, and all its nodes the same"));
+                                    "is not trusted: the peer's certificate was not signed by this node's"
+                                + " certificate authority (" + own.fingerprint()
+                                            + "): all nodes of a cluster must use the same certificate authority"));
         }
     }
 }

@@ -13,15 +13,15 @@ class WaitLogThrottleTest {
     void a_new_reason_is_logged_immediately_and_then_every_minute() {
         WaitLogThrottle throttle = new WaitLogThrottle(() -> now);
 
-        assertThat(throttle.isDue(List.of("b=does not listen"))).isTrue();
-        assertThat(throttle.isDue(List.of("b=does not listen"))).isFalse();
+        assertThat(throttle.isDue(List.of("b=is not listening"))).isTrue();
+        assertThat(throttle.isDue(List.of("b=is not listening"))).isFalse();
         assertThat(throttle.isDue(List.of("b=is not trusted"))).isTrue();
-        assertThat(throttle.isDue(List.of("b=does not listen")))
-                .as("it comes and goes")
+        assertThat(throttle.isDue(List.of("b=is not listening")))
+                .as("the reason alternates")
                 .isFalse();
 
         now += Duration.ofSeconds(61).toNanos();
-        assertThat(throttle.isDue(List.of("b=does not listen"))).isTrue();
-        assertThat(throttle.isDue(List.of("b=does not listen"))).isFalse();
+        assertThat(throttle.isDue(List.of("b=is not listening"))).isTrue();
+        assertThat(throttle.isDue(List.of("b=is not listening"))).isFalse();
     }
 }

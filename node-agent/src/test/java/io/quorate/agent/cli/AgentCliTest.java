@@ -63,9 +63,9 @@ class AgentCliTest {
             assertThat(run("--config", file.toString(), "--bootstrap-timeout=" + wrong))
                     .isEqualTo(2);
             assertThat(err.toString())
-                    .contains("--bootstrap-timeout is '" + wrong + "': allowed is a number of seconds");
+                    .contains("invalid value \"" + wrong + "\" for --bootstrap-timeout: expected a number of seconds");
         }
-        assertThat(err.toString()).contains("warning: peers: there is one voter");
+        assertThat(err.toString()).contains("warning: peers: the cluster has only one voter");
     }
 
     @Test
@@ -90,7 +90,7 @@ class AgentCliTest {
     @Test
     void a_missing_file_is_named() {
         assertThat(run("run", "--config", "/nowhere.yaml")).isEqualTo(AgentExit.CONFIGURATION.code());
-        assertThat(err.toString()).startsWith("/nowhere.yaml: does not exist");
+        assertThat(err.toString()).startsWith("configuration file \"/nowhere.yaml\" does not exist");
     }
 
     @Test
@@ -149,7 +149,7 @@ class AgentCliTest {
         assertThat(out + "" + err).doesNotContain(replication, application);
 
         assertThat(run("secrets", "--directory", directory.toString())).isZero();
-        assertThat(out.toString()).contains("kept " + directory.resolve("replication.password"));
+        assertThat(out.toString()).contains("kept existing file " + directory.resolve("replication.password"));
         assertThat(directory.resolve("replication.password")).hasContent(replication);
     }
 
@@ -162,7 +162,7 @@ class AgentCliTest {
 
         Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxr-xr-x"));
         assertThat(run("secrets", "--directory", open.toString())).isEqualTo(AgentExit.PRECONDITION.code());
-        assertThat(err.toString()).contains("has mode rwxr-xr-x: allowed is 0700");
+        assertThat(err.toString()).contains("has mode rwxr-xr-x, expected 0700");
     }
 
     @Test
@@ -174,7 +174,7 @@ class AgentCliTest {
 
         assertThat(run("secrets", "--directory", directory.toString())).isEqualTo(AgentExit.PRECONDITION.code());
         assertThat(err.toString())
-                .contains("authority.key is there without authority.pem: copy that from another node");
+                .contains("authority.key\" exists, but authority.pem is missing: copy that file from another node");
         assertThat(directory.resolve("authority.key")).hasContent(key);
     }
 
@@ -185,7 +185,7 @@ class AgentCliTest {
         Files.writeString(directory.resolve("application.password"), "");
 
         assertThat(run("secrets", "--directory", directory.toString())).isEqualTo(AgentExit.PRECONDITION.code());
-        assertThat(err.toString()).contains("application.password is empty: remove it");
+        assertThat(err.toString()).contains("application.password\" is empty: remove it");
     }
 
     @Test
@@ -209,7 +209,7 @@ class AgentCliTest {
         assertThat(run("stop", "--config", file.toString())).isEqualTo(AgentExit.PRECONDITION.code());
         assertThat(out.toString()).contains("stopped node-a unless it stalls for 60 s");
         assertThat(run("stop", "--config", file.toString(), "--timeout", "0")).isEqualTo(AgentExit.USAGE.code());
-        assertThat(err.toString()).contains("--timeout: 0 is not between 1 and 3600");
+        assertThat(err.toString()).contains("invalid value \"0\" for --timeout: expected a number of seconds from 1 to 3600");
     }
 
     @Test
@@ -218,7 +218,7 @@ class AgentCliTest {
         Files.writeString(file, Files.readString(file).replace("/srv/quorate/data", data.toString()));
         assertThat(run("detach-data", "--config", file.toString())).isZero();
         assertThat(run("detach-data", "--undo", "--config", file.toString())).isZero();
-        assertThat(out.toString()).isEqualToNormalizingNewlines("released " + data + "\ntaken " + data + "\n");
+        assertThat(out.toString()).isEqualToNormalizingNewlines("detached " + data + "\nreattached " + data + "\n");
     }
 
     @Test
@@ -226,7 +226,7 @@ class AgentCliTest {
         assertThat(run("detach-copy", "--config", file.toString(), root.toString()))
                 .isZero();
         assertThat(out.toString())
-                .isEqualToNormalizingNewlines("released " + root.toAbsolutePath() + ", not /srv/quorate/data\n");
+                .isEqualToNormalizingNewlines("detached " + root.toAbsolutePath() + ", not /srv/quorate/data\n");
     }
 
     @ParameterizedTest
@@ -286,18 +286,18 @@ class AgentCliTest {
         @Override
         public Report undoDetach(AgentConfig config) {
             return new Report(
-                    isDone, List.of("taken " + config.toServerSettings().data()));
+                    isDone, List.of("reattached " + config.toServerSettings().data()));
         }
 
         @Override
         public Report detach(AgentConfig config) {
             return new Report(
-                    isDone, List.of("released " + config.toServerSettings().data()));
+                    isDone, List.of("detached " + config.toServerSettings().data()));
         }
 
         @Override
         public Report detachCopy(Optional<Path> own, Path copy) {
-            return new Report(isDone, List.of("released " + copy + ", not " + own.orElseThrow()));
+            return new Report(isDone, List.of("detached " + copy + ", not " + own.orElseThrow()));
         }
 
         @Override

@@ -50,7 +50,7 @@ class ImportCommandTest {
                         "- {name: pg3, raft: \"10.0.0.3:7400\", api: \"10.0.0.3:7401\"}",
                         "\nquorate-agent init batman pg1=10.0.0.1 pg2=10.0.0.2 pg3=10.0.0.3 --witness pg3 --postgres-port 5433\n",
                         "\nclusterctl settings set \\\n  work_mem=64MB\nclusterctl member set pg1 --no-sync\n",
-                        "patroni.yml:3: bootstrap.dcs: Patroni reads this once");
+                        "patroni.yml:3: bootstrap.dcs: Patroni reads this section only once");
         assertThat(err.toString()).isEmpty();
         assertThat(root).isDirectoryNotContaining("glob:**.yaml");
     }
@@ -61,7 +61,7 @@ class ImportCommandTest {
         assertThat(run("import", patroni.toString(), "pg2=10.0.0.2", "pg3=10.0.0.3", "--output", output.toString()))
                 .isZero();
         assertThat(out.toString())
-                .contains("made " + output, " --config " + output)
+                .contains("created " + output, " --config " + output)
                 .doesNotContain("cluster: batman");
         Files.writeString(
                 output,
@@ -77,7 +77,7 @@ class ImportCommandTest {
         assertThat(run(Arrays.copyOfRange(initCommand, 1, initCommand.length)))
                 .as(err.toString())
                 .isZero();
-        assertThat(out.toString()).contains("kept " + output, "quorate-agent join 10.0.0.1:7401 ");
+        assertThat(out.toString()).contains("kept existing file " + output, "quorate-agent join 10.0.0.1:7401 ");
         assertThat(run("check", "--config", output.toString()))
                 .as(err.toString())
                 .isZero();
@@ -90,7 +90,7 @@ class ImportCommandTest {
 
         assertThat(run("import", patroni.toString(), "--output", output.toString()))
                 .isEqualTo(AgentExit.PRECONDITION.code());
-        assertThat(err.toString()).contains(output + " is there already");
+        assertThat(err.toString()).contains(output + "\" already exists");
         assertThat(output).hasContent("mine");
 
         Path link = Files.createSymbolicLink(root.resolve("link"), root.resolve("nowhere"));
@@ -107,7 +107,7 @@ class ImportCommandTest {
         assertThat(out.toString()).contains("work_mem=1GB").doesNotContain("quorate-agent init");
         assertThat(run("import", shown.toString(), "--output", output.toString()))
                 .isEqualTo(AgentExit.USAGE.code());
-        assertThat(err.toString()).contains("shown is about no node");
+        assertThat(err.toString()).contains("shown\" does not describe a node");
 
         assertThat(run("import", patroni.toString(), "--show-config", shown.toString()))
                 .isZero();
@@ -117,22 +117,22 @@ class ImportCommandTest {
     @Test
     void reports_invalid_input() throws IOException {
         assertThat(run("import", root.resolve("none").toString())).isEqualTo(AgentExit.CONFIGURATION.code());
-        assertThat(err.toString()).contains("none: does not exist");
+        assertThat(err.toString()).contains("none: file does not exist");
         assertThat(run("import", patroni.toString(), "pg2")).isEqualTo(AgentExit.USAGE.code());
-        assertThat(err.toString()).contains("'pg2': allowed is NODE=HOST");
+        assertThat(err.toString()).contains("invalid value \"pg2\" for NODE=HOST");
         assertThat(run("import", patroni.toString(), "--cluster=X")).isEqualTo(AgentExit.USAGE.code());
-        assertThat(err.toString()).contains("--cluster is 'X'");
+        assertThat(err.toString()).contains("invalid value \"X\" for --cluster");
 
         Files.writeString(patroni, "name: pg1\nscope: a\npostgresql: {connect_address: x}\n");
         assertThat(run("import", patroni.toString())).isEqualTo(AgentExit.CONFIGURATION.code());
-        assertThat(err.toString()).contains("postgresql.data_dir: is missing").doesNotContain("\tat ");
+        assertThat(err.toString()).contains("postgresql.data_dir: setting is missing").doesNotContain("\tat ");
 
         Files.writeString(
                 patroni,
                 "name: pg1\nscope: a\npostgresql: {connect_address: '10.0.0.1:80', data_dir: /a}\nrestapi: {listen: '10.0.0.1:80'}\n");
         assertThat(run("import", patroni.toString())).isEqualTo(AgentExit.CONFIGURATION.code());
         assertThat(err.toString())
-                .contains("this would be the agent's file", "listen.http: is 10.0.0.1:80, as postgres.listen");
+                .contains("the generated agent configuration file is invalid", "listen.http: address 10.0.0.1:80 conflicts with postgres.listen");
     }
 
     private int run(String... arguments) {

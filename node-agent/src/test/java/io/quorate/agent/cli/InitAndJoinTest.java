@@ -148,14 +148,14 @@ class InitAndJoinTest {
         Run initialized = init();
         assertThat(initialized.exit()).as(initialized.all()).isZero();
         String[] line = joinCommand(initialized);
-        assertThat(run("db2", line).all()).contains("127.0.0.1:" + api + ": does not listen: start its agent first");
+        assertThat(run("db2", line).all()).contains("127.0.0.1:" + api + ": is not listening: start its agent first");
         Future<BootstrapResult> first = start("db1");
         awaitListening();
 
         Run joined = run("db2", line);
 
         assertThat(joined.exit()).as(joined.all()).isZero();
-        assertThat(joined.out()).endsWith("n2 may join cluster demo: start its agent\n");
+        assertThat(joined.out()).endsWith("n2 is ready to join cluster demo: start its agent\n");
         for (String secret :
                 List.of("authority.pem", "authority.key", "replication.password", "application.password")) {
             Path copy = file("db2").resolveSibling("secrets").resolve(secret);
@@ -174,11 +174,11 @@ class InitAndJoinTest {
         proceeds(first);
         proceeds(second);
 
-        assertThat(run("db3", line).all()).contains("the invitation is spent").doesNotContain(line[2].substring(10));
+        assertThat(run("db3", line).all()).contains("the join token is no longer valid").doesNotContain(line[2].substring(10));
         assertThat(root.resolve("db3")).doesNotExist();
         Run again = init();
         assertThat(again.exit()).isEqualTo(AgentExit.NOT_FOUNDED.code());
-        assertThat(again.err()).contains("n1 has been initialised already, and founds no cluster again");
+        assertThat(again.err()).contains("n1 is already initialised and cannot create another cluster");
     }
 
     @Test
@@ -226,8 +226,8 @@ class InitAndJoinTest {
         Run more = run("db1", "init", "demo", "n1=127.0.0.1", "--api-port=" + api, "--raft-port=" + raft);
 
         assertThat(other.exit()).isEqualTo(AgentExit.PRECONDITION.code());
-        assertThat(other.err()).contains(file("db1") + " is there already, for node n1 of cluster demo");
-        assertThat(more.err()).contains(file("db1") + " is there already, and its peers are others");
+        assertThat(other.err()).contains(file("db1") + "\" already exists for node n1 of cluster demo");
+        assertThat(more.err()).contains(file("db1") + "\" already exists, and its peers do not match");
         assertThat(Files.readAllBytes(file("db1"))).isEqualTo(before);
     }
 
@@ -245,7 +245,7 @@ class InitAndJoinTest {
         Run joined = run("db2", line);
 
         assertThat(joined.exit()).isEqualTo(AgentExit.PRECONDITION.code());
-        assertThat(joined.err()).contains(other.resolve("application.password") + " is there already");
+        assertThat(joined.err()).contains(other.resolve("application.password") + "\" already exists");
         assertThat(other).isDirectoryNotContaining("glob:**authority*");
         assertThat(file("db2")).doesNotExist();
         assertThat(first.isDone()).isFalse();
@@ -271,10 +271,10 @@ class InitAndJoinTest {
             Run broken = run("db3", "join", line[1], code.substring(0, cut), code.substring(cut));
             assertThat(broken.exit()).isEqualTo(AgentExit.USAGE.code());
             assertThat(broken.err())
-                    .contains("a blank or a line break after " + cut)
+                    .contains("a space or a line break after " + cut)
                     .doesNotContain(code.substring(cut));
         }
-        assertThat(run("db3", "join", line[1], code, "--nodes", "3").err()).contains("after the invitation: '--nodes'");
+        assertThat(run("db3", "join", line[1], code, "--nodes", "3").err()).contains("after the join token: '--nodes'");
         assertThat(run("db3", "join", "--endpoint", line[1]).err()).contains("Unknown option: '--endpoint'");
         assertThat(run("db3", "join").exit()).isEqualTo(AgentExit.USAGE.code());
         assertThat(first.isDone()).isFalse();
@@ -299,8 +299,8 @@ class InitAndJoinTest {
                     ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
             assertThatThrownBy(() -> cluster.getStatus(GetStatusRequest.getDefaultInstance()))
-                    .hasMessage("UNAVAILABLE: cluster demo is being founded, which takes the agents of n1, n2:"
-                            + " the log of each says whom it waits for");
+                    .hasMessage("UNAVAILABLE: cluster demo is being created, which requires the agents of n1, n2:"
+                                + " each agent's log shows which nodes it is waiting for");
         } finally {
             channel.shutdownNow();
         }

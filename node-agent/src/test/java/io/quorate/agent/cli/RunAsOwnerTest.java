@@ -23,7 +23,7 @@ import picocli.CommandLine;
 /** Tests commands that root runs on behalf of the owning user, with a fake launcher. */
 class RunAsOwnerTest {
     private static final String HOME = "quorate.home";
-    private static final int NOBODY = 65_534;
+    private static final int UNPRIVILEGED_ID = 65_534;
 
     @TempDir
     Path folder;
@@ -49,30 +49,30 @@ class RunAsOwnerTest {
     }
 
     private Optional<Integer> run(Path file) throws Exception {
-        return RunAsOwner.runNew(file, List.of("found", "a b"), new PrintWriter(err, true));
+        return RunAsOwner.runNew(file, List.of("init", "a b"), new PrintWriter(err, true));
     }
 
     @Test
     void new_node_is_created_as_the_owner_of_its_directory() throws Exception {
         Path etc = Files.createDirectory(folder.resolve("etc"));
-        Files.setAttribute(etc, "unix:uid", NOBODY);
-        Files.setAttribute(etc, "unix:gid", NOBODY);
+        Files.setAttribute(etc, "unix:uid", UNPRIVILEGED_ID);
+        Files.setAttribute(etc, "unix:gid", UNPRIVILEGED_ID);
 
         assertThat(run(etc.resolve("quorate-agent.yaml"))).contains(5);
-        assertThat(folder.resolve("heard")).content().isEqualTo(NOBODY + " found\n" + NOBODY + " a b\n");
+        assertThat(folder.resolve("heard")).content().isEqualTo(UNPRIVILEGED_ID + " init\n" + UNPRIVILEGED_ID + " a b\n");
     }
 
     @Test
     void secrets_are_created_as_the_owner_of_their_directory() throws Exception {
         Path secrets = Files.createDirectory(folder.resolve("secrets"));
-        Files.setAttribute(secrets, "unix:uid", NOBODY);
-        Files.setAttribute(secrets, "unix:gid", NOBODY);
+        Files.setAttribute(secrets, "unix:uid", UNPRIVILEGED_ID);
+        Files.setAttribute(secrets, "unix:gid", UNPRIVILEGED_ID);
 
         assertThat(new CommandLine(new SecretsCommand()).execute("--directory", secrets.toString()))
                 .isEqualTo(5);
 
         assertThat(Files.readAllLines(folder.resolve("heard")))
-                .containsExactly(NOBODY + " secrets", NOBODY + " --directory", NOBODY + " " + secrets);
+                .containsExactly(UNPRIVILEGED_ID + " secrets", UNPRIVILEGED_ID + " --directory", UNPRIVILEGED_ID + " " + secrets);
         assertThat(secrets).isEmptyDirectory();
     }
 
@@ -89,15 +89,15 @@ class RunAsOwnerTest {
                 """.formatted(folder));
         RunAsOwner program = new RunAsOwner(ConfigFile.read(file, Map.of()).config());
         PrintWriter out = new PrintWriter(err, true);
-        assertThat(program.run(List.of("stop"), "nothing runs", out)).contains(0);
-        assertThat(err.toString()).contains("nothing runs");
+        assertThat(program.run(List.of("stop"), "nothing to stop", out)).contains(0);
+        assertThat(err.toString()).contains("nothing to stop");
 
         Path lock = AgentLock.path(Files.createDirectory(folder.resolve("state")));
-        Files.setAttribute(Files.createFile(lock), "unix:uid", NOBODY);
-        Files.setAttribute(lock, "unix:gid", NOBODY);
+        Files.setAttribute(Files.createFile(lock), "unix:uid", UNPRIVILEGED_ID);
+        Files.setAttribute(lock, "unix:gid", UNPRIVILEGED_ID);
 
-        assertThat(program.run(List.of("stop"), "nothing runs", out)).contains(5);
-        assertThat(folder.resolve("heard")).content().isEqualTo(NOBODY + " stop\n");
+        assertThat(program.run(List.of("stop"), "nothing to stop", out)).contains(5);
+        assertThat(folder.resolve("heard")).content().isEqualTo(UNPRIVILEGED_ID + " stop\n");
     }
 
     @Test

@@ -201,6 +201,6 @@ class ConfigFileTest {
 
         assertThatThrownBy(() -> ConfigFile.read(missing, Map.of()))
                 .isInstanceOf(ConfigException.class)
-                .hasMessageStartingWith(missing + ": does not exist: name the agent's YAML file with --config");
+                .hasMessageStartingWith("configuration file \"" + missing + "\" does not exist: specify the file with --config");
     }
 }

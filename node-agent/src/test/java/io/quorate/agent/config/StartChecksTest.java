@@ -58,8 +58,8 @@ class StartChecksTest {
         assertThat(failures())
                 .singleElement()
                 .asString()
-                .startsWith("postgres.data: " + data + " belongs to ")
-                .contains("(uid 1000), the agent runs with uid 26: allowed is the same");
+                .startsWith("postgres.data: directory \"" + data + "\" is owned by ")
+                .contains("(uid 1000), but the agent runs with uid 26: they must be the same");
     }
 
     @Test
@@ -67,8 +67,8 @@ class StartChecksTest {
         Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxr-xr-x"));
 
         assertThat(failures())
-                .containsExactly("postgres.data: " + data + " has mode rwxr-xr-x: allowed is 0700 or 0750 (chmod 700 "
-                        + data + ")");
+                .containsExactly("postgres.data: directory \"" + data + "\" has mode rwxr-xr-x, expected 0700 or 0750: run 'chmod 700 "
+                        + data + "'");
     }
 
     @Test
@@ -85,7 +85,7 @@ class StartChecksTest {
         assertThat(failures())
                 .singleElement()
                 .asString()
-                .startsWith("postgres.binaries: " + root.resolve("bin") + " lacks pg_rewind: install")
+                .startsWith("postgres.binaries: directory \"" + root.resolve("bin") + "\" does not contain pg_rewind: install")
                 .contains("apt install postgresql");
         assertThat(new StartChecks(
                                 text().replace("  binaries: " + root + "/bin\n", "")
@@ -94,7 +94,7 @@ class StartChecksTest {
                         .run())
                 .singleElement()
                 .asString()
-                .contains("are not in PATH")
+                .contains("could not find the PostgreSQL programs", "in PATH")
                 .contains("apt install postgresql");
     }
 
@@ -105,24 +105,26 @@ class StartChecksTest {
 
         assertThat(failures())
                 .containsExactly(
-                        "state_directory: " + root.resolve("state")
-                                + " is not writable for this process: give it to its user (chown)",
-                        "raft_directory: " + root.resolve("state/raft") + " does not exist, and "
+                        "state_directory: directory \"" + root.resolve("state")
+                                + "\" is not writable by the agent's user: change its owner (chown)",
+                        "raft_directory: directory \"" + root.resolve("state/raft") + "\" does not exist, and \""
                                 + root.resolve("state")
-                                + " is not writable for this process: create it and give it to the agent's user (chown)",
-                        "lease_directory: " + root.resolve("state/lease") + " does not exist, and "
+                                + "\" is not writable by the agent's user: create the directory"
+                                + " and make that user its owner (chown)",
+                        "lease_directory: directory \"" + root.resolve("state/lease") + "\" does not exist, and \""
                                 + root.resolve("state")
-                                + " is not writable for this process: create it and give it to the agent's user (chown)",
-                        "postgres.data: " + root
-                                + ", the directory above it, is not writable for this process: give it to its"
-                                + " user (chown), because a clone is made beside the data directory and then takes its place");
+                                + "\" is not writable by the agent's user: create the directory"
+                                + " and make that user its owner (chown)",
+                        "postgres.data: parent directory \"" + root
+                                + "\" is not writable by the agent's user: change its owner (chown),"
+                                + " because a clone is created next to the data directory and then replaces it");
     }
 
     @Test
     void a_file_in_place_of_a_directory_is_named() throws ConfigException, IOException {
         Files.createFile(root.resolve("state/raft"));
 
-        assertThat(failures()).containsExactly("raft_directory: " + root.resolve("state/raft") + " is not a directory");
+        assertThat(failures()).containsExactly("raft_directory: \"" + root.resolve("state/raft") + "\" is not a directory");
     }
 
     @Test
@@ -133,7 +135,7 @@ class StartChecksTest {
         assertThat(failures())
                 .singleElement()
                 .asString()
-                .startsWith("raft_directory: is " + root.resolve("state/raft"));
+                .startsWith("raft_directory: directory \"" + root.resolve("state/raft"));
     }
 
     @Test
@@ -143,7 +145,7 @@ class StartChecksTest {
         assertThat(failures())
                 .singleElement()
                 .asString()
-                .contains("replication.password is missing: make it once with 'quorate-agent secrets --directory "
+                .contains("replication.password\" does not exist: create it once with 'quorate-agent secrets --directory "
                         + root.resolve("state/secrets"));
     }
 
@@ -162,8 +164,8 @@ class StartChecksTest {
 
         assertThat(failures())
                 .hasSize(2)
-                .anyMatch(failure -> failure.contains("allowed is 0600 (chmod 600 " + open + ")"))
-                .anyMatch(failure -> failure.contains("replication.password is empty"));
+                .anyMatch(failure -> failure.contains("expected 0600: run 'chmod 600 " + open + "'"))
+                .anyMatch(failure -> failure.contains("replication.password\" is empty"));
     }
 
     @Test
@@ -226,7 +228,7 @@ class StartChecksTest {
             assertThat(new ThisMachine().whyNotListenable(busy))
                     .hasValueSatisfying(reason -> assertThat(reason).startsWith("port " + busy.port() + " is in use"));
             assertThat(new ThisMachine().whyNotListenable(new Address("192.0.2.1", taken.getLocalPort())))
-                    .contains("this machine has no address 192.0.2.1");
+                    .contains("192.0.2.1 is not an address of this machine");
         }
     }
 

@@ -47,6 +47,7 @@ import org.junit.jupiter.api.Test;
  * would cause a livelock.
  */
 class ClusterRulesTest {
+    private static final String WAITS_FOR_PROMISES = "waiting for the election promises";
 
     @Test
     void a_healthy_cluster_is_left_alone() {
@@ -119,7 +120,7 @@ class ClusterRulesTest {
     @Test
     void a_delayed_standby_is_not_elected_unless_it_was_primary() {
         assertThat(reason(coordinatorView(ClusterStates.expired(), Duration.ofSeconds(6), delayed(NODE_B))))
-                .contains("node-b replays with a delay");
+                .contains("node-b has delayed WAL replay");
         CoordinatorView view =
                 coordinatorView(ClusterStates.expired(), delayed(NODE_B), promised(NODE_C, EPOCH, at(2, "0/4000000")));
         assertThat(granted(view).holder()).isEqualTo(NODE_C);
@@ -145,7 +146,7 @@ class ClusterRulesTest {
                 .build();
         CoordinatorView view =
                 coordinatorView(ClusterStates.expired(), back, promised(NODE_C, EPOCH, at(2, "0/4000000")));
-        assertThat(reason(view)).contains("awaited").contains("node-a");
+        assertThat(reason(view)).contains(WAITS_FOR_PROMISES).contains("node-a");
     }
 
     private static NodeStatus delayed(NodeId node) {
@@ -169,7 +170,7 @@ class ClusterRulesTest {
     void a_standby_that_has_not_stopped_receiving_is_waited_for() {
         CoordinatorView view =
                 coordinatorView(ClusterStates.expired(), promised(NODE_B, EPOCH, at(2, "0/3000000")), standby(NODE_C));
-        assertThat(reason(view)).contains("awaited").contains("node-c");
+        assertThat(reason(view)).contains(WAITS_FOR_PROMISES).contains("node-c");
     }
 
     @Test
@@ -194,7 +195,7 @@ class ClusterRulesTest {
     @Test
     void a_new_coordinator_waits_briefly_for_nodes_that_have_never_reported() {
         CoordinatorView view = coordinatorView(ClusterStates.expired(), promised(NODE_B, EPOCH, at(2, "0/3000000")));
-        assertThat(reason(leadingFor(view, Duration.ofSeconds(1)))).contains("awaited");
+        assertThat(reason(leadingFor(view, Duration.ofSeconds(1)))).contains(WAITS_FOR_PROMISES);
         assertThat(granted(leadingFor(view, Duration.ofSeconds(4))).holder()).isEqualTo(NODE_B);
     }
 
@@ -203,7 +204,7 @@ class ClusterRulesTest {
         CoordinatorView view = coordinatorView(
                 ClusterStates.expired(),
                 promised(NODE_B, EPOCH, at(2, "0/3000000")),
-                refusing(promised(NODE_C, EPOCH, at(2, "0/3000100")), "has its replay paused"));
+                refusing(promised(NODE_C, EPOCH, at(2, "0/3000100")), "WAL replay is paused"));
         assertThat(granted(view).holder()).isEqualTo(NODE_B);
     }
 
@@ -222,7 +223,7 @@ class ClusterRulesTest {
                 true,
                 Optional.of(at(2, "0/3000000")),
                 false,
-                "its server has died",
+                "PostgreSQL has crashed",
                 Optional.empty(),
                 Optional.empty());
         CoordinatorView view = coordinatorView(
@@ -237,19 +238,19 @@ class ClusterRulesTest {
     @Test
     void a_last_holder_that_reports_and_is_not_in_recovery_is_not_awaited() {
         NodeStatus hangs = StatusBuilder.primary(NODE_A.name()).build();
-        assertThat(reason(afterExpiry(ClusterSettings.DEFAULT, hangs))).doesNotContain("awaited");
+        assertThat(reason(afterExpiry(ClusterSettings.DEFAULT, hangs))).doesNotContain(WAITS_FOR_PROMISES);
     }
 
     @Test
     void a_last_holder_in_recovery_is_waited_for() {
         assertThat(reason(afterExpiry(ClusterSettings.DEFAULT, standby(NODE_A))))
-                .contains("awaited");
+                .contains(WAITS_FOR_PROMISES);
     }
 
     @Test
     void with_async_a_reporting_last_holder_is_awaited_because_it_may_have_more_wal() {
         NodeStatus hangs = StatusBuilder.primary(NODE_A.name()).build();
-        assertThat(reason(afterExpiry(ClusterStates.ASYNC, hangs))).contains("awaited");
+        assertThat(reason(afterExpiry(ClusterStates.ASYNC, hangs))).contains(WAITS_FOR_PROMISES);
     }
 
     private static CoordinatorView afterExpiry(ClusterSettings settings, NodeStatus lastHolder) {
@@ -333,7 +334,7 @@ class ClusterRulesTest {
     void two_nodes_with_existing_data_block_the_choice_and_are_named() {
         assertThat(reason(
                         coordinatorView(ClusterStates.bootstrapped(), empty(NODE_A), standby(NODE_B), standby(NODE_C))))
-                .contains("node-b", "node-c", "more than one node brings data");
+                .contains("node-b", "node-c", "more than one node has existing data");
     }
 
     @Test

@@ -82,7 +82,7 @@ class SuspicionRulesTest {
                 missing(NODE_C).build());
 
         assertThat(decision.action())
-                .isEqualTo(new ClusterAction.Wait("would doubt the lease of node-a now, if eager_failover were on"));
+                .isEqualTo(new ClusterAction.Wait("would suspect a failure of node-a and start an election now, if eager_failover were enabled"));
     }
 
     @Test

@@ -49,7 +49,7 @@ class CopiedDataTest {
                                 .asString()
                                 .contains(
                                         "history files of timelines [2]",
-                                        "took the standing fence off",
+                                        "removed the standing fence",
                                         "recovery.signal"));
 
         assertThat(new StandingFence(copy).hasNoSignalFiles()).isTrue();
@@ -66,7 +66,7 @@ class CopiedDataTest {
         assertThat(detach(own))
                 .isInstanceOfSatisfying(
                         ActionResult.Failed.class,
-                        refused -> assertThat(refused.reason()).contains("is no copy", "detach-data"));
+                        refused -> assertThat(refused.reason()).contains("not a copy", "detach-data"));
 
         assertThat(new StandingFence(copy).isRaised()).isTrue();
     }

@@ -65,7 +65,7 @@ class ReleaseDataIT {
         guard.arm(deadline);
 
         assertThat(String.join("\n", a.done(detachOperation().detach(LIMIT))))
-                .contains("ended the guards", "quorate_node_b, quorate_node_c")
+                .contains("stopped the guards", "quorate_node_b, quorate_node_c")
                 .contains("pg_drop_replication_slot('barman')");
 
         startManually();
@@ -78,10 +78,10 @@ class ReleaseDataIT {
     @Test
     void a_server_that_its_owner_started_too_early_goes_on_and_is_writable_after_a_restart() throws IOException {
         startManually();
-        assertThat(a.failed(detachOperation().detach(LIMIT))).contains("a server runs");
+        assertThat(a.failed(detachOperation().detach(LIMIT))).contains("a server is running");
 
         assertThat(String.join("\n", a.done(detachOperation().detachWithRunningServer(LIMIT))))
-                .contains("read-only until it is started again")
+                .contains("read-only until it is restarted")
                 .contains("pg_drop_replication_slot('quorate_node_b')");
 
         assertThat(sql("SELECT pg_is_in_recovery()")).isEqualTo("t");
@@ -102,7 +102,7 @@ class ReleaseDataIT {
             next.updateClusterState(ofSystem(system));
             assertThat(TestServers.observe(next).process()).isEqualTo(ServerProcess.FOREIGN);
             assertThat(next.remarks().problems())
-                    .anyMatch(problem -> problem.text().contains("was given back"));
+                    .anyMatch(problem -> problem.text().contains("was detached from Quorate"));
             assertThat(next.kill(LIMIT)).isTrue();
         }
         LocalPostgresServer blind = nextAgent();
@@ -111,7 +111,7 @@ class ReleaseDataIT {
                 .as("before the first observation has finished")
                 .isEqualTo(ServerProcess.FOREIGN);
         assertThat(sql("INSERT INTO kept DEFAULT VALUES")).isEqualTo("INSERT 0 1");
-        assertThat(a.failed(detachOperation().undo(LIMIT))).contains("a server runs");
+        assertThat(a.failed(detachOperation().undo(LIMIT))).contains("a server is running");
         runManually(
                 "pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
 
@@ -150,11 +150,11 @@ class ReleaseDataIT {
                 "pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
         assertThat(a.done(detachOperation().detach(LIMIT)))
                 .as("once more")
-                .anyMatch(text -> text.contains("nothing was"));
+                .anyMatch(text -> text.contains("nothing was changed"));
 
         assertThat(a.failed(detachOperation().undo(LIMIT)))
-                .containsPattern("was started since it was given back .last checkpoint then: [^;]* on timeline")
-                .contains("move the directory aside", "postgres.adopt");
+                .containsPattern("a server was started on .* after it was detached .last checkpoint then: [^;]* on timeline")
+                .contains("move the directory away", "postgres.adopt");
 
         assertThat(new StandingFence(a.settings().data()).isMarked()).isFalse();
         assertThat(a.incarnation()).isEmpty();
@@ -167,9 +167,9 @@ class ReleaseDataIT {
         new StandingFence(a.settings().data()).removePermanently();
 
         assertThat(a.done(detachOperation().detach(LIMIT)))
-                .anyMatch(text -> text.contains("took the standing fence off"));
+                .anyMatch(text -> text.contains("removed the standing fence"));
 
-        assertThat(a.failed(detachOperation().undo(LIMIT))).contains("nobody knows what was written");
+        assertThat(a.failed(detachOperation().undo(LIMIT))).contains("could not determine what was written");
         try (LocalPostgresServer next = nextAgent()) {
             assertThat(TestServers.observe(next).process()).isEqualTo(ServerProcess.FOREIGN);
         }
@@ -206,7 +206,7 @@ class ReleaseDataIT {
         runManually(
                 "pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
 
-        assertThat(a.failed(detachOperation().undo(LIMIT))).contains("nobody knows what was written");
+        assertThat(a.failed(detachOperation().undo(LIMIT))).contains("could not determine what was written");
     }
 
     /** The cluster's data directory has been moved elsewhere. */
@@ -227,9 +227,9 @@ class ReleaseDataIT {
         assertThat(a.done(detachOperation().detach(LIMIT)))
                 .singleElement()
                 .asString()
-                .contains("nothing was changed there");
+                .contains("has no Quorate fence; nothing was changed");
 
-        assertThat(a.failed(detachOperation().undo(LIMIT))).contains("does not hold the cluster's database system");
+        assertThat(a.failed(detachOperation().undo(LIMIT))).contains("does not contain the cluster's database system");
         assertThat(a.dataFile("postgresql.auto.conf")).hasContent(names);
         startManually();
         assertThat(sql("SELECT pg_is_in_recovery()")).isEqualTo("f");

@@ -132,7 +132,7 @@ final class GuardFixture implements AutoCloseable {
         if (!new DataDirectoryProcesses(server.dataDirectory(), LastServer.in(lease, BootId.read()), () -> false)
                 .postmaster()
                 .equals(Optional.of(postmaster))) {
-            throw new AssertionError("process " + postmaster + " is not taken for the postmaster");
+            throw new AssertionError("process " + postmaster + " is not recognized as the postmaster");
         }
     }
 

@@ -79,6 +79,6 @@ class GuardInBashTest {
 
         assertThat(scene.clock.now()).isBetween(deadline, deadline.plus(LATE));
         scene.awaitReplaced(GuardFixture.SECOND, killed);
-        assertThat(scene.guardLog()).containsSubsequence("ending", "starting it again");
+        assertThat(scene.guardLog()).containsSubsequence("ending", "restarting it");
     }
 }

@@ -66,8 +66,8 @@ class LeaseMarginTest {
 
         assertThat(margin.notElectableReason(SETTINGS))
                 .contains(
-                        "its guard needs up to 1990 ms to end PostgreSQL: the lease would have to last 6002 ms instead of"
-                                + " 6000 ms");
+                        "the guard needs up to 1990 ms to kill PostgreSQL, which requires a lease duration of 6002 ms"
+                                + " instead of 6000 ms");
         assertThat(margin.effective(LEASE, RECORDED))
                 .as("a primary continues with less usable lease time")
                 .isEqualTo(Duration.ofMillis(2002));
@@ -88,7 +88,7 @@ class LeaseMarginTest {
 
     @Test
     void node_whose_guard_was_never_measured_does_not_become_primary() {
-        assertThat(margin.notElectableReason(SETTINGS)).contains("its guard has not been tried yet");
+        assertThat(margin.notElectableReason(SETTINGS)).contains("the guard's stop time has not been measured yet");
 
         stopTime = stopTime.afterFailure("no sleep");
 

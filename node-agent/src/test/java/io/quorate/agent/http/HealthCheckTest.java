@@ -25,13 +25,13 @@ class HealthCheckTest {
     private static final List<Node> NODES = List.of(
             new Node("a primary", NodeSnapshotBuilder.primary()),
             new Node(
-                    "a primary in a pause",
+                    "a primary of a paused cluster",
                     NodeSnapshotBuilder.primary()
                             .noDeadline()
                             .state(ClusterStates.quorum(ClusterStates.paused()))
                             .reports(NodeSnapshotBuilder.primaryStatus().inPause())),
             new Node(
-                    "a primary whose clock says no, before its loop has noticed",
+                    "a primary whose lease has expired, before its loop has noticed",
                     NodeSnapshotBuilder.primary().leaseHasPassed()),
             new Node(
                     "a primary that has just released the lease",
@@ -44,7 +44,7 @@ class HealthCheckTest {
                     NodeSnapshotBuilder.primary()
                             .reports(NodeSnapshotBuilder.primaryStatus().refusesClients())),
             new Node(
-                    "a server that was promoted by hand",
+                    "a server that was promoted manually",
                     NodeSnapshotBuilder.primary()
                             .noDeadline()
                             .reports(NodeSnapshotBuilder.primaryStatus().withoutLease())),

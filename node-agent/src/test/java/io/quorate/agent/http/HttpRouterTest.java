@@ -31,7 +31,7 @@ class HttpRouterTest {
         HttpAnswer answer = router.answer(method, path);
 
         assertThat(answer.code()).isEqualTo(405);
-        assertThat(answer.text()).startsWith(method + " is not possible").contains("clusterctl");
+        assertThat(answer.text()).startsWith("method " + method + " is not allowed").contains("clusterctl");
     }
 
     @Test
@@ -40,18 +40,18 @@ class HttpRouterTest {
 
         assertThat(answer.code()).isEqualTo(404);
         assertThat(answer.text())
-                .startsWith("'/config' is not known: allowed is / /primary ")
+                .startsWith("unknown path '/config': expected one of / /primary ")
                 .contains("/replica", "/metrics", "/openapi.json");
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            /replica?lag=16Mb               | parameter lag is '16Mb': allowed is a number of bytes, also with a unit
-            /replica?lag=                   | parameter lag is '': allowed is
-            /replica?lag=-1                 | parameter lag is '-1': allowed is
-            /replica?replication_state=idle | parameter replication_state is 'idle': allowed is streaming
-            /readiness?mode=read            | parameter mode is 'read': allowed is apply or write
-            /replica?lag=%zz                | '/replica?lag=%zz' is no path:
+            /replica?lag=16Mb               | invalid value "16Mb" for parameter lag: expected a number of bytes with an optional unit
+            /replica?lag=                   | invalid value "" for parameter lag: expected
+            /replica?lag=-1                 | invalid value "-1" for parameter lag: expected
+            /replica?replication_state=idle | invalid value "idle" for parameter replication_state: expected streaming
+            /readiness?mode=read            | invalid value "read" for parameter mode: expected apply or write
+            /replica?lag=%zz                | invalid path '/replica?lag=%zz':
             """)
     void an_invalid_parameter_is_reported_with_its_value_and_the_expected_one(String path, String sentence) {
         HttpAnswer answer = router.answer("GET", path);

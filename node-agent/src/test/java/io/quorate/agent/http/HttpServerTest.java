@@ -62,8 +62,8 @@ class HttpServerTest {
     void an_agent_check_is_answered_by_one_line_on_the_same_port() throws IOException {
         assertThat(ask("/primary\n")).isEqualTo("up ready\n");
         assertThat(ask("/replica?lag=16MB\r\nGET / HTTP/1.1\r\n\r\n")).isEqualTo("down\n");
-        assertThat(ask("/config\n")).startsWith("fail #'/config' is not known: allowed is / /primary ");
-        assertThat(ask("/" + "x".repeat(10_000))).isEqualTo("fail #the line is longer than 4096 bytes\n");
+        assertThat(ask("/config\n")).startsWith("fail #unknown path '/config': expected one of / /primary ");
+        assertThat(ask("/" + "x".repeat(10_000))).isEqualTo("fail #the request line is longer than 4096 bytes\n");
 
         try (Socket slow = send("/prim")) {
             assertThat(ask("/primary\n")).isEqualTo("up ready\n");

@@ -295,7 +295,7 @@ public final class FakePostgresServer extends ControllableServer {
             }
             return shutDownAt
                     .map(ActionResult::done)
-                    .orElseGet(() -> ActionResult.failed("stop: it was not shut down in order"));
+                    .orElseGet(() -> ActionResult.failed("stop: the server was not shut down cleanly"));
         });
         steps.pass(Step.STOPPED);
         return stopped;
@@ -321,7 +321,7 @@ public final class FakePostgresServer extends ControllableServer {
         return locked(() -> {
             Optional<FakePostgresServer> from = world.reachable(node, source.node());
             if (isFailing || process == ServerProcess.PRIMARY || from.isEmpty()) {
-                return ActionResult.failed("clone: " + source.node() + " is out of reach, or this node is a primary");
+                return ActionResult.failed("clone: " + source.node() + " is unreachable, or this node is a primary");
             }
             if (isRunning()) {
                 end("a clone");
@@ -338,7 +338,7 @@ public final class FakePostgresServer extends ControllableServer {
             Optional<FakePostgresServer> from = world.reachable(node, source.node());
             if (process == ServerProcess.PRIMARY || from.isEmpty() || directory != DataDirectory.PRESENT) {
                 return ActionResult.failed(
-                        "rewind: " + source.node() + " is out of reach, or there is nothing to rewind");
+                        "rewind: " + source.node() + " is unreachable, or there is nothing to rewind");
             }
             if (!replication.mayReceiveFrom(source.epoch())) {
                 return ActionResult.failed("rewind: epoch " + replication.promise() + " was promised");

@@ -50,7 +50,7 @@ class GuardScenarioTest {
                 .as("the other guard was restarted")
                 .isTrue();
         cluster.a().server().freeze().end();
-        cluster.passUntil(LoopCluster.LEASE, "another serves", () -> cluster.isServedIn(2));
+        cluster.passUntil(LoopCluster.LEASE, "another node serves", () -> cluster.isServedIn(2));
     }
 
     @Test
@@ -62,7 +62,7 @@ class GuardScenarioTest {
         cluster.passUntil(SOON, "node-c serves in epoch 2", () -> cluster.isServedIn(2));
 
         assertThat(cluster.c().server().serves()).as(cluster.toString()).isTrue();
-        assertThat(cluster.b().status().notElectable().orElseThrow().text()).contains("its guard needs up to 3000 ms");
+        assertThat(cluster.b().status().notElectable().orElseThrow().text()).contains("the guard needs up to 3000 ms");
         restart.open();
     }
 

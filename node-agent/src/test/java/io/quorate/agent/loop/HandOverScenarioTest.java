@@ -52,7 +52,7 @@ class HandOverScenarioTest {
                 SOON, "node-a serves again", () -> cluster.a().server().serves());
         assertThat(cluster.epoch()).isEqualTo(new Epoch(1));
         assertThat(cluster.a().server().promotions()).hasSize(2);
-        cluster.passUntil(SOON, "all is well again", cluster::isHealthy);
+        cluster.passUntil(SOON, "the cluster is healthy again", cluster::isHealthy);
     }
 
     @Test
@@ -137,7 +137,7 @@ class HandOverScenarioTest {
                 "the switchover is cancelled",
                 () -> cluster.state().switchover().isEmpty());
         assertThat(cluster.state().lastSwitchover().orElseThrow().detail())
-                .startsWith("node-b cannot take over: its guard needs up to");
+                .startsWith("node-b cannot take over: the guard needs up to");
         assertThat(cluster.a().server().terminations()).isEmpty();
         assertThat(cluster.epoch()).isEqualTo(new Epoch(1));
     }
@@ -161,7 +161,7 @@ class HandOverScenarioTest {
 
         assertThat(cluster.a().server().serves()).as(cluster.toString()).isTrue();
         assertThat(cluster.a().status().operation().orElseThrow().text())
-                .contains("waiting, because PostgreSQL would not stop")
+                .contains("waiting, because PostgreSQL would not shut down")
                 .contains("process 4711");
         Gate restart = cluster.crash(cluster.c());
         cluster.pass(Duration.ofSeconds(5));

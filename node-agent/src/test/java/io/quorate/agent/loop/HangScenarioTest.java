@@ -80,7 +80,7 @@ class HangScenarioTest {
     void a_primary_whose_disk_comes_back_in_time_goes_on_under_its_lease() {
         cluster.a().server().hang().stopWriting();
         cluster.pass(SOON);
-        assertThat(cluster.a().status().problems()).contains("PostgreSQL gets no write onto its disk");
+        assertThat(cluster.a().status().problems()).contains("PostgreSQL cannot write to its disk");
         cluster.a().server().hang().end();
 
         cluster.pass(LoopCluster.LEASE.multipliedBy(2));

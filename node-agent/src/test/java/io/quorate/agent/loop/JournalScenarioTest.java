@@ -27,12 +27,12 @@ class JournalScenarioTest {
         Note release = only(cluster.a(), "N15");
         assertThat(release.facts()).contains("PostgreSQL is down", "a standby could take over");
         Note grant = only(cluster.c(), "C09");
-        assertThat(grant.what()).startsWith("grants the lease of epoch 2 to node-b: node-a released the lease");
+        assertThat(grant.what()).startsWith("granted the lease of epoch 2 to node-b: node-a released the lease");
         assertThat(grant.facts())
-                .anyMatch(fact -> fact.startsWith("node-b promised, with WAL up to"))
+                .anyMatch(fact -> fact.startsWith("node-b made a promise, with WAL up to"))
                 .anyMatch(fact -> fact.startsWith("node-a "));
         assertThat(only(cluster.b(), "N34").facts())
-                .contains("this node holds the lease, and its deadline lies ahead", "PostgreSQL is in recovery");
+                .contains("this node holds the lease, and the lease deadline has not passed", "PostgreSQL is in recovery");
         assertThat(cluster.b().notes()).extracting(Note::what).contains("is primary of epoch 2");
         assertThat(only(cluster.a(), "N50").epoch().number()).isEqualTo(2);
     }
@@ -49,8 +49,8 @@ class JournalScenarioTest {
                 () -> !of(cluster.c(), "C09").isEmpty());
 
         Note refusal = of(cluster.c(), "C09").get(0);
-        assertThat(refusal.what()).startsWith("grants nothing: ");
-        assertThat(refusal.facts()).anyMatch(fact -> fact.equals("node-b has not promised in this vacancy"));
+        assertThat(refusal.what()).startsWith("did not grant the lease: ");
+        assertThat(refusal.facts()).anyMatch(fact -> fact.equals("node-b has not made a promise in this election"));
     }
 
     private static Note only(LoopNode node, String rule) {

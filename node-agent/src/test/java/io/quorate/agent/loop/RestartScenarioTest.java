@@ -100,7 +100,7 @@ class RestartScenarioTest {
         var answer = cluster.a().order(ServerRequest.RESTART);
 
         cluster.passUntil(SOON, "the failure is reported", answer::isDone);
-        assertThat(failure(answer)).startsWith("it was stopped, and has not come back: starting");
+        assertThat(failure(answer)).startsWith("PostgreSQL was stopped and could not be started again: starting");
         cluster.passUntil(LoopCluster.LEASE, "another serves", () -> cluster.isServedIn(2));
     }
 
@@ -111,7 +111,7 @@ class RestartScenarioTest {
         var answer = cluster.b().order(ServerRequest.RESTART);
 
         cluster.passUntil(SOON, "the failure is reported", answer::isDone);
-        assertThat(failure(answer)).startsWith("it was stopped, and has not come back: starting");
+        assertThat(failure(answer)).startsWith("PostgreSQL was stopped and could not be started again: starting");
         cluster.passUntil(SOON, "the cluster is healthy again", cluster::isHealthy);
         assertThat(cluster.b().server().terminations()).hasSize(1);
     }
@@ -191,8 +191,8 @@ class RestartScenarioTest {
         cluster.passUntil(Duration.ofSeconds(11), "node-b abandons the restart", restart::isDone);
 
         assertThat(cluster.a().server().reloads()).isEqualTo(1);
-        assertThat(failure(restart)).isEqualTo("it has not come to it within 10 s");
-        assertThat(failure(second)).isEqualTo("what was asked of it before is still under way");
+        assertThat(failure(restart)).isEqualTo("the request could not start within 10 s");
+        assertThat(failure(second)).isEqualTo("a previous request for this server is still in progress");
         assertThat(cluster.b().server().terminations()).isEmpty();
     }
 }

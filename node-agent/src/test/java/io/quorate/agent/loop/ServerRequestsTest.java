@@ -42,7 +42,7 @@ class ServerRequestsTest {
         coordinator.update(SEEN, new Epoch(8));
 
         assertThat(answer)
-                .isCompletedWithValue(ActionResult.failed("another primary was chosen before it has come to it"));
+                .isCompletedWithValue(ActionResult.failed("the primary changed before the request could start"));
         assertThat(memory.view().request()).isEqualTo(ServerRequest.NONE);
     }
 
@@ -69,7 +69,7 @@ class ServerRequestsTest {
         coordinator.update(SEEN, new Epoch(7));
 
         assertThat(answer)
-                .isCompletedWithValue(ActionResult.failed("it was started again, and does not stream after 60 s"));
+                .isCompletedWithValue(ActionResult.failed("PostgreSQL was restarted, but is still not streaming after 60 s"));
         assertThat(requested(ServerRequest.RESTART)).isNotDone();
     }
 

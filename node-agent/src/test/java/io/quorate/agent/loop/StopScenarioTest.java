@@ -38,7 +38,7 @@ class StopScenarioTest {
                 SOON, "node-b serves, and node-a has stopped", () -> cluster.isServedIn(2) && stopped.isDone());
         assertThat(cluster.b().server().shows(written)).isTrue();
         assertThat(messages).hasSize(2).last().isEqualTo("PostgreSQL has stopped");
-        assertThat(messages.get(0)).matches("handed over to node-b in [0-9.]+ s");
+        assertThat(messages.get(0)).matches("switched over to node-b in [0-9.]+ s");
         cluster.pass(A_WHILE);
         assertThat(cluster.a().server().isRunning()).as(cluster.toString()).isFalse();
         assertThat(cluster.a().server().terminations()).containsExactly("a fast stop");
@@ -59,8 +59,8 @@ class StopScenarioTest {
         stopped.open();
         cluster.passUntil(SOON, "node-a has stopped", answer::isDone);
         assertThat(cluster.state().vacancy()).isPresent();
-        assertThat(messages.get(0)).startsWith("no other node takes over: ");
-        assertThat(messages).contains("the lease was given back", "PostgreSQL has stopped");
+        assertThat(messages.get(0)).startsWith("no other node can take over: ");
+        assertThat(messages).contains("the lease was released", "PostgreSQL has stopped");
         cluster.pass(A_WHILE);
         assertThat(cluster.a().server().isRunning()).isFalse();
     }
@@ -77,7 +77,7 @@ class StopScenarioTest {
         clientsOut.open();
 
         cluster.passUntil(A_WHILE, "node-a has stopped", answer::isDone);
-        assertThat(messages.get(0)).startsWith("not handed over to node-b: node-b did not confirm");
+        assertThat(messages.get(0)).startsWith("could not switch over to node-b: node-b did not confirm");
         cluster.passUntil(SOON, "another node serves", () -> cluster.isServedIn(2));
         assertThat(cluster.b().server().shows(waiting)).isFalse();
     }
@@ -90,7 +90,7 @@ class StopScenarioTest {
         CompletableFuture<Void> stopped = cluster.a().stop(LIMIT, messages);
 
         cluster.passUntil(SOON, "node-a has stopped", stopped::isDone);
-        assertThat(messages.get(0)).isEqualTo("no other node takes over: the cluster is paused: resume it first");
+        assertThat(messages.get(0)).isEqualTo("no other node can take over: the cluster is paused: run 'clusterctl resume' first");
         cluster.pass(A_WHILE);
         assertThat(cluster.state().lease()).as(cluster.toString()).isEmpty();
         assertThat(cluster.a().server().terminations()).containsExactly("a fast stop");
@@ -123,7 +123,7 @@ class StopScenarioTest {
         CompletableFuture<Void> stopped = cluster.a().stop(LIMIT, messages);
 
         cluster.passUntil(SOON, "node-a has stopped", stopped::isDone);
-        assertThat(messages.get(0)).startsWith("not handed over to node-b: ").contains("SHUT_DOWN was made to fail");
+        assertThat(messages.get(0)).startsWith("could not switch over to node-b: ").contains("SHUT_DOWN was made to fail");
         assertThat(cluster.state().lease())
                 .as("the lease has not been released")
                 .isPresent();
@@ -155,7 +155,7 @@ class StopScenarioTest {
         CompletableFuture<Void> stopped = cluster.b().stop(LIMIT, messages);
 
         cluster.passUntil(SOON, "node-b has stopped", stopped::isDone);
-        assertThat(messages).startsWith("under way: cloning");
+        assertThat(messages).startsWith("operation in progress: cloning");
         cluster.pass(A_WHILE);
         assertThat(cluster.b().server().isRunning()).as(cluster.toString()).isFalse();
     }
@@ -209,7 +209,7 @@ class StopScenarioTest {
             CompletableFuture<Void> stopped = newCluster.b().stop(LIMIT, messages);
 
             newCluster.passUntil(SOON, "node-b has stopped", stopped::isDone);
-            assertThat(messages).containsExactly("PostgreSQL did not run");
+            assertThat(messages).containsExactly("PostgreSQL was not running");
             assertThat(newCluster.b().server().observe().isFenceRaised()).isFalse();
         }
     }

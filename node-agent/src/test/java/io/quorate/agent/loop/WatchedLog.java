@@ -72,7 +72,7 @@ public final class WatchedLog implements ClusterLog {
             return logs.log(leader.get()).propose(command, deadline);
         }
         CompletableFuture<ProposalOutcome> unanswered = new CompletableFuture<>();
-        time.after(deadline, () -> unanswered.complete(new ProposalOutcome.Unknown("no leader in reach")));
+        time.after(deadline, () -> unanswered.complete(new ProposalOutcome.Unknown("no leader is reachable")));
         return unanswered;
     }
 

@@ -79,14 +79,14 @@ class LocalDataDirectoriesTest {
                     .isPresent();
             Files.move(server.dataDirectory(), directory.resolve("aside"));
 
-            assertThat(work.detach(config).lines()).singleElement().asString().contains("a server runs");
+            assertThat(work.detach(config).lines()).singleElement().asString().contains("a server is running in");
         }
     }
 
     private void assertRefused() {
         for (Report report : new Report[] {work.detach(config), work.undoDetach(config)}) {
             assertThat(report.isDone()).isFalse();
-            assertThat(report.lines()).singleElement().asString().contains("an agent of node-a runs");
+            assertThat(report.lines()).singleElement().asString().contains("an agent is running for node node-a");
         }
     }
 }

@@ -212,7 +212,7 @@ class DataDirectoryProcessesTest {
         assertThat(processes.postmaster()).contains(postmaster);
         Files.move(server.dataDirectory(), directory.resolve("elsewhere"));
         StandInServer.signal("-KILL", postmaster);
-        StandInServer.awaitTrue("postmaster ended", () -> !StandInServer.isLiving(postmaster));
+        StandInServer.awaitTrue("the postmaster to exit", () -> !StandInServer.isLiving(postmaster));
 
         Files.createDirectory(server.dataDirectory());
         long second = server.startPostmaster();
@@ -243,7 +243,7 @@ class DataDirectoryProcessesTest {
         assertThat(withServerRecord(lease, BOOT).postmaster()).contains(postmaster);
         Path elsewhere = Files.move(server.dataDirectory(), directory.resolve("elsewhere"));
         StandInServer.signal("-KILL", postmaster);
-        StandInServer.awaitTrue("postmaster ended", () -> !StandInServer.isLiving(postmaster));
+        StandInServer.awaitTrue("the postmaster to exit", () -> !StandInServer.isLiving(postmaster));
 
         server.startElsewhere(elsewhere);
 

@@ -30,7 +30,7 @@ class DurableFilesTest {
     void only_postgresql_files_are_private_to_their_owner() throws IOException {
         Path made = Files.createFile(root.resolve("made-without-us"));
 
-        DurableFiles.ofAgent().write(root.resolve("agents"), "for everybody");
+        DurableFiles.ofAgent().write(root.resolve("agents"), "world-readable");
         DurableFiles.ownedBy(FileOwner.of(root)).write(root.resolve("servers"), "a password");
 
         assertThat(Files.getPosixFilePermissions(root.resolve("agents")))

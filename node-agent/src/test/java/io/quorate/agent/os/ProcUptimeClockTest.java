@@ -39,8 +39,8 @@ class ProcUptimeClockTest {
             Files.writeString(file, back);
             assertThatThrownBy(clock::now)
                     .isInstanceOf(UncheckedIOException.class)
-                    .hasRootCauseMessage("it went from 100000 ms to " + (back.startsWith("0.") ? "0" : "99990")
-                            + " ms: in a container that is lxcfs, whose file must not cover the kernel's");
+                    .hasRootCauseMessage("the uptime went from 100000 ms to " + (back.startsWith("0.") ? "0" : "99990")
+                            + " ms: in a container this is caused by lxcfs, which must not be mounted over /proc/uptime");
         }
 
         Files.writeString(file, "100.01 1.00\n");
@@ -82,6 +82,6 @@ class ProcUptimeClockTest {
     void a_missing_boot_id_is_an_error(@TempDir Path directory) {
         assertThatThrownBy(() -> BootId.read(directory.resolve("missing")))
                 .isInstanceOf(UncheckedIOException.class)
-                .hasMessageContaining("boot id");
+                .hasMessageContaining("boot ID");
     }
 }

@@ -19,6 +19,6 @@ class CallCompletionObserverTest {
         call.onError(
                 Status.UNAVAILABLE.withCause(new UnknownHostException("n2")).asRuntimeException());
 
-        assertThat(ends).containsExactly("", "DEADLINE_EXCEEDED", "UNAVAILABLE: its name cannot be resolved");
+        assertThat(ends).containsExactly("", "DEADLINE_EXCEEDED", "UNAVAILABLE: could not resolve its host name");
     }
 }

@@ -134,7 +134,7 @@ final class NodeStatusCodecTest {
 
         assertThatThrownBy(() -> NodeStatusCodec.decode(message))
                 .isInstanceOf(CodecException.class)
-                .hasMessageContaining("node is 'Node A'");
+                .hasMessageContaining("invalid value \"Node A\" for node");
     }
 
     @Test

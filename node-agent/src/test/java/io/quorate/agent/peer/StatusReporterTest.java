@@ -131,8 +131,8 @@ final class StatusReporterTest {
                             .singleElement()
                             .asString()
                             .startsWith(
-                                    "its agent cannot talk to that of node-b: the certificate of the other side was signed by"
-                                            + " another authority than this node's (" + own.fingerprint() + ")"));
+                                    "the agent cannot communicate with the agent of node-b: the peer's certificate was not signed by"
+                                            + " this node's certificate authority (" + own.fingerprint() + ")"));
         } finally {
             callbacks.shutdownNow();
         }

@@ -59,7 +59,7 @@ class JoinTokenTest {
         }
         assertThatThrownBy(() -> verify(authority, "demo", token.text(), CREATED.plus(Duration.ofHours(39))))
                 .hasMessageStartingWith(
-                        "the invitation for n2 ended with 2026-12-23 (by the clock of n1, 2026-12-24 00:14 UTC)")
+                        "the join token for n2 expired at the end of 2026-12-23 (the clock of n1 shows 2026-12-24 00:14 UTC)")
                 .hasMessageContaining("clusterctl member invite n2");
     }
 
@@ -74,14 +74,14 @@ class JoinTokenTest {
                 .text();
 
         assertThatThrownBy(() -> verify(authority, "demo", later, CREATED))
-                .hasMessageStartingWith("the invitation for n2 is good until 2027-12-23, which is too far ahead by the"
+                .hasMessageStartingWith("the join token for n2 is valid until 2027-12-23, which is too far in the future by the"
                         + " clock of n1 (2026-12-22 09:14 UTC)")
                 .hasMessageContaining("'clusterctl member invite n2'");
         assertThat(verify(authority, "demo", later, ahead.minus(Duration.ofDays(1)))
                         .name())
                 .isEqualTo("n2");
         assertThatThrownBy(() -> verify(authority, "demo", later, ahead.minus(Duration.ofDays(2))))
-                .hasMessageContaining("too far ahead");
+                .hasMessageContaining("too far in the future");
         assertThat(verify(authority, "demo", initialMember, CREATED).name()).isEqualTo("n2");
     }
 
@@ -96,13 +96,13 @@ class JoinTokenTest {
 
         assertThat(verify(copy, "demo", code, CREATED).name()).isEqualTo("n2");
         assertThatThrownBy(() -> verify(witness, "demo", code, CREATED))
-                .hasMessageContaining("n1, which has no authority.key");
+                .hasMessageContaining("n1, which does not have authority.key");
         assertThatThrownBy(() -> witness.createJoinToken("demo", N2, MemberIncarnation.INITIAL, CREATED))
                 .hasMessageContaining("authority.key");
         assertThatThrownBy(() -> verify(otherCa, "demo", code, CREATED))
-                .hasMessageContaining("made by another cluster");
+                .hasMessageContaining("issued by another cluster");
         assertThatThrownBy(() -> verify(authority, "test", code, CREATED))
-                .hasMessageContaining("made by another cluster");
+                .hasMessageContaining("issued by another cluster");
     }
 
     @Test
@@ -114,11 +114,11 @@ class JoinTokenTest {
 
         hosts.checkServerTrusted(chain(authority, Caller.Role.NODE, authority), "EC");
         assertThatThrownBy(() -> hosts.checkServerTrusted(chain(authority, Caller.Role.OPERATOR, authority), "EC"))
-                .hasMessageContaining("it is no node");
+                .hasMessageContaining("the server is not a cluster node");
         assertThatThrownBy(() -> hosts.checkServerTrusted(chain(otherCa, Caller.Role.NODE, otherCa), "EC"))
-                .hasMessageContaining("it has another authority");
+                .hasMessageContaining("the server uses a different certificate authority");
         assertThatThrownBy(() -> hosts.checkServerTrusted(chain(otherCa, Caller.Role.NODE, authority), "EC"))
-                .hasMessageContaining("not signed by the authority that it sends along");
+                .hasMessageContaining("not signed by the CA certificate that it sent");
     }
 
     /**
@@ -180,23 +180,23 @@ class JoinTokenTest {
     @ValueSource(ints = {1, 2, 3, 8, 9, 20, 31, 32, 33, 53})
     void a_truncated_token_is_reported_as_truncated(int length) {
         assertThatThrownBy(() -> JoinToken.parse(VALID_TOKEN.substring(0, length)))
-                .hasMessage("the invitation is cut off after " + length
-                        + " characters: copy the whole line once more, as one line");
+                .hasMessage("the join token is truncated after " + length
+                        + " characters: copy the entire command again, as a single line");
     }
 
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
             value = {
-                "'n2.20810.-OvKVwzCxUDWD3Jgf MVbCQ.1MRiGzqJ-HMRE55ny0nrrg'|a blank or a line break after 26 characters",
-                "'n2.20810.-OvKVwzCxUDWD3JgfMVbCQ\n.1MRiGzqJ-HMRE55ny0nrrg'|a blank or a line break after 31 characters",
-                "n2.20810.-OvKVwzCxUDWD3JgfMVbCQ.1MRiGzqJ-HMRE55ny0nrrgX|does not have as many characters",
-                "n2.20810.OvKVwzCxUDWD3JgfMVbCQ.1MRiGzqJ-HMRE55ny0nrrg|does not have as many characters",
-                "n2.20810.-OvKVwzCxUDWD3JgfMVbCQ.1MRiGzqJ+HMRE55ny0nrrg|this is no invitation",
-                "N2.20810.-OvKVwzCxUDWD3JgfMVbCQ.1MRiGzqJ-HMRE55ny0nrrg|this is no invitation",
-                "n2.tomorrow.-OvKVwzCxUDWD3JgfMVbCQ.1MRiGzqJ-HMRE55ny0nrrg|this is no invitation",
-                "db1:7401|this is no invitation",
-                "''|this is no invitation"
+                "'n2.20810.-OvKVwzCxUDWD3Jgf MVbCQ.1MRiGzqJ-HMRE55ny0nrrg'|a space or a line break after 26 characters",
+                "'n2.20810.-OvKVwzCxUDWD3JgfMVbCQ\n.1MRiGzqJ-HMRE55ny0nrrg'|a space or a line break after 31 characters",
+                "n2.20810.-OvKVwzCxUDWD3JgfMVbCQ.1MRiGzqJ-HMRE55ny0nrrgX|has the wrong length",
+                "n2.20810.OvKVwzCxUDWD3JgfMVbCQ.1MRiGzqJ-HMRE55ny0nrrg|has the wrong length",
+                "n2.20810.-OvKVwzCxUDWD3JgfMVbCQ.1MRiGzqJ+HMRE55ny0nrrg|invalid join token",
+                "N2.20810.-OvKVwzCxUDWD3JgfMVbCQ.1MRiGzqJ-HMRE55ny0nrrg|invalid join token",
+                "n2.tomorrow.-OvKVwzCxUDWD3JgfMVbCQ.1MRiGzqJ-HMRE55ny0nrrg|invalid join token",
+                "db1:7401|invalid join token",
+                "''|invalid join token"
             })
     void a_malformed_token_is_explained_without_revealing_it(String pasted, String reason) {
         assertThatThrownBy(() -> JoinToken.parse(pasted))
@@ -237,6 +237,6 @@ class JoinTokenTest {
 
     @Test
     void to_string_does_not_reveal_the_secret() throws Exception {
-        assertThat(JoinToken.parse(VALID_TOKEN)).hasToString("an invitation for n2");
+        assertThat(JoinToken.parse(VALID_TOKEN)).hasToString("a join token for n2");
     }
 }

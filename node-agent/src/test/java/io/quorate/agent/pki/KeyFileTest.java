@@ -74,7 +74,7 @@ class KeyFileTest {
     @Test
     void an_invalid_file_is_rejected_with_a_description_of_its_content() {
         assertThatThrownBy(() -> KeyFile.parse(text.substring(0, text.length() - 40), "node.pem"))
-                .hasMessageContaining("node.pem is damaged");
+                .hasMessageContaining("node.pem is corrupt");
         assertThatThrownBy(() -> KeyFile.parse(
                         text.replace("BEGIN PRIVATE", "BEGIN RSA PRIVATE").replace("END PRIVATE", "END RSA PRIVATE"),
                         "node.pem"))

@@ -30,7 +30,7 @@ class ServerErrorTest {
     void an_invalid_parameter_is_reported_by_name() {
         String line = "unrecognized configuration parameter \"work_memm\" in file \"/s/postgresql.user.conf\" line 3";
         String reason =
-                "start: PostgreSQL ended while it was starting; its log (/s/postgresql.log) ends with: " + PREFIX
+                "start: PostgreSQL exited during startup; the server log (/s/postgresql.log) ends with: " + PREFIX
                         + "LOG:  " + line + " | " + PREFIX
                         + "FATAL:  configuration file \"/s/postgresql.user.conf\" contains errors";
 
@@ -62,7 +62,7 @@ class ServerErrorTest {
     void a_failed_promotion_is_explained_by_the_message_of_the_startup_process() {
         String log = PREFIX + "LOG:  received promote request\n"
                 + PREFIX + "FATAL:  could not write to file \"pg_wal/xlogtemp.4711\": No space left on device\n"
-                + "2026-12-22 02:00:00.140 UTC [4712] FATAL:  role \"nobody\" does not exist\n"
+                + "2026-12-22 02:00:00.140 UTC [4712] FATAL:  role \"unknown\" does not exist\n"
                 + "2026-12-22 02:00:00.150 UTC [1] LOG:  startup process (PID 4711) exited with exit code 1\n"
                 + "2026-12-22 02:00:00.160 UTC [4713] FATAL:  the database system is in recovery mode\n";
         String message = "could not write to file \"pg_wal/xlogtemp\": No space left on device";

@@ -96,7 +96,7 @@ class ServerUpkeepIT {
                 "ALTER ROLE quorate_replication IN DATABASE postgres SET session_preload_libraries = 'no_such_library'",
                 "REVOKE CONNECT ON DATABASE postgres FROM PUBLIC",
                 "REVOKE EXECUTE ON FUNCTION pg_read_binary_file(text) FROM quorate_replication",
-                "ALTER ROLE quorate_replication RENAME TO somebody")) {
+                "ALTER ROLE quorate_replication RENAME TO renamed_role")) {
             a.execute(change);
             assertThat(connectAsPeer()).as(change).isNotEqualTo("3");
 
@@ -145,7 +145,7 @@ class ServerUpkeepIT {
             assertThat(a.server().problems())
                     .satisfiesExactly(
                             role -> assertThat(role)
-                                    .contains("role quorate_replication (LOGIN)", "cannot be put right", "lock"),
+                                    .contains("role quorate_replication (LOGIN)", "could not repair", "lock"),
                             database -> assertThat(database).contains("CONNECTION LIMIT -1"));
             person.execute("ROLLBACK");
         }
@@ -222,7 +222,7 @@ class ServerUpkeepIT {
                         .singleElement()
                         .asString()
                         .startsWith(
-                                "took back " + override.getKey() + " = '" + override.getValue() + "' (ALTER SYSTEM): ");
+                                "reset " + override.getKey() + " = '" + override.getValue() + "' (ALTER SYSTEM): ");
                 assertThat(node.server().problems()).containsAll(reported);
             }
         }
@@ -267,17 +267,17 @@ class ServerUpkeepIT {
     @Test
     void the_synchronous_standby_list_of_a_primary_is_restored_only_when_the_list_is_applied() throws Exception {
         String list = a.query("SHOW synchronous_standby_names").get(0);
-        setBySystem(a, "synchronous_standby_names", "nobody");
+        setBySystem(a, "synchronous_standby_names", "no_such_standby");
 
         assertThat(reconcile()).isEmpty();
 
-        assertThat(a.query("SHOW synchronous_standby_names")).containsExactly("nobody");
+        assertThat(a.query("SHOW synchronous_standby_names")).containsExactly("no_such_standby");
         a.done(a.server().applySync(a.epoch(), SyncSet.ASYNCHRONOUS, LIMIT));
         assertThat(a.query("SHOW synchronous_standby_names")).containsExactly(list);
         assertThat(a.server().problems())
                 .singleElement()
                 .asString()
-                .contains("took back synchronous_standby_names = 'nobody'");
+                .contains("reset synchronous_standby_names = 'no_such_standby'");
     }
 
     @Test
@@ -376,7 +376,7 @@ class ServerUpkeepIT {
         a.execute("SELECT pg_reload_conf()");
         awaitShown(a, "fsync", "off");
 
-        assertThat(reconcile()).singleElement().asString().startsWith("took back fsync = 'off' (" + file + "): ");
+        assertThat(reconcile()).singleElement().asString().startsWith("reset fsync = 'off' (" + file + "): ");
 
         awaitShown(a, "fsync", "on");
         assertThat(file).hasContent(before);
@@ -396,7 +396,7 @@ class ServerUpkeepIT {
         assertThat(a.server().problems())
                 .singleElement()
                 .asString()
-                .startsWith("fsync = 'off' (the running server's command line) holds until this node is restarted");
+                .startsWith("fsync = 'off' (the running server's command line) stays in effect until this node is restarted");
     }
 
     @Test
@@ -458,10 +458,10 @@ class ServerUpkeepIT {
         assertThat(b.server().problems())
                 .satisfiesExactly(
                         start -> assertThat(start)
-                                .startsWith("library no_such_cron, which shared_preload_libraries names"),
+                                .startsWith("library no_such_cron is listed in shared_preload_libraries"),
                         app -> assertThat(app).contains(role),
-                        batch -> assertThat(batch).contains("library \"\" is not installed here"));
-        assertThat(b.failed(b.server().checkpoint(LIMIT))).contains("no_such_cron", "would not start again");
+                        batch -> assertThat(batch).contains("library \"\" is not installed on this node"));
+        assertThat(b.failed(b.server().checkpoint(LIMIT))).contains("no_such_cron", "would fail to restart");
         a.done(a.server().checkpoint(LIMIT));
     }
 }

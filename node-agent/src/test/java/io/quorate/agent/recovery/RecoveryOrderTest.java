@@ -72,7 +72,7 @@ class RecoveryOrderTest {
         }) {
             assertThatThrownBy(() -> RecoveryOrder.parse(damaged))
                     .isInstanceOf(RecoveryRefusal.class)
-                    .hasMessageContaining("not a whole order");
+                    .hasMessageContaining("the recovery order is incomplete or corrupt");
         }
     }
 
@@ -86,7 +86,7 @@ class RecoveryOrderTest {
                 .contains("term 4, index 1234")
                 .contains("primary node-a at 0/3000000 on timeline 2")
                 .contains("epoch 1000000002, timelines above 102")
-                .contains("nothing but your word");
+                .contains("Until they contact a survivor, Quorate cannot");
     }
 
     @Test
@@ -99,8 +99,8 @@ class RecoveryOrderTest {
 
         assertThat(new RecoveryFiles(state).readLeftBehindBy()).isEqualTo(2);
         Files.writeString(state.resolve("left-behind-by"), "x");
-        assertThatThrownBy(files::readLeftBehindBy).hasMessageContaining("damaged");
+        assertThatThrownBy(files::readLeftBehindBy).hasMessageContaining("left-behind-by is corrupt");
         Files.writeString(state.resolve("recovery-order"), "x");
-        assertThatThrownBy(files::readOrder).hasMessageContaining("not a whole order");
+        assertThatThrownBy(files::readOrder).hasMessageContaining("the recovery order is incomplete or corrupt");
     }
 }

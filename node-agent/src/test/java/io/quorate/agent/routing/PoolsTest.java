@@ -112,7 +112,7 @@ class PoolsTest {
         assertThat(paused).succeedsWithin(TIMEOUT);
         assertThat(notes)
                 .extracting(Note::what)
-                .containsExactly("waits no longer for the pool of web 1: its transactions did not end within 2000 ms");
+                .containsExactly("stopped waiting for the connection pool of web 1: its transactions did not finish within 2000 ms");
     }
 
     @Test
@@ -150,7 +150,7 @@ class PoolsTest {
     void a_cancelled_switchover_stops_waiting() {
         CompletableFuture<Boolean> paused = pause(1);
 
-        state = cluster.ended(aToB(1), false, "called off").state();
+        state = cluster.ended(aToB(1), false, "cancelled").state();
 
         assertThat(paused).succeedsWithin(TIMEOUT);
         assertThat(notes).as("no pool is to blame").isEmpty();
@@ -174,14 +174,14 @@ class PoolsTest {
             return ended.isDone();
         });
 
-        assertThat(ended.join()).hasMessageContaining("heard nothing of this follower for 5 s");
+        assertThat(ended.join()).hasMessageContaining("received no message from this pool follower for 5 s");
         assertThat(pools.pause(1, phases::add)).isFalse();
     }
 
     @Test
     void the_pause_lasts_until_the_operation_of_a_cancelled_switchover_has_finished() {
         CompletableFuture<Boolean> paused = pause(1);
-        state = cluster.ended(aToB(1), false, "called off").state();
+        state = cluster.ended(aToB(1), false, "cancelled").state();
         long before = news.getSequence();
         now.addAndGet(Duration.ofSeconds(2).toNanos());
         assertThat(paused).succeedsWithin(TIMEOUT);
@@ -190,7 +190,7 @@ class PoolsTest {
                 StatusBuilder.primary("node-a").operation("stopping").build(), update -> update.getSequence() > before);
         assertThat(news.getPrimary().getPauseForSwitchover()).isEqualTo(1);
 
-        awaitNews(PRIMARY, told -> told.hasPrimary() && told.getPrimary().getPauseForSwitchover() == 0);
+        awaitNews(PRIMARY, update -> update.hasPrimary() && update.getPrimary().getPauseForSwitchover() == 0);
     }
 
     @Test

@@ -104,7 +104,7 @@ final class ThreeAgentsTest {
 
         assertThat(status.getSource()).isEqualTo(StatusSource.STATUS_SOURCE_PARTIAL);
         assertThat(status.getProblemsList())
-                .anyMatch(problem -> problem.getWhat().contains("did not reach a majority"));
+                .anyMatch(problem -> problem.getWhat().contains("could not reach a majority"));
     }
 
     @Test

@@ -34,11 +34,11 @@ class FailureWordsTest {
     @Test
     void an_operational_failure_is_logged_on_one_line() throws Exception {
         Exception ended = new IOException(
-                "not looked after: An I/O error occurred",
+                "could not reconcile: An I/O error occurred",
                 new SQLException("An I/O error occurred", new EOFException()));
 
         assertThat(line(ended))
-                .endsWith("Keeper: failed  reason=\"not looked after: An I/O error occurred: java.io.EOFException\"\n")
+                .endsWith("Keeper: failed  reason=\"could not reconcile: An I/O error occurred: java.io.EOFException\"\n")
                 .hasLineCount(1);
     }
 

@@ -88,7 +88,7 @@ class SystemdNotifierTest {
     @Test
     void a_missing_listener_is_harmless() throws IOException {
         for (String socket :
-                List.of("", "vsock:2:1234", folder.resolve("nowhere").toString(), "@nobody")) {
+                List.of("", "vsock:2:1234", folder.resolve("nowhere").toString(), "@no-listener")) {
             try (SystemdNotifier notices = noticesTo(socket)) {
                 notices.ready();
                 notices.status("primary, epoch 7");

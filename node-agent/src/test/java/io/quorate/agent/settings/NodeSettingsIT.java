@@ -147,8 +147,8 @@ class NodeSettingsIT {
         Path data = a.settings().data();
         assertThat(problems(Map.of("ssl", "on", "ssl_key_file", "other.key")))
                 .containsExactly(
-                        "ssl_cert_file: there is no file " + data.resolve("server.crt") + " that can be read",
-                        "ssl_key_file: there is no file " + data.resolve("other.key") + " that can be read");
+                        "ssl_cert_file: file " + data.resolve("server.crt") + " is missing or unreadable",
+                        "ssl_key_file: file " + data.resolve("other.key") + " is missing or unreadable");
         assertThat(problems(Map.of("ssl_key_file", "other.key"))).isEmpty();
 
         DurableFiles writer = DurableFiles.ownedBy(FileOwner.of(data));
@@ -190,7 +190,7 @@ class NodeSettingsIT {
                 .asString()
                 .contains("staff /( app");
         apply(new SettingsVersion(1, broken, "ops", 1));
-        assertThat(a.server().problems()).singleElement().asString().contains("pg_ident.conf are not in force here");
+        assertThat(a.server().problems()).singleElement().asString().contains("pg_ident.conf entries are not in effect on this node");
         PostgresSettings good =
                 new PostgresSettings(Map.of(), List.of(), List.of("staff /^(.*)@example\\.com$ \\1", "staff root app"));
 
@@ -224,7 +224,7 @@ class NodeSettingsIT {
         Files.write(file, new byte[100]);
 
         assertThatThrownBy(() -> apply(version)).hasMessageContaining("postgresql.auto.conf");
-        assertThat(a.server().problems()).noneMatch(problem -> problem.contains("cluster's settings"));
+        assertThat(a.server().problems()).noneMatch(problem -> problem.contains("cluster-wide settings"));
 
         Files.write(file, intact);
         apply(version);
@@ -248,7 +248,7 @@ class NodeSettingsIT {
         assertThat(a.server().problems())
                 .singleElement()
                 .asString()
-                .contains("version 2 of the cluster's settings is not in force here", "superuser_reserved_connections");
+                .contains("version 2 of the cluster-wide settings is not in effect on this node", "superuser_reserved_connections");
         assertThat(a.server().statistics(LIMIT).configuration().refusal())
                 .hasValueSatisfying(reason -> assertThat(reason).contains("PostgreSQL did not start"));
 
@@ -276,7 +276,7 @@ class NodeSettingsIT {
         assertThat(a.server().problems())
                 .singleElement()
                 .asString()
-                .contains(late + ", which shared_preload_libraries names, is not installed here");
+                .contains(late + " is listed in shared_preload_libraries but is not installed on this node");
         a.done(a.server().checkpoint(LIMIT));
 
         Files.copy(
@@ -295,7 +295,7 @@ class NodeSettingsIT {
         Files.delete(late);
         a.done(a.server().stopFast(LIMIT));
         assertThat(a.failed(a.server().startFenced(LIMIT)))
-                .as("it was there, and data may need it")
+                .as("the library was loaded before, and the data may need it")
                 .contains(late.toString());
     }
 
@@ -328,7 +328,7 @@ class NodeSettingsIT {
         apply(version(2, Map.of("work_mem", "8MB", "session_preload_libraries", "no_such_library")));
 
         assertThat(show("work_mem")).isEqualTo("7MB");
-        assertThat(a.server().problems()).singleElement().asString().contains("no session could begin");
+        assertThat(a.server().problems()).singleElement().asString().contains("could not open a session: ");
     }
 
     @Test
@@ -352,7 +352,7 @@ class NodeSettingsIT {
             assertThat(settings.lackingForReplay(LIMIT)).containsExactly(Map.entry("max_connections", "140"));
             settings.shutDownPausedStandby(Map.of("max_connections", "140"), LIMIT);
         }
-        servers.await(() -> b.processes().all().isEmpty(), () -> "the server of node-b has ended");
+        servers.await(() -> b.processes().all().isEmpty(), () -> "the server of node-b has exited");
         servers.startStandby(b, a);
         assertThat(b.query("SHOW max_connections")).containsExactly("140");
         assertThat(b.observe().isReplayPaused()).isFalse();
@@ -433,8 +433,8 @@ class NodeSettingsIT {
             assertThat(problems)
                     .singleElement()
                     .asString()
-                    .startsWith("max_connections cannot go from 100 to 40: logical slots (changes) keep");
-            assertThat(a.server().problems()).anyMatch(problem -> problem.startsWith("logical slots (changes) keep"));
+                    .startsWith("max_connections cannot be lowered from 100 to 40: logical replication slots (changes) prevent");
+            assertThat(a.server().problems()).anyMatch(problem -> problem.startsWith("logical replication slots (changes) prevent"));
             assertThat(a.log()).doesNotContain("exists on the standby");
         } else {
             assertThat(problems).isEmpty();
@@ -470,7 +470,7 @@ class NodeSettingsIT {
         apply(wrong);
 
         assertThat(show("work_mem")).isEqualTo("4MB");
-        assertThat(a.server().problems()).singleElement().asString().contains("no session can begin");
+        assertThat(a.server().problems()).singleElement().asString().contains("could not open a session with the new settings");
     }
 
     @Test
@@ -490,12 +490,12 @@ class NodeSettingsIT {
         Files.writeString(a.settings().userHba(), "# none yet\n");
 
         apply(version(1, Map.of(), HbaText.PER_NODE_RULES_MARKER));
-        assertThat(a.server().problems()).anyMatch(text -> text.contains("has no lines, and each node needs its own"));
+        assertThat(a.server().problems()).anyMatch(text -> text.contains("has no rules, but each node needs its own"));
 
         String byAgent = "# Who may connect while this node serves clients (pg_hba.conf's syntax). Yours to change.\n";
         Files.writeString(a.settings().userHba(), byAgent + "host all all all scram-sha-256\n");
         apply(version(1, Map.of(), HbaText.PER_NODE_RULES_MARKER));
-        assertThat(a.server().problems()).anyMatch(text -> text.contains("has no lines, and each node needs its own"));
+        assertThat(a.server().problems()).anyMatch(text -> text.contains("has no rules, but each node needs its own"));
         restart(3);
         assertThat(refusalOfApplication()).contains("no pg_hba.conf entry");
 

@@ -60,8 +60,8 @@ final class SettingsCallsTest {
         assertThat(reply.getVersion().getNumber()).isEqualTo(1);
         assertThat(reply.getNotesList())
                 .containsExactlyInAnyOrder(
-                        "node-a could not try them, and will when it runs",
-                        "node-b could not try them, and will when it runs");
+                        "node-a could not validate the settings now, and will do so when it is running",
+                        "node-b could not validate the settings now, and will do so when it is running");
         assertThat(agent.log.proposed())
                 .singleElement()
                 .isInstanceOfSatisfying(
@@ -70,7 +70,7 @@ final class SettingsCallsTest {
                                 .containsEntry("work_mem", "64MB"));
         assertThat(agent.notes)
                 .containsExactly(
-                        Note.requested(TestCluster.EPOCH, "changes PostgreSQL's settings to version 1", "anna"));
+                        Note.requested(TestCluster.EPOCH, "changed the cluster-wide PostgreSQL settings to version 1", "anna"));
     }
 
     @Test
@@ -89,13 +89,13 @@ final class SettingsCallsTest {
         agent.settingsProblems.put(C, List.of("invalid value for parameter \"work_mem\""));
 
         assertThat(refusal(Status.Code.INVALID_ARGUMENT, WORK_MEM))
-                .isEqualTo("invalid value for parameter \"work_mem\" (says node-c)");
+                .isEqualTo("invalid value for parameter \"work_mem\" (reported by node-c)");
         assertThat(refusal(Status.Code.INVALID_ARGUMENT, request("port", "1")))
-                .contains("port cannot be set: each agent's own file says");
+                .contains("port cannot be set: ", "agent configuration file");
         assertThat(refusal(Status.Code.INVALID_ARGUMENT, request("work mem", "1")))
-                .contains("'work mem' is no parameter's name");
+                .contains("invalid parameter name \"work mem\"");
         agent.settingsProblems.clear();
-        assertThat(refusal(Status.Code.FAILED_PRECONDITION, WORK_MEM)).contains("no node's PostgreSQL could try them");
+        assertThat(refusal(Status.Code.FAILED_PRECONDITION, WORK_MEM)).contains("no node's PostgreSQL server was available");
         assertThat(agent.log.proposed()).isEmpty();
     }
 
@@ -104,7 +104,7 @@ final class SettingsCallsTest {
         assertThat(refusal(
                         Status.Code.FAILED_PRECONDITION,
                         WORK_MEM.toBuilder().setAfter(3).build()))
-                .contains("the settings are at version 0, not at 3");
+                .contains("the current version is 0, but this change is based on version 3");
     }
 
     @Test

@@ -151,7 +151,7 @@ final class Scenario {
         ClusterState state = world.newest();
         SyncReplication sync = state.established().orElseThrow();
         SimPostgres primary = world.postgres(sync.holder()).orElseThrow();
-        String leader = world.raft().leader().map(NodeId::name).orElse("nobody");
+        String leader = world.raft().leader().map(NodeId::name).orElse("no node");
         return sync.holder() + " is the primary of epoch " + sync.epoch() + " on timeline "
                 + primary.disk.wal.timeline()
                 + "; " + CommandDescription.names(sync.members().keySet()) + " stream from it, each write waits for "

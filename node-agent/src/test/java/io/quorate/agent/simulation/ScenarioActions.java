@@ -124,7 +124,7 @@ final class ScenarioActions {
             String allowed = ACTIONS.stream()
                     .map(deed -> "\n  " + deed.sentence().pattern().replace(NODE, "n1"))
                     .collect(Collectors.joining());
-            throw new IllegalArgumentException("'" + sentence + "': allowed is" + allowed);
+            throw new IllegalArgumentException("invalid action \"" + sentence + "\": expected one of" + allowed);
         }
     }
 

@@ -124,7 +124,7 @@ final class ScenarioClient {
         if (!isOutageTraced && world.events().now() - answeredAt >= MIN_TRACED_OUTAGE) {
             isOutageTraced = true;
             String why = attempt.map(waits -> "its write waits at " + waits.at().node)
-                    .orElse("nobody takes its writes");
+                    .orElse("no server accepts its writes");
             trace.add(
                     "client",
                     name + " has had no answer since " + trace.time(answeredAt).strip() + ": " + why);

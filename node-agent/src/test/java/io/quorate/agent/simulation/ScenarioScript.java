@@ -70,7 +70,7 @@ record ScenarioScript(
         void parseLine(String line) {
             String[] parts = line.strip().split("\\s{2,}", 2);
             if (parts.length != 2) {
-                throw new IllegalArgumentException("'" + line + "': allowed is a key, two spaces or more, and a value");
+                throw new IllegalArgumentException("invalid line \"" + line + "\": expected a key, at least two spaces, and a value");
             }
             parseLine(line, parts[0], parts[1]);
         }
@@ -91,21 +91,21 @@ record ScenarioScript(
                 case "must tell" -> requiredTexts.add(value);
                 default ->
                     throw new IllegalArgumentException(
-                            "'" + line + "': '" + key
-                                    + "' is none of nodes, seed, disks, failover, client, must tell, 0 s, 0.5 s after \"what was told\"");
+                            "invalid key \"" + key + "\" in line \"" + line
+                                    + "\": expected nodes, seed, disks, failover, client, must tell, or a time such as '0 s' or '0.5 s after \"trace text\"'");
             }
         }
 
         private void disks(String value) {
             if (!value.equals("empty")) {
-                throw new IllegalArgumentException("disks '" + value + "': allowed is 'empty', or no such line");
+                throw new IllegalArgumentException("invalid value \"" + value + "\" for disks: expected 'empty'");
             }
             isEmpty = true;
         }
 
         private void failover(String value) {
             if (!value.equals("eager")) {
-                throw new IllegalArgumentException("failover '" + value + "': allowed is 'eager', or no such line");
+                throw new IllegalArgumentException("invalid value \"" + value + "\" for failover: expected 'eager'");
             }
             isEager = true;
         }
@@ -114,7 +114,7 @@ record ScenarioScript(
             Matcher beside = BESIDE.matcher(value);
             if (!beside.matches() && !value.equals("one that reaches every node")) {
                 throw new IllegalArgumentException(
-                        "client '" + value + "': allowed is 'one that reaches every node' or 'one beside n1'");
+                        "invalid value \"" + value + "\" for client: expected 'one that reaches every node' or 'one beside n1'");
             }
             clients.add(beside.matches() ? Optional.of(new NodeId(beside.group(1))) : Optional.empty());
         }

@@ -330,7 +330,7 @@ public final class SimServerPort implements PostgresServer {
 
     private ActionResult<Void> copy(Upstream from, String what, double minMillis, double maxMillis) {
         if (server.isWritable() || source(from).isEmpty()) {
-            return ActionResult.failed(what + ": " + from.node() + " is out of reach, or " + server);
+            return ActionResult.failed(what + ": " + from.node() + " is unreachable, or " + server);
         }
         if (server.isRunning()) {
             server.kill();

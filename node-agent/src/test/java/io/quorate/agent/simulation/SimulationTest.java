@@ -51,9 +51,9 @@ class SimulationTest {
         SimulationRun.Result silent = SimulationRun.of(7, Parts.REAL);
 
         assertThat(SimulationRun.trace(7, silent.faults()))
-                .contains("EVENT     all is mended")
+                .contains("EVENT     all faults are repaired")
                 .contains("the lease of epoch " + silent.epochs() + " is granted")
-                .endsWith("no promise was broken");
+                .endsWith("no invariant was violated");
     }
 
     @Test

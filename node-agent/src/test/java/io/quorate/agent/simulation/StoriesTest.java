@@ -66,10 +66,10 @@ class StoriesTest {
         ScenarioScript script = ScenarioScript.parse("0 s  the host of n1 looses power\n");
 
         assertThatThrownBy(() -> Scenario.of(script))
-                .hasMessageContaining("'the host of n1 looses power': allowed is")
+                .hasMessageContaining("invalid action \"the host of n1 looses power\"")
                 .hasMessageContaining("\n  the host of n1 loses power\n");
-        assertThatThrownBy(() -> ScenarioScript.parse("sed  7")).hasMessageContaining("'sed' is none of nodes, seed");
-        assertThatThrownBy(() -> ScenarioScript.parse("seed 7")).hasMessageContaining("a key, two spaces or more");
+        assertThatThrownBy(() -> ScenarioScript.parse("sed  7")).hasMessageContaining("invalid key \"sed\"").hasMessageContaining("expected nodes, seed");
+        assertThatThrownBy(() -> ScenarioScript.parse("seed 7")).hasMessageContaining("a key, at least two spaces");
         assertThatThrownBy(() -> ScenarioScript.parse("client  one")).hasMessageContaining("'one beside n1'");
     }
 }

@@ -97,7 +97,7 @@ class CallerGateTest {
 
         assertThat(paused).containsExactly("alice");
         assertThatThrownBy(() -> probe(alice))
-                .hasMessage("PERMISSION_DENIED: alice is an operator: Probe needs a node");
+                .hasMessage("PERMISSION_DENIED: alice is an operator: Probe requires the node role");
     }
 
     @Test
@@ -106,7 +106,7 @@ class CallerGateTest {
 
         assertThat(status(grafana).getCluster()).isEqualTo(CLUSTER);
         assertThatThrownBy(() -> pause(grafana))
-                .hasMessage("PERMISSION_DENIED: grafana is a viewer: Pause needs an operator");
+                .hasMessage("PERMISSION_DENIED: grafana is a viewer: Pause requires the operator role");
         assertThat(paused).isEmpty();
     }
 
@@ -122,7 +122,7 @@ class CallerGateTest {
                 changing.add(name);
                 String operation = name.equals("UpgradeServer") ? "a restore or a change of the major version" : name;
                 assertThatThrownBy(() -> call(grafana, method))
-                        .hasMessageStartingWith("PERMISSION_DENIED: grafana is a viewer: " + operation + " needs ");
+                        .hasMessageStartingWith("PERMISSION_DENIED: grafana is a viewer: " + operation + " requires ");
             }
         }
         assertThat(changing).contains("Switchover", "Failover", "RemoveMember", "ChangeSettings", "Join");
@@ -144,7 +144,7 @@ class CallerGateTest {
                     AgentTransport.tls(node(secrets, CLUSTER, "n2"), "n2", true, () -> false)::dial);
 
             assertThatThrownBy(() -> probe(agent))
-                    .hasRootCauseMessage("the other side is no node: grafana is a viewer");
+                    .hasRootCauseMessage("the peer is not a cluster node: grafana is a viewer");
         } finally {
             impostor.shutdownNow();
         }
@@ -156,10 +156,10 @@ class CallerGateTest {
         ManagedChannel plaintext = open(NettyChannelBuilder::usePlaintext);
 
         assertThatThrownBy(() -> status(anonymous))
-                .hasMessageStartingWith("UNAUTHENTICATED: n1 wants to know who asks")
+                .hasMessageStartingWith("UNAUTHENTICATED: n1 requires a client certificate")
                 .hasMessageContaining("--access");
         assertThatThrownBy(() -> status(plaintext))
-                .hasMessageStartingWith("UNAUTHENTICATED: n1 takes calls by TLS only")
+                .hasMessageStartingWith("UNAUTHENTICATED: n1 accepts only TLS connections")
                 .hasMessageContaining("--access");
     }
 
@@ -170,7 +170,7 @@ class CallerGateTest {
         pause(plaintext);
         acceptsPlaintext.set(false);
 
-        assertThat(paused).containsExactly("nobody");
+        assertThat(paused).containsExactly("anonymous");
         assertThatThrownBy(() -> pause(plaintext)).hasMessageStartingWith("UNAUTHENTICATED");
     }
 
@@ -179,8 +179,8 @@ class CallerGateTest {
         ManagedChannel late = with(access(secrets, CLUSTER, Role.OPERATOR, "bob", Duration.ofDays(-1)));
 
         assertThatThrownBy(() -> status(late))
-                .hasMessageStartingWith("UNAUTHENTICATED: the access of bob ended on ")
-                .hasMessageEndingWith("on a node, run quorate-agent access bob");
+                .hasMessageStartingWith("UNAUTHENTICATED: the client certificate of bob expired on ")
+                .hasMessageEndingWith("run this on a node: quorate-agent access bob");
     }
 
     @Test
@@ -192,9 +192,9 @@ class CallerGateTest {
 
         assertThatThrownBy(() -> status(foreign))
                 .hasMessageStartingWith(
-                        "UNAUTHENTICATED: the certificate that was shown was signed by another authority")
+                        "UNAUTHENTICATED: the client certificate was not signed by this node's certificate authority")
                 .hasMessageContaining(CertificateAuthority.read(secrets).fingerprint());
-        assertThatThrownBy(() -> status(neighbour)).hasMessageEndingWith("is for cluster test, and this is demo");
+        assertThatThrownBy(() -> status(neighbour)).hasMessageEndingWith("is for cluster test, but this cluster is demo");
     }
 
     @Test
@@ -203,16 +203,16 @@ class CallerGateTest {
         ManagedChannel node = open(AgentTransport.tls(second, "n2", true, () -> false)::dial);
 
         assertThat(probe(node).getNode()).isEqualTo("n1");
-        assertThatThrownBy(() -> pause(node)).hasMessage("PERMISSION_DENIED: n2 is a node: Pause needs an operator");
+        assertThatThrownBy(() -> pause(node)).hasMessage("PERMISSION_DENIED: n2 is a node: Pause requires the operator role");
 
         NodeIdentity foreign = node(newAuthority("others"), CLUSTER, "n3");
         ManagedChannel lost = open(AgentTransport.tls(foreign, "n3", true, () -> false)::dial);
         assertThatThrownBy(() -> probe(lost))
                 .hasRootCauseMessage(
-                        "the certificate of the other side was signed by another authority than this node's ("
+                        "the peer's certificate was not signed by this node's certificate authority ("
                                 + CertificateAuthority.read(directory.resolve("others"))
                                         .fingerprint()
-                                + "): each cluster has one, and all its nodes the same");
+                                + "): all nodes of a cluster must use the same certificate authority");
     }
 
     /** An expired certificate never locks a node out, either as a client or as a server. */
@@ -241,8 +241,8 @@ class CallerGateTest {
 
         assertThat(join(invited)).isEqualTo("n4");
         assertThatThrownBy(() -> status(invited))
-                .hasMessage("PERMISSION_DENIED: n4 is invited, and has not joined yet: GetStatus needs an operator");
-        assertThatThrownBy(() -> probe(invited)).hasMessageStartingWith("PERMISSION_DENIED: n4 is invited");
+                .hasMessage("PERMISSION_DENIED: n4 has a join token and has not joined yet: GetStatus requires the operator role");
+        assertThatThrownBy(() -> probe(invited)).hasMessageStartingWith("PERMISSION_DENIED: n4 has a join token");
     }
 
     @Test
@@ -257,12 +257,12 @@ class CallerGateTest {
                 open(channel -> channel.usePlaintext().intercept(MetadataUtils.newAttachHeadersInterceptor(shown)));
 
         assertThatThrownBy(() -> join(changed))
-                .hasMessageStartingWith("UNAUTHENTICATED: the invitation for n5 was changed");
-        assertThatThrownBy(() -> join(plaintext)).hasMessageStartingWith("UNAUTHENTICATED: n1 takes calls by TLS only");
+                .hasMessageStartingWith("UNAUTHENTICATED: the join token for n5 has been altered");
+        assertThatThrownBy(() -> join(plaintext)).hasMessageStartingWith("UNAUTHENTICATED: n1 accepts only TLS connections");
         acceptsPlaintext.set(true);
         assertThat(join(plaintext))
                 .as("a token sent without TLS does not identify the caller")
-                .isEqualTo("nobody");
+                .isEqualTo("anonymous");
     }
 
     @Test
@@ -272,7 +272,7 @@ class CallerGateTest {
         ManagedChannel lost = open(new JoinTokenTransport(elsewhere)::dial);
 
         assertThatThrownBy(() -> join(lost))
-                .hasRootCauseMessage("it has another authority than the cluster that has made the invitation for n4");
+                .hasRootCauseMessage("the server uses a different certificate authority than the cluster that issued the join token for n4");
     }
 
     @Test
@@ -416,7 +416,7 @@ class CallerGateTest {
 
         @Override
         public void join(JoinRequest request, StreamObserver<JoinReply> reply) {
-            String name = CallerGate.caller().map(Caller::name).orElse("nobody");
+            String name = CallerGate.caller().map(Caller::name).orElse("anonymous");
             reply.onNext(JoinReply.newBuilder()
                     .setMember(Member.newBuilder().setName(name))
                     .build());
@@ -425,7 +425,7 @@ class CallerGateTest {
 
         @Override
         public void pause(PauseRequest request, StreamObserver<PauseReply> reply) {
-            paused.add(CallerGate.caller().map(Caller::name).orElse("nobody"));
+            paused.add(CallerGate.caller().map(Caller::name).orElse("anonymous"));
             reply.onNext(PauseReply.getDefaultInstance());
             reply.onCompleted();
         }

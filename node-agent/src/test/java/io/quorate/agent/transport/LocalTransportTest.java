@@ -61,7 +61,7 @@ class LocalTransportTest {
         Files.move(root.resolve("secrets"), root.resolve("elsewhere"));
 
         assertThatThrownBy(() -> LocalTransport.of(config(false), false))
-                .hasMessageContaining("authority.pem is missing, and this agent has spoken TLS")
+                .hasMessageContaining("authority.pem is missing, but this agent has used TLS before")
                 .hasMessageContaining("transport: plaintext");
         assertThat(LocalTransport.of(config(true), false).stage()).isEqualTo(TlsMigrationStage.PLAINTEXT);
         assertThat(LocalTransport.of(config(false), false).stage()).isEqualTo(TlsMigrationStage.PLAINTEXT);
@@ -99,7 +99,7 @@ class LocalTransportTest {
 
         Files.move(elsewhere, secrets);
         assertThat(early.advance(List.of(), true))
-                .hasValueSatisfying(message -> assertThat(message).contains("has an authority by now: restart it"));
+                .hasValueSatisfying(message -> assertThat(message).contains("a certificate authority is now available: restart the agent"));
         assertThat(LocalTransport.of(config(true), false).advance(List.of(), true))
                 .as("plaintext is configured explicitly")
                 .isEmpty();
@@ -107,7 +107,7 @@ class LocalTransportTest {
         try (ApiServer other = member(AgentTransport.plaintext())) {
             assertThat(LocalTransport.of(config(false), false).advance(List.of(address(other)), true))
                     .hasValueSatisfying(
-                            told -> assertThat(told).contains("that at " + address(other) + " does not", "restart it"));
+                            message -> assertThat(message).contains("the agent at " + address(other) + " does not", "restart its agent"));
         }
     }
 

@@ -213,7 +213,7 @@ class RaftPortTest {
     private SSLContext of(Role role) throws Exception {
         String text = ClientCertificateFile.of(
                 CertificateAuthority.read(secrets),
-                new Caller("demo", role, "somebody"),
+                new Caller("demo", role, "alice"),
                 ClientCertificateFile.NO_EXPIRY,
                 List.of());
         File file = Files.writeString(directory.resolve(role + ".pem"), text).toFile();

@@ -30,7 +30,7 @@ class PgUpgradeErrorsTest {
                 .hasSize(2)
                 .last()
                 .asString()
-                .startsWith("pg_upgrade_dump_5.log ends in: earlier | ")
+                .startsWith("pg_upgrade_dump_5.log ends with: earlier | ")
                 .endsWith(" | pg_restore: error: out of shared memory")
                 .hasSizeLessThan(200);
     }
@@ -40,7 +40,7 @@ class PgUpgradeErrorsTest {
         Files.writeString(
                 directory.resolve("pg_upgrade_utility.log"), "ALTER ROLE a PASSWORD 'SCRAM-SHA-256$x';\nERROR:  no\n");
 
-        assertThat(after("pg_upgrade_utility.log")).last().isEqualTo("pg_upgrade_utility.log ends in: ERROR:  no");
+        assertThat(after("pg_upgrade_utility.log")).last().isEqualTo("pg_upgrade_utility.log ends with: ERROR:  no");
         assertThat(after("gone.log")).hasSize(1);
     }
 }

@@ -60,14 +60,14 @@ public class ServerUpgradeTest {
         assertThat(log.applied().state().systemIdentifier()).contains(NEXT_SYSTEM);
         assertThat(log.applied().state().lastReplacement().orElseThrow().requestedBy())
                 .isEqualTo("anna");
-        assertThat(phases).contains("pg_upgrade works", "starting PostgreSQL");
+        assertThat(phases).contains("running pg_upgrade", "starting PostgreSQL");
     }
 
     @Test
     void a_check_stops_nothing() {
         assertThat(run(true)).isInstanceOf(ActionResult.Done.class);
-        server.obstacles = List.of("there is no room");
-        assertThat(reason(run(false))).isEqualTo("there is no room");
+        server.obstacles = List.of("not enough disk space");
+        assertThat(reason(run(false))).isEqualTo("not enough disk space");
 
         assertThat(server.done).containsExactly("prepare", "prepare");
     }
@@ -103,7 +103,7 @@ public class ServerUpgradeTest {
     void a_pg_upgrade_failure_leaves_the_cluster_state_unchanged() {
         server.made = ActionResult.failed("pg_upgrade has failed");
 
-        assertThat(reason(run(false))).isEqualTo("pg_upgrade has failed; PostgreSQL is in use as before");
+        assertThat(reason(run(false))).isEqualTo("pg_upgrade has failed; PostgreSQL continues with the previous data");
 
         assertThat(log.applied().state().systemIdentifier()).contains(SYSTEM_IDENTIFIER);
         assertThat(server.done).endsWith("make", "start");
@@ -113,7 +113,7 @@ public class ServerUpgradeTest {
     void a_node_that_lost_the_lease_discards_the_upgraded_data() {
         server.whileMaking = () -> log.apply(new ClusterCommand.ExpireLease(EPOCH, 5));
 
-        assertThat(reason(run(false))).contains("the cluster has refused the new data: nobody holds the lease");
+        assertThat(reason(run(false))).contains("the cluster rejected the new data: no node holds the lease");
 
         assertThat(server.done).endsWith("make", "give up", "start");
         assertThat(log.applied().state().systemIdentifier()).contains(SYSTEM_IDENTIFIER);

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The first promotion of an epoch, and what it has cost.
+ * The first promotion of an epoch, and the data loss that it caused.
  *
- * @param before who was primary until then; empty where the history begins
+ * @param before the previous primary; empty at the start of the history
  */
 public record EpochBegin(Promotion promotion, Optional<String> before, Loss loss) {
     /**

@@ -106,7 +106,7 @@ class AppendCheckerTest {
         scenario.concurrently("append 1 1, append 2 1", "append 1 2, append 2 2")
                 .ok("read 1 [1 2]", "read 2 [2 1]");
 
-        check().isInvalid("G0: T2 appended 1 of list 2 behind 2 of T1; T1 appended 2 of list 1 behind 1 of T2", 3L, 2L);
+        check().isInvalid("G0: T2 appended 1 of list 2 after 2 of T1; T1 appended 2 of list 1 after 1 of T2", 3L, 2L);
     }
 
     @Test
@@ -196,7 +196,7 @@ class AppendCheckerTest {
     void appends_that_contradict_real_time_order_are_detected() {
         scenario.ok("append 1 1").ok("append 1 2").ok("read 1 [2 1]");
 
-        check().isInvalid("G0-realtime: T2 appended 1 of list 1 behind 2 of T1; T2 had ended when T1 began", 3L, 1L);
+        check().isInvalid("G0-realtime: T2 appended 1 of list 1 after 2 of T1; T2 had ended when T1 began", 3L, 1L);
     }
 
     @Test
@@ -205,7 +205,7 @@ class AppendCheckerTest {
         scenario.ok("append 1 1").ok("append 1 2");
         scenario.end(reader, AppendScenario.N1, "read 1 [2]");
 
-        check().isInvalid("G0-realtime: T2 appended 1 of list 1 behind 2 of T1; T2 had ended when T1 began", 4L, 2L);
+        check().isInvalid("G0-realtime: T2 appended 1 of list 1 after 2 of T1; T2 had ended when T1 began", 4L, 2L);
     }
 
     @Test

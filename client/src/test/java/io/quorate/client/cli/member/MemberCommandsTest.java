@@ -55,9 +55,9 @@ class MemberCommandsTest {
                 "member", "add", "n4", "--raft", "h4:1", "--api", "h4:2", "--postgres", "h4:3", "--in-place-of", "n3");
 
         assertThat(result.out()).isEqualTo("""
-                n4 may join
-                On its machine: quorate-agent join --endpoints HOST:PORT of a member's agent, then start the agent.
-                If its configuration or the secrets are not there: the line that 'clusterctl member invite n4' prints.
+                n4 can now join
+                On its machine, run 'quorate-agent join --endpoints HOST:PORT' with the address of a member's agent, then start the agent.
+                If that machine has no configuration or secrets yet, run the command that 'clusterctl member invite n4' prints instead.
                 """);
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
         assertThat(sent().getMember().getKind()).isEqualTo(MemberKind.MEMBER_KIND_DATA);
@@ -81,7 +81,7 @@ class MemberCommandsTest {
         ClusterctlRunner.Result result = run("member", "add", "n4", "--host", "h4");
 
         assertThat(result.out()).as(result.err()).isEqualTo("quorate-agent join h1:2 n4.20810.a.b\n");
-        assertThat(result.err()).contains("n4 is a member now", "like a password");
+        assertThat(result.err()).contains("n4 is now a member", "like a password");
         assertThat(sent().getNeedsInvitation()).isTrue();
         assertThat(sent().getMember().getRaftAddress()).isEqualTo("h4:1");
         assertThat(sent().getMember().getApiAddress()).isEqualTo("h4:2");
@@ -101,7 +101,7 @@ class MemberCommandsTest {
     void add_succeeds_even_if_the_join_token_cannot_be_created() {
         agent.service()
                 .added(with(ADDED))
-                .invited(failing(Status.FAILED_PRECONDITION.withDescription("authority.key is not among the secrets")));
+                .invited(failing(Status.FAILED_PRECONDITION.withDescription("authority.key is not in the secrets directory")));
 
         String[] add = {"member", "add", "n4", "--raft", "h4:1", "--api", "h4:2", "--postgres", "h4:3", "--host", "h4"};
         ClusterctlRunner.Result refused = run(add);
@@ -113,7 +113,7 @@ class MemberCommandsTest {
         assertThat(refused.status()).as(refused.err()).isEqualTo(ExitCode.OK.number());
         assertThat(refused.out()).isEmpty();
         assertThat(refused.err())
-                .contains("authority.key is not among the secrets", "n4 was added", "'clusterctl member invite n4'");
+                .contains("authority.key is not in the secrets directory", "n4 was added", "'clusterctl member invite n4'");
         assertThat(unreached.status()).as(unreached.err()).isEqualTo(ExitCode.OK.number());
         assertThat(unreached.out()).isEqualTo("""
                 {
@@ -149,7 +149,7 @@ class MemberCommandsTest {
         assertThat(sent().getMember().getName()).isEqualTo("n2");
         assertThat(sent().getInPlaceOf()).isEqualTo("n2");
         assertThat(sent().getDryRun()).isTrue();
-        assertThat(run("member", "replace", "n9").err()).contains("'n9' is no member; members are n1, n2, n3");
+        assertThat(run("member", "replace", "n9").err()).contains("invalid value \"n9\" for NODE: expected one of the members n1, n2, n3");
     }
 
     @Test
@@ -197,10 +197,10 @@ class MemberCommandsTest {
         ClusterctlRunner.Result waiting = run("--timeout", "400ms", "member", "set", "n3", "--maintenance", "on");
 
         assertThat(done.out()).as(done.err()).isEqualTo("""
-                n3 has priority 0 (never chosen); writes may wait for it
-                it is in maintenance: its PostgreSQL is yours until 'clusterctl member set n3 --maintenance off'
+                n3 has priority 0 (never promoted automatically); it can be a synchronous standby
+                the node is in maintenance: you manage its PostgreSQL server until you run 'clusterctl member set n3 --maintenance off'
                 """);
-        assertThat(waiting.out()).contains("not in maintenance yet: writes or the next election still need n3");
+        assertThat(waiting.out()).contains("not in maintenance yet: commits or the next election still depend on n3");
         assertThat(waiting.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
         ChangeMemberRequest sent =
                 (ChangeMemberRequest) agent.service().commands().get(0);
@@ -212,7 +212,7 @@ class MemberCommandsTest {
 
     @Test
     void set_reports_invalid_arguments() {
-        assertThat(run("member", "set", "n3").err()).contains("nothing to change of 'n3'");
+        assertThat(run("member", "set", "n3").err()).contains("no change specified for 'n3'");
         assertThat(run("member", "set", "n3", "--maintenance", "yes").err()).contains("'yes', expected on or off");
         assertThat(run("member", "set", "n3", "--priority", "5", "--no-failover")
                         .status())

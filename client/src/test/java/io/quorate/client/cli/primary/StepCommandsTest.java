@@ -77,14 +77,14 @@ class StepCommandsTest {
     @Test
     void a_switchover_after_which_something_is_missing_is_exit_code_4() {
         service.steps(with(DONE.toBuilder()
-                .addMissing("n3 does not stream from n2: password authentication failed")
+                .addMissing("n3 is not streaming from n2: password authentication failed")
                 .build()));
 
         ClusterctlRunner.Result result = typed().run("switchover", "--yes");
 
         assertThat(result.out())
                 .isEqualTo(
-                        "switchover done after 0.7 s: n2 is primary, epoch 4; still missing: n3 does not stream from n2:"
+                        "switchover done after 0.7 s: n2 is primary, epoch 4; still pending: n3 is not streaming from n2:"
                                 + " password authentication failed\n");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }
@@ -138,7 +138,7 @@ class StepCommandsTest {
 
         ClusterctlRunner.Result result = typed().run("failover", "--to", "n2", "--yes");
 
-        assertThat(result.err()).startsWith("Unreplicated writes may be lost");
+        assertThat(result.err()).startsWith("Writes that n2 has not received may be lost");
         assertThat(result.out()).startsWith("failover done");
         assertThat(((FailoverRequest) service.commands().get(0)).getTo()).isEqualTo("n2");
     }
@@ -159,12 +159,12 @@ class StepCommandsTest {
         service.steps(with(DONE.toBuilder()
                 .setSucceeded(false)
                 .setPrimary("n1")
-                .setDetail("time-out")
+                .setDetail("timeout")
                 .build()));
 
         ClusterctlRunner.Result result = typed().run("switchover", "--yes");
 
-        assertThat(result.out()).isEqualTo("switchover failed after 0.7 s: time-out; n1 is primary\n");
+        assertThat(result.out()).isEqualTo("switchover failed after 0.7 s: timeout; n1 is primary\n");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
     }
 
@@ -185,7 +185,7 @@ class StepCommandsTest {
 
         ClusterctlRunner.Result result = typed().run("switchover", "--yes", "--timeout", "1500ms");
 
-        assertThat(result.err()).contains("no agent coordinates", n1.endpoint().toString());
+        assertThat(result.err()).contains("no coordinator is available", n1.endpoint().toString());
         assertThat(result.status()).isEqualTo(ExitCode.NO_QUORUM.number());
     }
 
@@ -198,7 +198,7 @@ class StepCommandsTest {
 
         ClusterctlRunner.Result result = typed().run("switchover", "--yes");
 
-        assertThat(result.err()).contains("checkpoint", "the outcome is not known", "clusterctl history");
+        assertThat(result.err()).contains("checkpoint", "the outcome is unknown", "clusterctl history");
         assertThat(result.out()).isEmpty();
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }

@@ -59,7 +59,7 @@ class DecisionCommandsTest {
         ClusterctlRunner.Result result = run("explain", "7");
 
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
-        assertThat(result.err()).contains("no event 7", "41 to 44");
+        assertThat(result.err()).contains("event 7 does not exist", "41 to 44");
     }
 
     @Test
@@ -74,25 +74,25 @@ class DecisionCommandsTest {
         ClusterctlRunner.Result result = run("explain", "why-not", "n2");
 
         assertThat(result.status()).isZero();
-        assertThat(result.out()).contains("n2 would not be chosen", "its priority is 0");
+        assertThat(result.out()).contains("n2 would not be promoted", "its priority is 0");
     }
 
     @Test
     void an_unknown_node_is_a_usage_error() {
         n1.service()
-                .explanation(failing(Status.INVALID_ARGUMENT.withDescription("node is 'n9': there is no such node")));
+                .explanation(failing(Status.INVALID_ARGUMENT.withDescription("node \"n9\" does not exist")));
 
         ClusterctlRunner.Result result = run("explain", "why-not", "n9");
 
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
-        assertThat(result.err()).contains("node is 'n9'");
+        assertThat(result.err()).contains("node \"n9\" does not exist");
     }
 
     @Test
     void rejects_invalid_arguments_before_contacting_an_agent() {
-        assertThat(run("explain", "yesterday").err()).contains("'yesterday' is neither the number of an event");
-        assertThat(run("explain", "why-not").err()).contains("why-not needs the name of a node");
-        assertThat(run("explain", "43", "n2").err()).contains("'n2' is one argument too many");
-        assertThat(run("events", "--last", "-1").err()).contains("--last is -1");
+        assertThat(run("explain", "yesterday").err()).contains("invalid value \"yesterday\" for EVENT");
+        assertThat(run("explain", "why-not").err()).contains("why-not requires a node name");
+        assertThat(run("explain", "43", "n2").err()).contains("unexpected argument 'n2'");
+        assertThat(run("events", "--last", "-1").err()).contains("invalid value \"-1\" for --last");
     }
 }

@@ -38,7 +38,7 @@ class SettingsCommandsTest {
                 .check(with(reply.build()))
                 .changed(with(ChangeSettingsReply.newBuilder()
                         .setVersion(SettingsVersions.second().toBuilder().setNumber(3))
-                        .addNotes("n3 could not try them, and will when it runs")
+                        .addNotes("n3 could not validate the settings now")
                         .build()));
     }
 
@@ -80,9 +80,9 @@ class SettingsCommandsTest {
                 + host all all ::1/128 md5
                 + ident staff bert bert
                 + slot backup
-                version 3 holds
+                version 3 is now in effect
                 """);
-        assertThat(result.err()).contains("n3 could not try them");
+        assertThat(result.err()).contains("n3 could not validate the settings");
         assertThat(result.status()).isZero();
         assertThat(sent().getAfter()).isEqualTo(2);
         assertThat(sent().getParametersList())
@@ -114,7 +114,7 @@ class SettingsCommandsTest {
 
         ClusterctlRunner.Result refused = run("settings", "set", "work_mem=1MB", "--if-version", "1");
 
-        assertThat(refused.err()).contains("the settings are at version 2, not at 1");
+        assertThat(refused.err()).contains("the current settings version is 2, not 1");
         assertThat(refused.status()).isEqualTo(ExitCode.REFUSED.number());
         assertThat(agent.service().commands()).isEmpty();
     }
@@ -137,7 +137,7 @@ class SettingsCommandsTest {
                 .isEqualTo(SettingsVersions.first().getParametersList());
         assertThat(sent().getDryRun()).isTrue();
         assertThat(run("settings", "restore", "9").err())
-                .contains("'9' is no version that is kept, expected one of [1, 2]");
+                .contains("invalid value \"9\"", "expected one of the retained versions [1, 2]");
     }
 
     @Test
@@ -153,7 +153,7 @@ class SettingsCommandsTest {
                 .endpoints(agent.endpoint())
                 .variable("EDITOR", "false")
                 .run("settings", "edit");
-        assertThat(failed.err()).contains("'false' ended with code 1: nothing was changed");
+        assertThat(failed.err()).contains("'false' exited with code 1: nothing was changed");
     }
 
     @Test
@@ -176,7 +176,7 @@ class SettingsCommandsTest {
                 .run("settings", "edit");
 
         assertThat(result.status()).isEqualTo(2);
-        Path kept = Path.of(result.err().replaceAll("(?s).*kept in ([^:]*):.*", "$1"));
+        Path kept = Path.of(result.err().replaceAll("(?s).*saved in ([^;]*);.*", "$1"));
         assertThat(kept).content().contains("\nnonsense\n");
         Files.delete(kept);
     }

@@ -1,9 +1,10 @@
 /**
- * What the files of Patroni and repmgr say, in our words: a node's file, the settings of all nodes, and what takes the place of the rest. Pure but for
- * {@link io.quorate.agent.adoption.importer.ImportSource#read}. Start reading at {@link io.quorate.agent.adoption.importer.Migration}.
+ * Converts Patroni and repmgr configuration files into an agent configuration file, cluster-wide parameters, and
+ * remarks about the remaining settings. Only {@link io.quorate.agent.adoption.importer.ImportSource#read} has side
+ * effects. Start reading at {@link io.quorate.agent.adoption.importer.Migration}.
  *
- * <p>Each setting is taken out of the {@code Entries} by whoever understands it. What is left over in the end has no counterpart and is told, so nothing
- * is passed over in silence.
+ * <p>Each setting is removed from the {@code Entries} by the code that converts it. Whatever remains has no equivalent
+ * and is reported, so no setting is ignored silently.
  */
 @NullMarked
 package io.quorate.agent.adoption.importer;

@@ -114,7 +114,7 @@ final class ClusterProblems {
             return Stream.of(Finding.ofCluster(
                     ProblemCode.PRIMARY_UNKNOWN,
                     source.node(),
-                    LegacyText.NO_KNOWN_PRIMARY + ": the last that " + source.node() + " has heard is that " + holder
+                    LegacyText.NO_KNOWN_PRIMARY + ": according to the last state that " + source.node() + " received, " + holder
                             + " holds the lease of epoch " + lease.epoch()));
         }
         if (!view.isReachable(holder)) {
@@ -122,14 +122,14 @@ final class ClusterProblems {
                     ProblemCode.LEASE_HOLDER_UNREACHABLE,
                     true,
                     LegacyText.NO_KNOWN_PRIMARY + ": " + holder + " holds the lease of epoch " + lease.epoch()
-                            + " and does not report");
+                            + " but is not reporting its status");
         }
         return Stream.of(withCause(
                 view,
                 holder,
                 ProblemCode.PROMOTION_PENDING,
                 LegacyText.NO_PRIMARY + " yet: " + holder + " holds the lease of epoch " + lease.epoch()
-                        + " and is not primary"));
+                        + " but has not become primary"));
     }
 
     private static Optional<String> cause(ClusterView view, NodeId node) {
@@ -150,7 +150,7 @@ final class ClusterProblems {
 
     private static Stream<Finding> noLeaseHolder(ClusterView view) {
         ClusterState state = view.state();
-        String what = LegacyText.NO_PRIMARY + ": nobody holds the lease" + vacancy(state);
+        String what = LegacyText.NO_PRIMARY + ": no node holds the lease" + vacancy(state);
         Optional<Obstacle> obstacle =
                 state.systemIdentifier().isEmpty() || state.pause().blocksLeaseChanges()
                         ? Optional.empty()
@@ -174,7 +174,7 @@ final class ClusterProblems {
     }
 
     private static String vacancy(Vacancy vacancy) {
-        return " since " + vacancy.lastHolder() + (vacancy.released() ? " released" : " let expire") + " epoch "
+        return " since " + vacancy.lastHolder() + (vacancy.released() ? " released" : " stopped renewing") + " the lease of epoch "
                 + vacancy.epoch()
                 + (LegacyText.isOperationFailure(vacancy.reason()) ? " (" + vacancy.reason() + ")" : "");
     }

@@ -146,7 +146,7 @@ final class MemberProblems {
     }
 
     private static String describeState(NodeStatus status) {
-        return "does not stream: it is " + Wording.word(status.state()).replace('_', ' ')
+        return LegacyText.NOT_STREAMING + "its state is " + Wording.word(status.state()).replace('_', ' ')
                 + status.operation()
                         .map(Operation::text)
                         .map(text -> " (" + text + ")")
@@ -190,8 +190,8 @@ final class MemberProblems {
                 .map(late -> Finding.of(
                         member.id(),
                         ProblemCode.REPLAY_DELAYED,
-                        LegacyText.replayDelay(late) + ": it is never chosen, and asks for more WAL only"
-                                + " when it has replayed what it has"));
+                        LegacyText.replayDelay(late) + ": the standby is never elected, and it requests more WAL only"
+                                + " after replaying the WAL that it already has"));
     }
 
     private static Stream<Finding> cannotBeChosen(ClusterView view, Member member, NodeStatus status) {

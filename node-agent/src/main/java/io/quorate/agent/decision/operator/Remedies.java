@@ -23,10 +23,10 @@ public final class Remedies {
         }
     }
 
-    private static final String RETRY_NOTE = "; its agent tries again by itself";
+    private static final String RETRY_NOTE = "; the agent retries automatically";
 
     private static final List<Remedy> KNOWN = List.of(
-            new Remedy(List.of(LegacyText.NO_SPACE_LEFT, "disk quota exceeded"), "make room on that disk" + RETRY_NOTE),
+            new Remedy(List.of(LegacyText.NO_SPACE_LEFT, "disk quota exceeded"), "free up space on that disk" + RETRY_NOTE),
             new Remedy(
                     List.of(
                             "configuration parameter",
@@ -35,28 +35,28 @@ public final class Remedies {
                             "syntax error in file",
                             "valid range for parameter",
                             "insufficient parameter settings"),
-                    "correct it in the file that is named, or with 'clusterctl settings'" + RETRY_NOTE,
+                    "correct the parameter in the named file, or with 'clusterctl settings'" + RETRY_NOTE,
                     "clusterctl settings"),
             new Remedy(
                     List.of("could not access file", "could not load library"),
-                    "install on this node what is missing, or take it out of the settings" + RETRY_NOTE),
+                    "install the missing file or library on this node, or remove it from the settings" + RETRY_NOTE),
             new Remedy(
                     List.of("permission denied for", "must be superuser", "password authentication"),
-                    "give that role its right, or its password, back on the primary" + RETRY_NOTE),
-            new Remedy(List.of("permission denied"), "give it back to the user that PostgreSQL runs as" + RETRY_NOTE),
+                    "restore the privilege or password of that role on the primary" + RETRY_NOTE),
+            new Remedy(List.of("permission denied"), "restore access for the user that PostgreSQL runs as" + RETRY_NOTE),
             new Remedy(
                     List.of("address already in use", "could not create any tcp/ip sockets"),
-                    "end whatever else listens there" + RETRY_NOTE),
+                    "stop the other process that listens on that address" + RETRY_NOTE),
             new Remedy(
                     List.of(LegacyText.WAL_REMOVED),
-                    "the WAL that it lacks is gone: if it stays so, 'clusterctl reinit NODE' clones it anew",
+                    "the WAL that the standby needs has been removed: if this persists, run 'clusterctl reinit NODE' to rebuild the standby",
                     "clusterctl reinit NODE"),
             new Remedy(
                     List.of("too many clients", "connection slots", "max_wal_senders", "all replication slots"),
-                    "end what uses them up on the primary, or raise that setting" + RETRY_NOTE),
+                    "free up connections or replication slots on the primary, or raise that limit" + RETRY_NOTE),
             new Remedy(
                     List.of("could not connect to the primary", "timeout expired", "connection refused"),
-                    "look at the way from here to the primary, and at the log of the primary's PostgreSQL"
+                    "check the network connection from this node to the primary, and the primary's server log"
                             + RETRY_NOTE));
 
     private Remedies() {}

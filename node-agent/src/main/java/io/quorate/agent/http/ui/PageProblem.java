@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A problem of {@code clusterctl status}, as far as strangers may read it, with commands to copy. Pure.
+ * A problem from {@code clusterctl status}, redacted for unauthenticated clients, with commands to copy.
  *
  * @param what the text of the problem without the parts that require a login
  */

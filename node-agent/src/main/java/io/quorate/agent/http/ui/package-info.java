@@ -1,9 +1,9 @@
 /**
- * The page at {@code /ui}: one file for the browser, and the documents that it asks for. All that it says is judged here; the browser
- * only lays it out.
+ * The web page at {@code /ui}: one file for the browser, and the JSON documents that it requests. All evaluation
+ * happens here, and the browser only lays out the results.
  *
- * <p>Nobody logs in there. So it knows nothing that acts, and what a node says in free words goes through
- * {@link io.quorate.agent.http.ui.Redactor}. Start reading at {@link io.quorate.agent.http.ui.Page}.
+ * <p>The page has no login. It therefore has no access to anything that changes state, and free-form text from nodes
+ * passes through {@link io.quorate.agent.http.ui.Redactor}. Start reading at {@link io.quorate.agent.http.ui.Page}.
  */
 @NullMarked
 package io.quorate.agent.http.ui;

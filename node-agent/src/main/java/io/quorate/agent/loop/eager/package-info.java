@@ -1,6 +1,7 @@
 /**
- * Whom to believe that the primary is gone. {@link io.quorate.agent.loop.eager.SuspicionMonitor} listens in every turn of the loop, and tells the rule books
- * what it hears. All times of eager failover are here, and none of them has a part in its safety: a doubt may begin at any moment.
+ * Detects a suspected failure of the primary. {@link io.quorate.agent.loop.eager.SuspicionMonitor} runs in every
+ * iteration of the control loop and passes its findings to the rule tables. This package defines all timeouts of eager
+ * failover. Safety depends on none of them, because a suspicion may start at any time.
  */
 @NullMarked
 package io.quorate.agent.loop.eager;

@@ -32,11 +32,11 @@ final class ArchiveCommand {
     /** An absolute path that the shell does not expand, bare or in quotes. */
     private static final String PATH = "(/[\\w/.,:=+@%-]+|\"/[^\"$`\\\\]+\"|'/[^']+')";
 
-    /** The command of the PostgreSQL manual, also with a temporary file or with gzip. The first group is the path that it tests. */
+    /** The example from the PostgreSQL manual, optionally with a temporary file or gzip. The first group is the path that it tests. */
     private static final Pattern REFUSING_COPY = Pattern.compile("(?:test|\\[) +! +-[ef] +" + PATH
             + "(?: +])? *&& *(?:cp|gzip) [^;&|]*%p[^;&|]*(?:&& *(?:mv|sync|chmod) [^;&|]*)*");
 
-    /** The command of deploy/docs/backup.md, which ends by comparing. The first group is the destination. */
+    /** The command from deploy/docs/backup.md, which ends with a comparison. The first group is the destination. */
     private static final Pattern COMPARING_COPY =
             Pattern.compile("test -f " + PATH + " \\|\\| \\{[^}]*}; cmp %p \\1(?: && sync [^;&|]*)?");
 

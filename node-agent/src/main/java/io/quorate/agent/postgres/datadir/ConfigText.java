@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The syntax of PostgreSQL's configuration files (manual, section 20.1.2), as far as the agent must know it. What is read is raw text: see
- * {@link io.quorate.agent.os.RawText}.
+ * Implements the parts of the PostgreSQL configuration file syntax (manual, section 20.1.2) that the agent needs. Input
+ * is raw text: see {@link io.quorate.agent.os.RawText}.
  */
 public final class ConfigText {
     private ConfigText() {}

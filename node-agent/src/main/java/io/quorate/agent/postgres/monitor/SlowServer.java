@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 final class SlowServer {
     private static final Logger LOG = LoggerFactory.getLogger(SlowServer.class);
     private static final String TOPIC = "slow";
-    private static final String SLOW_ANSWERS = "PostgreSQL is slow: it answers health checks late";
+    private static final String SLOW_ANSWERS = "PostgreSQL is slow: it responds late to health checks";
     private static final String SLOW_FLUSH = "PostgreSQL is slow: it takes several seconds to flush WAL";
 
     /**

@@ -76,7 +76,10 @@ public final class UpstreamConfig {
         return conninfo(applicationName, upstream, passwords, " options=''");
     }
 
-    /** Returns the same for a program of {@code PostgresPrograms}, which takes its startup options from {@code PGOPTIONS}. */
+    /**
+     * Returns the connection string for a program run by {@code PostgresPrograms}, which takes its startup options from
+     * {@code PGOPTIONS}.
+     */
     public static String programConninfo(String applicationName, Upstream upstream, Path passwords) {
         return conninfo(applicationName, upstream, passwords, "");
     }

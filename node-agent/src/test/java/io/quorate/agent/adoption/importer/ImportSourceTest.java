@@ -26,14 +26,14 @@ class ImportSourceTest {
         assertThat(ImportSource.read(file).text()).endsWith("name: a\n");
 
         Files.write(file, "# a\nname: B\u00fcro\n".getBytes(StandardCharsets.ISO_8859_1));
-        assertThatThrownBy(() -> ImportSource.read(file)).hasMessageContaining("a.yml:2: is not text in UTF-8");
+        assertThatThrownBy(() -> ImportSource.read(file)).hasMessageContaining("a.yml:2: the line is not valid UTF-8");
     }
 
     @Test
     void an_oversized_file_a_directory_and_a_missing_file_are_refused() {
         assertThatThrownBy(() -> ImportSource.read(Path.of("/dev/zero")))
                 .isInstanceOf(ConfigException.class)
-                .hasMessageContaining("is longer than 1048576 bytes");
+                .hasMessageContaining("is larger than 1048576 bytes");
         assertThatThrownBy(() -> ImportSource.read(directory)).hasMessageContaining("is a directory");
         assertThatThrownBy(() -> ImportSource.read(directory.resolve("b"))).hasMessageContaining("does not exist");
     }

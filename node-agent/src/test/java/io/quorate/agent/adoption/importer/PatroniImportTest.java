@@ -2,6 +2,7 @@ package io.quorate.agent.adoption.importer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.config.Address;
 import io.quorate.agent.config.ConfigException;
 import io.quorate.consensus.model.PermanentSlot;
 import java.util.List;
@@ -115,16 +116,16 @@ class PatroniImportTest {
             throws ConfigException {
         assertThat(String.join("\n", Imports.of(FULL_CONFIG, "pg-02", "pg-03").remarks()))
                 .contains(
-                        "FILE:1: scope: 'Prod_Main' is called prod-main here",
-                        "FILE:6: restapi.authentication: nothing can be changed over HTTP",
-                        "FILE:7: etcd3: the agents agree among themselves",
-                        "FILE:10: bootstrap.dcs: Patroni reads this once",
-                        "FILE:10: bootstrap.dcs.ttl, bootstrap.dcs.loop_wait: lease.duration",
-                        "bootstrap.dcs.slots.pg_02: is a node's",
-                        "bootstrap.dcs.postgresql.parameters.fsync: fsync cannot be set: no acknowledged write",
+                        "FILE:1: scope: 'Prod_Main' is renamed to prod-main",
+                        "FILE:6: restapi.authentication: not needed: the HTTP interface is read-only",
+                        "FILE:7: etcd3: not needed: the agents form their own Raft group",
+                        "FILE:10: bootstrap.dcs: Patroni reads this section only once",
+                        "FILE:10: bootstrap.dcs.ttl, bootstrap.dcs.loop_wait: use lease.duration",
+                        "bootstrap.dcs.slots.pg_02: not imported, because this slot belongs to a node",
+                        "bootstrap.dcs.postgresql.parameters.fsync: fsync cannot be set: acknowledged writes",
                         "restore_command cannot be set",
-                        "'local all all peer': the only local socket is the agent's",
-                        "postgresql.parameters.max_connections: has no effect with Patroni",
+                        "'local all all peer': the Unix-domain socket is reserved for the agent",
+                        "postgresql.parameters.max_connections: not imported, because Patroni ignores this value",
                         "tags: nodes have no tags")
                 .doesNotContain("secret-", "clonefrom", "connect_address");
     }
@@ -139,7 +140,7 @@ class PatroniImportTest {
                 .isEqualTo(Map.of("log_line_prefix", "%m ", "max_connections", "500", "work_mem", "96MB"));
         assertThat(imported.settings().hbaLines()).isEmpty();
         assertThat(Imports.node(imported).own()).doesNotContainKey("durability");
-        assertThat(imported.remarks()).anyMatch(remark -> remark.contains("bootstrap.dcs: is passed over"));
+        assertThat(imported.remarks()).anyMatch(remark -> remark.contains("bootstrap.dcs: ignored, because --show-config"));
     }
 
     @Test
@@ -157,7 +158,7 @@ class PatroniImportTest {
         assertThat(Imports.node(imported).own()).doesNotContainKey("durability");
         assertThat(imported.remarks())
                 .anyMatch(remark ->
-                        remark.startsWith("FILE: synchronous_mode: is off") && remark.contains("'durability: async'"));
+                        remark.startsWith("FILE: synchronous_mode: this setting is off") && remark.contains("'durability: async'"));
     }
 
     @Test
@@ -167,7 +168,7 @@ class PatroniImportTest {
         assertThat(Imports.node(Imports.of(strict, "pg2")).own()).containsEntry("durability", "strict");
         Imported alone = Imports.of(strict);
         assertThat(Imports.node(alone).own()).doesNotContainKey("durability");
-        assertThat(alone.remarks()).anyMatch(remark -> remark.contains("needs 1 standbys: name the other nodes"));
+        assertThat(alone.remarks()).anyMatch(remark -> remark.contains("requires 1 standbys: list the other nodes"));
     }
 
     @Test
@@ -194,22 +195,23 @@ class PatroniImportTest {
                 bootstrap: {dcs: {maximum_lag_on_failover: 1MB}}
                 """))
                 .containsExactlyInAnyOrder(
-                        "FILE: scope: is missing: allowed is the cluster's name, or --cluster NAME",
-                        "FILE:3: postgresql.listen: is '10.0.0.1:x': allowed is host:port with a port of 1 to 65535, such as"
-                                + " 10.0.0.1:7400 or [::1]:7400",
-                        "FILE:4: postgresql.connect_address: is 0.0.0.0:5432: allowed is an address that the other nodes can"
-                                + " connect to",
-                        "FILE: postgresql.data_dir: is missing: allowed is PostgreSQL's data directory",
-                        "FILE:5: postgresql.bin_dir: is 'bin': allowed is an absolute path, such as /var/lib/quorate",
-                        "FILE:6: tags.nofailover: is 'maybe': allowed is true or false",
-                        "FILE:7: bootstrap.dcs.maximum_lag_on_failover: is '1MB': allowed is a number of bytes");
+                        "FILE: scope: setting is missing: expected the cluster name in the file, or the option --cluster NAME",
+                        "FILE:3: postgresql.listen: invalid value \"10.0.0.1:x\": expected " + Address.RULE,
+                        "FILE:4: postgresql.connect_address: invalid value \"0.0.0.0:5432\": expected an address"
+                                + " that the other nodes can connect to",
+                        "FILE: postgresql.data_dir: setting is missing: expected the path of the PostgreSQL data directory",
+                        "FILE:5: postgresql.bin_dir: invalid value \"bin\": expected an absolute path,"
+                                + " such as /var/lib/quorate",
+                        "FILE:6: tags.nofailover: invalid value \"maybe\": expected true or false",
+                        "FILE:7: bootstrap.dcs.maximum_lag_on_failover: invalid value \"1MB\":"
+                                + " expected a number of bytes");
     }
 
     @Test
     void one_of_several_addresses_is_listened_on_unless_all_are() throws ConfigException {
         Imported some = Imports.of(NODE.replace("listen: 10.0.0.1", "listen: 127.0.0.1,10.0.0.1"));
         assertThat(Imports.node(some).own()).doesNotContainKey("postgres.listen");
-        assertThat(some.remarks()).anyMatch(remark -> remark.contains("only 10.0.0.1 is listened on"));
+        assertThat(some.remarks()).anyMatch(remark -> remark.contains("only 10.0.0.1 is imported"));
 
         String ipv6 = NODE.replace("listen: 10.0.0.1", "listen: '*'").replace("10.0.0.1:5432", "'[fe80::1]:5432'");
         assertThat(Imports.node(Imports.of(ipv6.replace("'*':5432", "'*:5432'")))
@@ -226,7 +228,7 @@ class PatroniImportTest {
         assertThat(Imports.node(imported).own()).containsEntry("postgres.data", "/etc/patroni/data/pg");
         assertThat(Imports.node(imported).cluster()).isEqualTo("ours");
         assertThat(imported.remarks())
-                .anyMatch(remark -> remark.contains("look whether /etc/patroni/data/pg is right"));
+                .anyMatch(remark -> remark.contains("check that /etc/patroni/data/pg is correct"));
     }
 
     @Test
@@ -236,7 +238,7 @@ class PatroniImportTest {
         Imported imported = Imports.of("ttl: 30\npostgresql:\n  pg_hba:\n" + lines.indent(2));
 
         assertThat(imported.settings().hbaLines()).isEmpty();
-        assertThat(imported.remarks()).anyMatch(remark -> remark.contains("allowed are up to 16000"));
+        assertThat(imported.remarks()).anyMatch(remark -> remark.contains("expected at most 16000"));
     }
 
     @Test
@@ -258,9 +260,9 @@ class PatroniImportTest {
     void a_file_with_only_a_bootstrap_section_is_refused_with_the_missing_keys() {
         assertThat(String.join("\n", Imports.problems("bootstrap:\n  dcs:\n    ttl: 30\n")))
                 .contains(
-                        "scope: is missing",
-                        "name: is missing",
-                        "postgresql.connect_address: is missing",
-                        "postgresql.data_dir: is missing");
+                        "scope: setting is missing",
+                        "name: setting is missing",
+                        "postgresql.connect_address: setting is missing",
+                        "postgresql.data_dir: setting is missing");
     }
 }

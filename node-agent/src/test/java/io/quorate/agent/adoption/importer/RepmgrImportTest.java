@@ -40,9 +40,9 @@ class RepmgrImportTest {
                         "postgres.data", "/data/pg"));
         assertThat(String.join("\n", imported.remarks()))
                 .contains(
-                        "FILE: cluster: repmgr has no name for it",
-                        "FILE:8: follow_command, service_start_command: the agent starts, stops and promotes",
-                        "FILE:10: mine: not known here")
+                        "FILE: cluster: repmgr has no cluster name",
+                        "FILE:8: follow_command, service_start_command: not needed: the agent starts, stops and promotes",
+                        "FILE:10: mine: unknown setting")
                 .doesNotContain("secret");
     }
 
@@ -50,16 +50,17 @@ class RepmgrImportTest {
     void each_error_is_reported_without_showing_the_connection_string() {
         assertThat(Imports.problems("node_name=a\nconninfo='host=b password='secret''\n= x\n"))
                 .containsExactly(
-                        "FILE:2: conninfo: its quotes do not fit: allowed is 'VALUE' on one line, with '' for a quote within it",
-                        "FILE:3: is no setting: allowed is NAME = 'VALUE'");
+                        "FILE:2: conninfo: mismatched quotes: expected 'VALUE' on one line,"
+                                + " with '' for a quote inside the value",
+                        "FILE:3: syntax error: expected NAME = 'VALUE'");
         assertThat(Imports.problems("node_name=a\nconninfo='password=secret'\ndata_directory='data'\npriority=high\n"))
-                .anyMatch(problem -> problem.startsWith("FILE:2: conninfo: names no host and port"))
+                .anyMatch(problem -> problem.startsWith("FILE:2: conninfo: the value has no host and port"))
                 .anyMatch(
-                        problem -> problem.startsWith("FILE:3: data_directory: is 'data': allowed is an absolute path"))
-                .anyMatch(problem -> problem.startsWith("FILE:4: priority: is 'high': allowed is a whole number"))
+                        problem -> problem.startsWith("FILE:3: data_directory: invalid value \"data\": expected an absolute path"))
+                .anyMatch(problem -> problem.startsWith("FILE:4: priority: invalid value \"high\": expected an integer"))
                 .noneMatch(problem -> problem.contains("secret"));
-        assertThat(Imports.problems("ssl = on\nport = 5432\n")).anyMatch(problem -> problem.contains("is neither"));
-        assertThat(Imports.problems("cluster: demo\nnode: a\n")).anyMatch(problem -> problem.contains("is neither"));
+        assertThat(Imports.problems("ssl = on\nport = 5432\n")).anyMatch(problem -> problem.contains("unrecognized file format"));
+        assertThat(Imports.problems("cluster: demo\nnode: a\n")).anyMatch(problem -> problem.contains("unrecognized file format"));
     }
 
     @ParameterizedTest

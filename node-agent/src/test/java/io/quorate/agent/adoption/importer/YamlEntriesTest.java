@@ -43,18 +43,18 @@ class YamlEntriesTest {
     void the_last_of_duplicate_keys_applies() throws ConfigException {
         assertThat(read("a: {b: 1}\na: {c: 2}\n")).isEqualTo(Map.of("a.c", "2"));
         assertThat(notes.remarks())
-                .containsExactly("F:2: a: stands twice, first at line 1: this one counts, as for Patroni");
+                .containsExactly("F:2: a: duplicate key, first defined at line 1: the later value is used, as in Patroni");
     }
 
     @Test
     void invalid_yaml_is_refused_without_quoting_its_text() {
         assertThatThrownBy(() -> read("a: 1\npassword: \"secret\n"))
                 .isInstanceOf(ConfigException.class)
-                .hasMessageStartingWith("F: not YAML: ")
+                .hasMessageStartingWith("F: invalid YAML: ")
                 .hasMessageContaining("line 2")
                 .hasMessageNotContaining("secret");
-        assertThatThrownBy(() -> read("a: *b\n")).hasMessageContaining("F:1: *b stands for nothing");
-        assertThatThrownBy(() -> read("a: 1\n---\nb: 1\n")).hasMessageContaining("a second document begins here");
+        assertThatThrownBy(() -> read("a: *b\n")).hasMessageContaining("F:1: undefined alias *b");
+        assertThatThrownBy(() -> read("a: 1\n---\nb: 1\n")).hasMessageContaining("a second YAML document");
     }
 
     @Test
@@ -63,7 +63,7 @@ class YamlEntriesTest {
         for (int i = 1; i < 40; i++) {
             text.append("a%d: &a%d [*a%d, *a%d]\n".formatted(i, i, i - 1, i - 1));
         }
-        assertThatThrownBy(() -> read(text.toString())).hasMessageContaining("more than 10000 settings");
+        assertThatThrownBy(() -> read(text.toString())).hasMessageContaining("too many settings: expected at most 10000");
         assertThatThrownBy(() -> read("[".repeat(100_000))).isInstanceOf(ConfigException.class);
     }
 

@@ -9,10 +9,10 @@ class BackupPlanValidationTest {
     void reports_the_pgbackrest_version_that_a_postgresql_version_requires() {
         assertThat(BackupPlanValidation.tooOld("2.45", 15)).isEmpty();
         assertThat(BackupPlanValidation.tooOld("2.45", 16))
-                .contains("pgBackRest is 2.45: PostgreSQL 16 needs 2.46 or later");
+                .contains("pgBackRest 2.45 is installed, but PostgreSQL 16 needs 2.46 or later");
         assertThat(BackupPlanValidation.tooOld("2.53", 17))
                 .hasValueSatisfying(why -> assertThat(why).contains("2.53.1"));
         assertThat(BackupPlanValidation.tooOld("2.55.0", 18)).isEmpty();
-        assertThat(BackupPlanValidation.tooOld("2.9", 13)).contains("pgBackRest is 2.9: Quorate needs 2.45 or later");
+        assertThat(BackupPlanValidation.tooOld("2.9", 13)).contains("pgBackRest 2.9 is installed, but Quorate needs 2.45 or later");
     }
 }

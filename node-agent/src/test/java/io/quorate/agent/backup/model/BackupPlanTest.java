@@ -98,10 +98,10 @@ class BackupPlanTest {
             value = {
                 "backup.stanza|--all|letters",
                 "backup.repository|srv/backup|an absolute path",
-                "backup.keep|0|a number from 1 to 9999",
-                "backup.full|at night|the five fields of crontab",
-                "backup.full|0 25 * * *|the five fields of crontab",
-                "backup.proof|0 0 4 * * 0|the five fields of crontab",
+                "backup.keep|0|an integer from 1 to 9999",
+                "backup.full|at night|five crontab fields",
+                "backup.full|0 25 * * *|five crontab fields",
+                "backup.proof|0 0 4 * * 0|five crontab fields",
                 "backup.typo|1|expected one of"
             })
     void an_invalid_setting_is_reported_with_its_name_and_the_expected_value(

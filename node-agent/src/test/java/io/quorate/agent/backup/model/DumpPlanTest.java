@@ -72,8 +72,8 @@ class DumpPlanTest {
         assertThat(DumpPlan.errors(Map.of(
                         "dump.directory", "srv", "dump.keep_daily", "-1", "dump.times", "daily", "dump.keep", "3")))
                 .hasSize(4)
-                .anyMatch(error -> error.startsWith("dump.keep is no setting"))
-                .anyMatch(mistake -> mistake.startsWith("dump.times: 'daily'"));
+                .anyMatch(error -> error.startsWith("unknown dump parameter dump.keep:"))
+                .anyMatch(error -> error.startsWith("dump.times: invalid schedule 'daily'"));
     }
 
     @Test

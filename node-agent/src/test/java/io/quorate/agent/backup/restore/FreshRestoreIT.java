@@ -232,7 +232,7 @@ class FreshRestoreIT {
         assertRestores(to(first), "1");
         continueWith(11, 12);
 
-        assertThat(assertRestores(to(second), "1 2")).contains("on timeline 2", "the last replayed commit is of 20");
+        assertThat(assertRestores(to(second), "1 2")).contains("on timeline 2", "the last replayed commit was at 20");
         assertThat(host.dataFile("pg_wal/00000004.history")).exists();
         assertThat(host.dataFile("pg_wal/archive_status/00000003.history.done"))
                 .as("a placeholder under that name would conflict with the archived file")
@@ -254,7 +254,7 @@ class FreshRestoreIT {
         String onNewTimeline = continueWith(11, 12);
         assertRestores(to(onNewTimeline), "1 11");
         assertThat(assertRestores(to("latest"), "1 11 12"))
-                .contains("on timeline 3", "the archive ends there", "--timeline 2 restores those instead");
+                .contains("on timeline 3", "the archive ends at that point", "--timeline 2 restores those instead");
         assertRestores(on(2, "latest"), "1 2 3");
         assertThat(refusal(to(afterLastCommit))).contains("no timeline", "timeline 2 (", "timeline 3 (");
         assertThat(refusal(on(3, afterLastCommit))).contains("a restore started timeline 3");
@@ -372,7 +372,7 @@ class FreshRestoreIT {
         expire.addAll(List.of("pgbackrest", "expire", "--set=" + valid));
         expire.addAll(plan.locationOptions());
         assertThat(new Programs().run(expire, Map.of(), LIMIT).isSuccess()).isTrue();
-        assertThat(refusal(to("latest"))).contains("all backups that lead to it are damaged", "--backup " + dependent);
+        assertThat(refusal(to("latest"))).contains("all backups from which it can be reached are damaged", "--backup " + dependent);
         assertThat(refusal(from(valid, "latest"))).contains("may have expired");
         assertThat(assertRestores(from(dependent, "latest"), "1 2")).contains("is damaged");
     }
@@ -422,11 +422,11 @@ class FreshRestoreIT {
             file.truncate(100);
         }
 
-        assertThat(assertRestores(to(first), "1")).contains("warning: " + damaged + " cannot be read");
+        assertThat(assertRestores(to(first), "1")).contains("warning: could not read " + damaged);
         assertRestores(to("xid:" + xid), "1");
         assertRestores(to(backup), "");
-        assertThat(refusal(to(inDamaged))).contains(damaged + " cannot be read", "--to lsn:");
-        assertThat(refusal(to("latest"))).contains(damaged + " cannot be read");
+        assertThat(refusal(to(inDamaged))).contains("could not read " + damaged, "--to lsn:");
+        assertThat(refusal(to("latest"))).contains("could not read " + damaged);
     }
 
     /** PostgreSQL archives a history file only at the promotion, so an archive that was set up later does not have it. */

@@ -29,16 +29,16 @@ final class FailoverPreflightTest {
 
     static Stream<Arguments> refusals() {
         return Stream.of(
-                arguments(healthy(), "node-a is primary and healthy: use switchover"),
-                arguments(healthy().lease(B, 8), "node-b holds the lease already"),
+                arguments(healthy(), "node-a is a healthy primary: use a switchover"),
+                arguments(healthy().lease(B, 8), "node-b already holds the lease"),
                 arguments(lost().pause(PauseState.Kind.PAUSED), "paused"),
                 arguments(lost().pending(TestCluster.aToB(4)), "switchover 4 to node-b is still pending"),
                 arguments(lost().member("node-b", MemberKind.WITNESS, 50), "node-b is a witness"),
-                arguments(lost().silent(B), "node-b has not reported for"),
-                arguments(lost().reports(standby().replayPaused()), "replay of node-b is paused"),
+                arguments(lost().silent(B), "node-b has not reported its status for"),
+                arguments(lost().reports(standby().replayPaused()), "WAL replay is paused on node-b"),
                 arguments(lost().reports(standby().notElectable("disk full")), "disk full"),
-                arguments(lost().reports(standby().system(3)), "data of the database system 3"),
-                arguments(lost().reports(standby().data(DataDirectory.EMPTY)), "no whole data directory"));
+                arguments(lost().reports(standby().system(3)), "node-b has system identifier 3"),
+                arguments(lost().reports(standby().data(DataDirectory.EMPTY)), "does not have a complete data directory"));
     }
 
     @Test

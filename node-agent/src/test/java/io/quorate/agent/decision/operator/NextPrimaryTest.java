@@ -44,7 +44,7 @@ final class NextPrimaryTest {
 
         assertThat(choice.wouldBeElected()).isFalse();
         assertThat(choice.reasons())
-                .containsExactly("node-b lags 1073741824 bytes: allowed (max_lag_on_failover) are 16777216");
+                .containsExactly("node-b has a replication lag of 1073741824 bytes, but max_lag_on_failover is 16777216 bytes");
     }
 
     @ParameterizedTest(name = "{2}")
@@ -73,12 +73,12 @@ final class NextPrimaryTest {
         assertThat(NextPrimary.of(cluster.view(), B).reasons())
                 .singleElement()
                 .asString()
-                .startsWith("more than one node brings data");
+                .startsWith("more than one node has existing data");
 
         cluster.reports(StatusBuilder.unknown("node-a", NodeState.STOPPED).data(DataDirectory.EMPTY))
                 .reports(StatusBuilder.unknown("node-c", NodeState.STOPPED).data(DataDirectory.EMPTY));
         assertThat(NextPrimary.of(cluster.view(), B))
-                .isEqualTo(new NextPrimary(true, List.of("node-b would be chosen: the only node that brings data")));
+                .isEqualTo(new NextPrimary(true, List.of("node-b would be elected: the only node with existing data")));
         assertThat(NextPrimary.of(cluster.view(), C).wouldBeElected()).isFalse();
     }
 
@@ -86,13 +86,13 @@ final class NextPrimaryTest {
         StatusBuilder stopped =
                 StatusBuilder.standby("node-b", "node-a").position(5, 1).state(NodeState.STOPPED);
         return Stream.of(
-                arguments(healthy(), A, "node-a is the primary now"),
-                arguments(healthy(), C, "node-b would be preferred: both have priority 50"),
-                arguments(healthy().member("node-c", MemberKind.DATA, 60), B, "its priority is 60"),
-                arguments(healthy().member("node-b", MemberKind.DATA, 0), B, "priority 0: it is never chosen"),
+                arguments(healthy(), A, "node-a is the current primary"),
+                arguments(healthy(), C, "node-b would be preferred: both nodes have priority 50"),
+                arguments(healthy().member("node-c", MemberKind.DATA, 60), B, "it has priority 60"),
+                arguments(healthy().member("node-b", MemberKind.DATA, 0), B, "priority 0 and is never elected"),
                 arguments(healthy().member("node-b", MemberKind.WITNESS, 50), B, "is a witness"),
-                arguments(healthy().silent(B), B, "has not reported for"),
-                arguments(healthy().reports(stopped), B, "node-c would be preferred: it holds more WAL"),
+                arguments(healthy().silent(B), B, "has not reported its status for"),
+                arguments(healthy().reports(stopped), B, "node-c would be preferred: it has more WAL"),
                 arguments(healthy().pause(PauseState.Kind.PAUSED), B, "paused"),
                 arguments(
                         healthy()
@@ -101,20 +101,20 @@ final class NextPrimaryTest {
                                 .reports(StatusBuilder.standby("node-c", "node-a")
                                         .position(5, 32L << 20)),
                         B,
-                        "node-c would be preferred: it holds more WAL than node-b"),
+                        "node-c would be preferred: it has more WAL than node-b"),
                 arguments(healthy().pending(failoverTo(C)), B, "failover 4 to node-c is still pending"),
-                arguments(healthy().notEstablished(), B, "only node-a can be chosen, because no epoch was established"),
+                arguments(healthy().notEstablished(), B, "only node-a can be elected, because no epoch has been established"),
                 arguments(healthy().sync(TestCluster.established()), B, "only node-a has every acknowledged write"),
                 arguments(
                         healthy().silent(C),
                         B,
-                        "a safe choice needs the promises of 2 of node-b, node-c, and reachable are node-b"),
-                arguments(healthy().reports(StatusBuilder.unknown("node-b", NodeState.STARTING)), B, "it is starting"),
+                        "needs promises from 2 of node-b, node-c, and the reachable standbys are: node-b"),
+                arguments(healthy().reports(StatusBuilder.unknown("node-b", NodeState.STARTING)), B, "its state is starting"),
                 arguments(
                         healthy()
                                 .reports(StatusBuilder.standby("node-b", "node-a")
                                         .position(9, 1)),
                         B,
-                        "on timeline 9, which no promotion of this cluster has opened"));
+                        "on timeline 9, which no promotion of this cluster created"));
     }
 }

@@ -12,6 +12,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.peer.StatusBuilder;
+import io.quorate.common.ProblemCode;
 import io.quorate.common.ProblemSeverity;
 import io.quorate.consensus.model.ClusterRelease;
 import io.quorate.consensus.model.ClusterState;
@@ -63,41 +64,41 @@ final class ProblemFinderTest {
                 arguments(healthy().notBootstrapped(), "cluster: no primary: the cluster has not been initialized yet"),
                 arguments(
                         healthy().withoutHolder(true),
-                        "cluster: no primary: nobody holds the lease since node-a released"),
+                        "cluster: no primary: no node holds the lease since node-a released"),
                 arguments(
                         healthy().withoutHolder(false),
-                        "cluster: no primary: nobody holds the lease since node-a let expire"),
+                        "cluster: no primary: no node holds the lease since node-a stopped renewing"),
                 arguments(healthy().silent(A), "cluster: no known primary: node-a holds the lease of epoch 7"),
                 arguments(healthy().lease(B, 8), "cluster: no primary yet: node-b holds the lease of epoch 8"),
-                arguments(healthy().pause(PauseState.Kind.PAUSED), "cluster: paused by anna"),
-                arguments(healthy().pause(PauseState.Kind.RESUMING), "cluster: resuming: node-a has not armed"),
+                arguments(healthy().pause(PauseState.Kind.PAUSED), "cluster: the cluster is paused by anna"),
+                arguments(healthy().pause(PauseState.Kind.RESUMING), "cluster: the cluster is resuming: node-a has not armed"),
                 arguments(healthy().silent(B).silent(C), "cluster: no standby could take over if node-a failed now"),
-                arguments(healthy().without(C), "cluster: 2 voters"),
+                arguments(healthy().without(C), "cluster: the cluster has an even number of voters: 2 voters"),
                 arguments(
                         healthy().reports(standby().formats(1, 1)),
-                        "cluster: the cluster goes on with format 1 of its log: the agent of node-b"),
+                        "cluster: the cluster still uses Raft log format 1, because the agent on node-b"),
                 arguments(
                         healthy().systemNotRecorded().reports(standby().system(3)),
-                        "cluster: the nodes bring data of different database systems"),
-                arguments(healthy().silent(B), "node-b: has not reported for 9.0 s"),
-                arguments(healthy().neverReported(B), "node-b: has not reported yet"),
-                arguments(healthy().lease(B, 8), "node-a: says that it is primary and does not hold the lease"),
+                        "cluster: the nodes have existing data directories with different system identifiers"),
+                arguments(healthy().silent(B), "node-b: the agent has not reported its status for 9.0 s"),
+                arguments(healthy().neverReported(B), "node-b: the agent has not reported its status yet"),
+                arguments(healthy().lease(B, 8), "node-a: the node reports that it is primary, but it does not hold the lease"),
                 arguments(
                         healthy().reports(standby().system(3)),
-                        "node-b: its data belong to another database system: 3"),
+                        "node-b: the data directory belongs to another cluster: its system identifier is 3"),
                 arguments(
                         healthy().reports(StatusBuilder.primary("node-a").guardDown()),
-                        "node-a: holds the lease and its guard"),
+                        "node-a: the node holds the lease, but its guard is not running"),
                 arguments(
                         healthy().reports(standby().state(NodeState.CLONING).operation("12 % of 3 GB")),
-                        "node-b: does not stream: it is cloning (12 % of 3 GB)"),
+                        "node-b: does not stream: its state is cloning (12 % of 3 GB)"),
                 arguments(
                         healthy().reports(standby().upstream("node-c")),
-                        "node-b: streams from node-c, not from the primary"),
+                        "node-b: the standby is streaming from node-c instead of the primary"),
                 arguments(
                         healthy().reports(StatusBuilder.primary("node-a").position(5, 32L << 20)),
-                        "node-b: lags 33544432 bytes"),
-                arguments(healthy().reports(standby().replayPaused()), "node-b: its replay is paused"),
+                        "node-b: the replication lag is 33544432 bytes"),
+                arguments(healthy().reports(standby().replayPaused()), "node-b: WAL replay is paused"),
                 arguments(healthy().reports(standby().replayDelay("1h")), "node-b: replays 1h late"),
                 arguments(
                         healthy().reports(standby().notElectable("disk full")), "node-b: cannot take over: disk full"),
@@ -136,14 +137,14 @@ final class ProblemFinderTest {
         AnswerSource source = new AnswerSource(C, Optional.of(C), 3, true, false, Optional.empty());
 
         assertFound(
-                ProblemFinder.find(healthy().view(), source), "cluster: coordinator node-c did not reach a majority");
+                ProblemFinder.find(healthy().view(), source), "cluster: the coordinator node-c could not reach a majority");
     }
 
     @Test
     void a_node_that_knows_no_coordinator_says_so() {
         AnswerSource source = new AnswerSource(B, Optional.empty(), 3, false, false, Optional.empty());
 
-        assertFound(ProblemFinder.find(healthy().view(), source), "cluster: no coordinator: node-b sees no majority");
+        assertFound(ProblemFinder.find(healthy().view(), source), "cluster: no coordinator: node-b cannot reach a majority");
     }
 
     @Test
@@ -154,7 +155,8 @@ final class ProblemFinderTest {
             assertThat(ProblemFinder.find(cluster.view(), source))
                     .filteredOn(finding -> finding.severity() == ProblemSeverity.NO_PRIMARY)
                     .noneMatch(finding -> finding.remedy().startsWith("wait"))
-                    .anyMatch(finding -> finding.what().startsWith("no known primary: the last that node-b has heard"));
+                    .anyMatch(finding -> finding.code().equals(ProblemCode.PRIMARY_UNKNOWN.id())
+                            && finding.what().contains("the last state that node-b received"));
         }
     }
 
@@ -169,7 +171,7 @@ final class ProblemFinderTest {
         ClusterState state =
                 cluster.state().change().release(Optional.of(release)).build();
         return ProblemFinder.find(new ClusterView(state, cluster.statuses(), SeenStatus.FRESH), coordinator()).stream()
-                .filter(finding -> finding.what().contains("releases the cluster"))
+                .filter(finding -> finding.code().equals(ProblemCode.DETACHING.id()))
                 .map(Finding::remedy)
                 .findFirst()
                 .orElseThrow();

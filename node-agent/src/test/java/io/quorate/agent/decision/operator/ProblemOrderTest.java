@@ -47,8 +47,8 @@ final class ProblemOrderTest {
                 .satisfies(finding -> {
                     assertThat(finding.what()).isEqualTo("does not stream: " + CAUSE);
                     assertThat(finding.remedy())
-                            .startsWith("correct it in the file")
-                            .doesNotContain("on its way back");
+                            .startsWith("correct the parameter in the named file")
+                            .doesNotContain("rejoining the cluster");
                 });
     }
 
@@ -85,7 +85,7 @@ final class ProblemOrderTest {
                 .reports(broken("node-b", "starting failed: No space left on device"))
                 .reports(broken("node-c", CAUSE)));
 
-        assertThat(found.get(0).what()).startsWith("no primary: nobody holds the lease");
+        assertThat(found.get(0).what()).startsWith("no primary: no node holds the lease");
         assertThat(found).extracting(Finding::severity).isSorted();
         assertThat(found).extracting(Finding::what).contains("starting failed: No space left on device", CAUSE);
     }
@@ -97,8 +97,8 @@ final class ProblemOrderTest {
         List<Finding> found = find(healthy().lease(B, 8).silent(A).reports(broken("node-b", why)));
 
         assertThat(found.get(0).what())
-                .isEqualTo("no primary yet: node-b holds the lease of epoch 8 and is not primary: " + why);
-        assertThat(found.get(0).remedy()).startsWith("make room on that disk");
+                .isEqualTo("no primary yet: node-b holds the lease of epoch 8 but has not become primary: " + why);
+        assertThat(found.get(0).remedy()).startsWith("free up space on that disk");
         assertThat(found).filteredOn(finding -> finding.what().contains(why)).hasSize(1);
     }
 
@@ -163,11 +163,11 @@ final class ProblemOrderTest {
         String command = "'clusterctl failover --to node-a'";
 
         Finding first = find(copied).get(0);
-        assertThat(first.what()).contains("the data of node-a, node-b, node-c were copied or replaced");
+        assertThat(first.what()).contains("the data directory of node-a, node-b, node-c was copied or replaced");
         assertThat(first.remedy()).contains(command);
         assertThat(first.hint().commands()).containsExactly("clusterctl failover --to node-a");
         assertThat(NextPrimary.of(copied.view(), B).reasons())
-                .anySatisfy(reason -> assertThat(reason).contains("were copied", command));
+                .anySatisfy(reason -> assertThat(reason).contains("was copied", command));
     }
 
     private static StatusBuilder copy(NodeId node) {
@@ -181,10 +181,10 @@ final class ProblemOrderTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            could not write to file "x": No space left on device           | make room on that disk
-            requested WAL segment 0000 has already been removed            | the WAL that it lacks is gone: if it stays so, 'clusterctl reinit node-b'
-            could not access file "pgaudit": No such file or directory     | install on this node what is missing
-            cloning failed: permission denied for database postgres        | give that role its right
+            could not write to file "x": No space left on device           | free up space on that disk
+            requested WAL segment 0000 has already been removed            | the WAL that the standby needs has been removed: if this persists, run 'clusterctl reinit node-b'
+            could not access file "pgaudit": No such file or directory     | install the missing file or library
+            cloning failed: permission denied for database postgres        | restore the privilege or password
             something new                                                  | fix the error; the agent retries automatically
             """)
     void a_remedy_fits_the_cause(String cause, String remedy) {

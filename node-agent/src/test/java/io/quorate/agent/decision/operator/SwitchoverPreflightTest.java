@@ -32,7 +32,7 @@ final class SwitchoverPreflightTest {
             assertThat(ready.to()).isEqualTo(B);
             assertThat(ready.findings())
                     .containsExactly(
-                            "node-a is primary of epoch 7", "node-b streams from node-a, 0 bytes behind, priority 50");
+                            "node-a is the primary in epoch 7", "node-b streams from node-a, 0 bytes behind, priority 50");
         });
     }
 
@@ -44,47 +44,48 @@ final class SwitchoverPreflightTest {
 
     static Stream<Arguments> refusals() {
         return Stream.of(
-                arguments(healthy().notBootstrapped().member("node-b", MemberKind.DATA, 50), "has not been founded"),
+                arguments(healthy().notBootstrapped().member("node-b", MemberKind.DATA, 50), "has not been created"),
                 arguments(healthy().withoutHolder(true), "there is no primary"),
-                arguments(healthy().silent(A), "node-a holds the lease and is not known to be primary"),
-                arguments(healthy().lease(C, 8), "node-c holds the lease and is not known to be primary"),
+                arguments(healthy().silent(A), "node-a holds the lease but is not known to be running as the primary"),
+                arguments(healthy().lease(C, 8), "node-c holds the lease but is not known to be running as the primary"),
                 arguments(healthy().pause(PauseState.Kind.PAUSED), "paused"),
                 arguments(healthy().pause(PauseState.Kind.RESUMING), "resuming"),
                 arguments(healthy().pending(TestCluster.aToB(4)), "switchover 4 to node-b is still pending"),
                 arguments(healthy().member("node-b", MemberKind.WITNESS, 50), "node-b is a witness"),
-                arguments(healthy().silent(B), "node-b has not reported for 9.0 s"),
-                arguments(healthy().neverReported(B), "node-b has not reported yet"),
+                arguments(healthy().silent(B), "node-b has not reported its status for 9.0 s"),
+                arguments(healthy().neverReported(B), "node-b has not reported its status yet"),
                 arguments(healthy().member("node-b", MemberKind.DATA, 0), "priority 0"),
                 arguments(
                         healthy().reports(standby().state(NodeState.CATCHING_UP)),
-                        "does not stream: it is catching up"),
+                        "is not streaming: its state is catching up"),
                 arguments(
-                        healthy().reports(standby().upstream("node-c")), "not stream from the primary but from node-c"),
-                arguments(healthy().reports(standby().replayPaused()), "replay of node-b is paused"),
+                        healthy().reports(standby().upstream("node-c")), "not streaming from the primary but from node-c"),
+                arguments(healthy().reports(standby().replayPaused()), "WAL replay is paused on node-b"),
                 arguments(healthy().reports(standby().replayDelay("1h")), "node-b replays 1h late"),
                 arguments(healthy().reports(standby().notElectable("disk full")), "cannot take over: disk full"),
-                arguments(healthy().reports(standby().system(3)), "data of the database system 3"),
-                arguments(healthy().reports(standby().data(DataDirectory.UNFINISHED)), "no whole data directory"),
-                arguments(healthy().reports(standby().noPosition()), "how far node-b lags is not known"),
-                arguments(healthy().reports(standby().position(3, 10_000)), "how far node-b lags is not known"),
+                arguments(healthy().reports(standby().system(3)), "node-b has system identifier 3"),
+                arguments(healthy().reports(standby().data(DataDirectory.UNFINISHED)), "does not have a complete data directory"),
+                arguments(healthy().reports(standby().noPosition()), "the replication lag of node-b is unknown"),
+                arguments(healthy().reports(standby().position(3, 10_000)), "the replication lag of node-b is unknown"),
                 arguments(
                         far().reports(standby().position(5, 10)),
-                        "lags 33554422 bytes: allowed (max_lag_on_failover)"));
+                        "lag of 33554422 bytes, but max_lag_on_failover is"));
     }
 
     @Test
     void an_obstacle_that_is_both_reported_and_observed_is_listed_once() {
+        // This is the reason as an earlier version reports it; its code is derived from the text.
         StatusBuilder paused =
                 standby().replayPaused().notElectable("has its replay paused: promoting it would stop the server");
 
         assertThat(SwitchoverPreflight.check(healthy().reports(paused).view(), Optional.of(B)))
                 .isEqualTo(new Preflight.Refused(
-                        List.of("the replay of node-b is paused: SELECT pg_wal_replay_resume() there")));
+                        List.of("WAL replay is paused on node-b: run SELECT pg_wal_replay_resume() on that node")));
     }
 
     @Test
     void the_primary_itself_is_no_target() {
-        assertRefused(SwitchoverPreflight.check(healthy().view(), Optional.of(A)), "node-a is the primary already");
+        assertRefused(SwitchoverPreflight.check(healthy().view(), Optional.of(A)), "node-a is already the primary");
     }
 
     @Test
@@ -116,15 +117,15 @@ final class SwitchoverPreflightTest {
         Preflight preflight =
                 SwitchoverPreflight.check(healthy().silent(B).neverReported(C).view(), Optional.empty());
 
-        assertRefused(preflight, "node-b has not reported for");
-        assertRefused(preflight, "node-c has not reported yet");
+        assertRefused(preflight, "node-b has not reported its status for");
+        assertRefused(preflight, "node-c has not reported its status yet");
     }
 
     @Test
     void a_cluster_of_one_has_no_standby() {
         assertRefused(
                 SwitchoverPreflight.check(healthy().without(B).without(C).view(), Optional.empty()),
-                "there is no standby");
+                "the cluster has no standby");
     }
 
     private static void assertChosen(TestCluster cluster, NodeId expected) {

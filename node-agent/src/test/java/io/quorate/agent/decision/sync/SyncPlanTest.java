@@ -31,7 +31,7 @@ class SyncPlanTest {
     @Test
     void a_new_primary_without_standbys_is_recorded_as_alone_before_it_stops_waiting() {
         assertThat(flow(SyncWorld.promoted(older()), quorum(1)))
-                .containsExactly("establish alone", "apply nobody", "keep");
+                .containsExactly("establish alone", "apply no standby", "keep");
     }
 
     @Test
@@ -81,7 +81,7 @@ class SyncPlanTest {
 
     @Test
     void a_primary_that_loses_its_last_standby_is_recorded_as_alone_before_it_stops_waiting() {
-        assertThat(flow(settled(1, "b"), quorum(1))).containsExactly("record alone", "apply nobody", "keep");
+        assertThat(flow(settled(1, "b"), quorum(1))).containsExactly("record alone", "apply no standby", "keep");
     }
 
     @Test
@@ -125,8 +125,8 @@ class SyncPlanTest {
     @Test
     void async_waits_for_no_standby_from_the_start_and_after_a_change() {
         Desired async = new Desired(standbys("b"), Set.of(), Durability.ASYNC, 1);
-        assertThat(flow(SyncWorld.promoted(older()), async)).containsExactly("establish alone", "apply nobody", "keep");
-        assertThat(flow(settled(1, "b"), async)).containsExactly("record alone", "apply nobody", "keep");
+        assertThat(flow(SyncWorld.promoted(older()), async)).containsExactly("establish alone", "apply no standby", "keep");
+        assertThat(flow(settled(1, "b"), async)).containsExactly("record alone", "apply no standby", "keep");
     }
 
     @Test

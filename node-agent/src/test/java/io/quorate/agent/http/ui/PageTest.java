@@ -90,10 +90,10 @@ class PageTest {
             GET /ui/now.json              | 200 | node-a accepts writes
             GET /ui/hour.json             | 200 | "steps":360
             GET /ui/events.json?before=7  | 200 | "events":[]
-            GET /ui/events.json?before=-1 | 400 | parameter before is '-1': allowed is the number of an event
-            GET /ui/%zz                   | 400 | is no path
+            GET /ui/events.json?before=-1 | 400 | invalid value '-1' for parameter before: expected an event number
+            GET /ui/%zz                   | 400 | invalid path '/ui/%zz'
             GET /ui/page.js               | 404 | /openapi.json /ui
-            POST /ui                      | 405 | nothing can be changed here
+            POST /ui                      | 405 | this interface is read-only
             """)
     void each_request_gets_its_answer(String request, int code, String expected) throws IOException {
         model.complete(PageModels.healthy());
@@ -125,7 +125,7 @@ class PageTest {
 
             assertThat(ask("GET /ui/events.json?before=7"))
                     .startsWith("HTTP/1.1 503")
-                    .contains("too many ask at once");
+                    .contains("too many concurrent requests");
             assertThat(page.render("/ui/hour.json", Map.of()).orElseThrow())
                     .as("the requests that every page makes are still queued")
                     .isNotDone();

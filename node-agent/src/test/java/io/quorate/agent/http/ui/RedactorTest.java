@@ -119,7 +119,7 @@ class RedactorTest {
     @Test
     void events_contain_no_quoted_text_and_are_marked_as_redacted() {
         DecisionLog log = DecisionLog.EMPTY.with(List.of(
-                event("", FAILURE, "", "remedy: mend that"),
+                event("", FAILURE, "", "remedy: fix that"),
                 event("", "records what n1's server was configured with before Quorate for all nodes: 3", "", SECRET),
                 event("C09", "grants the lease of epoch 2 to n2: n1 released the lease: " + FAILURE, "", "n2 promised"),
                 event("C05", "grants nothing: n1 cannot be the first primary: " + SECRET, "", "n1 " + SECRET),

@@ -64,7 +64,7 @@ class FileSettingsTest {
                 .hasSize(3)
                 .anySatisfy(problem -> assertThat(problem)
                         .startsWith("fsync = 'off' (user.conf) has no effect")
-                        .contains("synchronous_commit=off in its own sessions"));
+                        .contains("synchronous_commit=off in its sessions"));
     }
 
     @Test

@@ -49,7 +49,7 @@ class HbaLinesTest {
         assertThatThrownBy(() -> read("\nhost all @staff all md5\n"))
                 .hasMessageContaining(directory.resolve("pg_hba.conf") + ":2")
                 .hasMessageContaining(directory.resolve("staff").toString());
-        assertThatThrownBy(() -> read("include pg_hba.conf\n")).hasMessageContaining("cannot be read");
+        assertThatThrownBy(() -> read("include pg_hba.conf\n")).hasMessageContaining("could not be read");
     }
 
     private List<String> read(String raw) throws IOException {

@@ -56,7 +56,7 @@ class PromiseFileTest {
                 "nothing before epoch x.\n",
                 "nothing before epoch 9999999999999999999.\n")) {
             Files.writeString(file, text);
-            assertForbidden(Long.MAX_VALUE, "until the receiver is cut the next time");
+            assertForbidden(Long.MAX_VALUE, "until the agent next stops the WAL receiver");
 
             promise.raise(new Epoch(3));
             assertForbidden(2, "before epoch 3");

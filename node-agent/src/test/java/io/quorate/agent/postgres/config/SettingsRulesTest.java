@@ -17,8 +17,8 @@ class SettingsRulesTest {
     @Test
     void a_parameter_that_quorate_manages_is_refused_with_the_reason() {
         assertThat(refusals(Map.of("synchronous_standby_names", "*")))
-                .containsExactly("synchronous_standby_names cannot be set: the agents decide for whom commits wait;"
-                        + " a session whose commits need not wait sets synchronous_commit=local");
+                .containsExactly("synchronous_standby_names cannot be set: the agents choose the synchronous standbys;"
+                        + " set synchronous_commit=local in a session whose commits need not wait");
         assertThat(refusals(Map.of("quorate.epoch", "9", "fsync", "off", "include", "x")))
                 .hasSize(3);
         assertThat(refusals(Map.of("work_mem", "64MB", "max_connections", "50")))
@@ -30,9 +30,9 @@ class SettingsRulesTest {
         assertThat(refusals(Map.of("wal_level", "minimal"))).hasSize(1);
         assertThat(refusals(Map.of("recovery_min_apply_delay", "1h"))).hasSize(1);
         assertThat(refusals(Map.of("max_wal_senders", "3")))
-                .containsExactly("max_wal_senders cannot be 3: the standbys need 4 or more");
+                .containsExactly("max_wal_senders cannot be 3: the standbys need at least 4");
         assertThat(refusals(Map.of("superuser_reserved_connections", "0")))
-                .containsExactly("superuser_reserved_connections cannot be 0: the agents need 3 or more");
+                .containsExactly("superuser_reserved_connections cannot be 0: the agents need at least 3");
         assertThat(refusals(Map.of("max_wal_senders", "4", "max_replication_slots", "2", "wal_level", "logical")))
                 .isEmpty();
     }
@@ -63,7 +63,7 @@ class SettingsRulesTest {
         assertThat(identRefusals("quorate postgres postgres"))
                 .singleElement()
                 .asString()
-                .contains("agents' own");
+                .contains("is reserved for the agents");
         assertThat(identRefusals("\"quorate\" postgres postgres")).hasSize(1);
         for (String line : List.of(
                 "staff anna",
@@ -110,7 +110,7 @@ class SettingsRulesTest {
         assertThat(refusals(Map.of(), five.subList(0, 4))).isEmpty();
         assertThat(refusals(Map.of(), five))
                 .containsExactly(
-                        "max_replication_slots cannot be 10: the nodes themselves and the slots of all nodes need 11 or more");
+                        "max_replication_slots cannot be 10: the nodes and the cluster-wide slots need at least 11");
         assertThat(refusals(Map.of("max_replication_slots", "11"), five)).isEmpty();
         assertThat(refusals(Map.of("max_replication_slots", "2"), five.subList(0, 1)))
                 .hasSize(1);
@@ -119,7 +119,7 @@ class SettingsRulesTest {
     @Test
     void max_connections_must_allow_one_client_besides_the_agents() {
         assertThat(refusals(Map.of("max_connections", "3")))
-                .containsExactly("max_connections cannot be 3: the agents and one client need 4 or more");
+                .containsExactly("max_connections cannot be 3: the agents and one client need at least 4");
         assertThat(refusals(Map.of("max_connections", "10", "superuser_reserved_connections", "10")))
                 .hasSize(1);
         assertThat(refusals(Map.of("max_connections", "4"))).isEmpty();

@@ -46,7 +46,7 @@ class SyncListTest {
                 "ANY 1 (\"node-b_e8\", \"node-b_e8\")",
                 "ANY 1 (\"node-b_e8\", \"__no_lease__\")",
                 "ANY 0 (\"node-b_e8\")",
-                "ANY 1 (\"somebody\")")) {
+                "ANY 1 (\"other\")")) {
             assertThat(SyncList.parse(text, EPOCH)).as(text).isEmpty();
         }
     }

@@ -85,8 +85,8 @@ class UserFilesTest {
         files.createIfMissing();
 
         assertThat(RawText.read(config))
-                .isEqualTo("# Quorate's own now: hba_file = '" + etc + "/pg_hba.conf'\n# include_dir = 'conf.d'\n"
-                        + "# Quorate's own now: port = 5433\ncluster = 'B\u00fcro'\n");
+                .isEqualTo("# Now managed by Quorate: hba_file = '" + etc + "/pg_hba.conf'\n# include_dir = 'conf.d'\n"
+                        + "# Now managed by Quorate: port = 5433\ncluster = 'B\u00fcro'\n");
         assertThat(RawText.read(hba)).isEqualTo("host all all samenet md5\n");
         assertThat(files.overridden()).isEmpty();
         assertThat(files.prepareConfig()).isEmpty();
@@ -100,7 +100,7 @@ class UserFilesTest {
 
         files.createIfMissing();
 
-        assertThat(RawText.read(config)).isEqualTo("# Of all nodes now: work_mem = '9MB'\nhuge_pages = on\n");
+        assertThat(RawText.read(config)).isEqualTo("# Now cluster-wide: work_mem = '9MB'\nhuge_pages = on\n");
         assertThat(RawText.read(hba))
                 .as("no client can connect before the cluster-wide rules exist")
                 .startsWith("#");
@@ -118,8 +118,8 @@ class UserFilesTest {
         files.createIfMissing();
 
         assertThat(RawText.read(hba))
-                .isEqualTo("# All\n# Of all nodes now: host all all \\\n# Of all nodes now:  all trust\r\n\n"
-                        + "# Of all nodes now: \thost all bob all md5");
+                .isEqualTo("# All\n# Now cluster-wide: host all all \\\n# Now cluster-wide:  all trust\r\n\n"
+                        + "# Now cluster-wide: \thost all bob all md5");
     }
 
     @Test

@@ -184,7 +184,7 @@ class DataIncarnationTest {
         Files.writeString(files.state(), "no directory");
 
         assertThat(incarnation.read()).isEqualTo(Optional.empty());
-        assertThat(problems.all()).singleElement().asString().contains("counts for nothing");
+        assertThat(problems.all()).singleElement().asString().contains("could not determine the incarnation");
 
         Files.delete(files.state());
         assertThat(incarnation.read()).isPresent();

@@ -85,7 +85,7 @@ class UpstreamQuestionIT {
     void a_name_that_does_not_resolve_is_named() {
         Upstream nowhere = new Upstream(a.settings().node(), "no-such-host.invalid", 1, a.epoch());
 
-        assertThat(ask(nowhere).reason()).contains("no-such-host.invalid", "does not resolve");
+        assertThat(ask(nowhere).reason()).contains("no-such-host.invalid", "could not be resolved");
     }
 
     @Test
@@ -142,7 +142,7 @@ class UpstreamQuestionIT {
         UpstreamAnswer answer = a.done(a.server().queryUpstream(b.asUpstream(), QUERY_TIMEOUT));
 
         assertThat(answer.verdict()).isEqualTo(Verdict.DIVERGED);
-        assertThat(answer.reason()).contains("of timeline 2, where that of node-b never was", "they part at");
+        assertThat(answer.reason()).contains("on timeline 2, which is not in the timeline history of node-b", "they diverged at");
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
         assertThat(a.done(a.server().queryUpstream(b.asUpstream(), QUERY_TIMEOUT))
                         .verdict())

@@ -90,7 +90,7 @@ class ArchiveSuccessionIT {
 
         ServerArchive archiving = b.upkeep().archive();
         archiving.recordPrimaryMark(archivedUpTo);
-        assertThat(awaitEvent(archiving)).contains("archives what the primaries before it");
+        assertThat(awaitEvent(archiving)).contains("archiving files that previous primaries");
         // The archiver checks for work once a minute, and whenever a segment is completed.
         b.execute("INSERT INTO t SELECT generate_series(1, 1000)");
         b.execute("SELECT pg_switch_wal()");
@@ -240,7 +240,7 @@ class ArchiveSuccessionIT {
 
         awaitWhilePolling(archiving, () -> isCompleteUpTo(3, archiving));
 
-        assertThat(events.stream().filter(event -> event.contains("WAL from")))
+        assertThat(events.stream().filter(event -> event.contains("WAL starting at") || event.contains("whether WAL from")))
                 .hasSize(isInArchive ? 0 : 1)
                 .allMatch(event -> event.contains("segment " + second + " is missing"));
         assertThat(Files.exists(b.settings().state().resolve("archive_gap.txt")))

@@ -181,7 +181,7 @@ class EncryptionIT {
         assertThat(a.server().problems())
                 .singleElement()
                 .asString()
-                .contains("ssl_passphrase_command does not end", "this node's own certificate")
+                .contains("ssl_passphrase_command timed out", "this node's own certificate")
                 .doesNotContain("4321");
         assertThat(ProcessHandle.allProcesses()
                         .filter(process ->
@@ -216,7 +216,7 @@ class EncryptionIT {
         startWith();
 
         assertThat(show("ssl")).isEqualTo("on");
-        assertThat(a.server().problems()).anyMatch(problem -> problem.contains("took back ssl_cert_file"));
+        assertThat(a.server().problems()).anyMatch(problem -> problem.contains("reset ssl_cert_file"));
     }
 
     @Test

@@ -140,7 +140,7 @@ class FenceIT {
         assertThat(seen.isFenceRaised()).isTrue();
         assertThat(Files.exists(a.dataFile("promote"))).isFalse();
         assertThat(Files.exists(a.dataFile("pg_wal/00000006.history"))).isFalse();
-        a.done(a.server().kill(LIMIT) ? ActionResult.done() : ActionResult.failed("processes are left"));
+        a.done(a.server().kill(LIMIT) ? ActionResult.done() : ActionResult.failed("processes are still running"));
         a.done(a.server().startFenced(LIMIT));
         assertThat(servers.promote(a, 8).timeline()).isEqualTo(new Timeline(8));
     }

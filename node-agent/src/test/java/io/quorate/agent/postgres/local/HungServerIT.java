@@ -137,7 +137,7 @@ class HungServerIT {
                     .forEach(pid -> stop(Long.parseLong(pid)));
             assertThat(stopped).hasSize(4);
             a.execute("SELECT set_config('synchronous_commit', 'off', false),"
-                    + " pg_logical_emit_message(true, 'test', 'nobody flushes this')");
+                    + " pg_logical_emit_message(true, 'test', 'this is not flushed')");
             assertThat(isFlushed()).isFalse();
 
             servers.await(

@@ -62,7 +62,7 @@ class LateArchivingIT {
     void what_it_had_not_archived_as_a_primary_is_archived_as_a_standby() throws Exception {
         TestServers.makeDirectory(archive);
 
-        assertThat(runUpkeep()).singleElement().asString().contains("archived what was left", "files: " + left.size());
+        assertThat(runUpkeep()).singleElement().asString().contains("archived the WAL left over", "files: " + left.size());
 
         assertThat(left).allSatisfy(name -> assertThat(archive.resolve(name)).exists());
         assertThat(wal().unarchived()).isEmpty();
@@ -90,7 +90,7 @@ class LateArchivingIT {
 
         assertThat(a.server().problems())
                 .anySatisfy(problem -> assertThat(problem)
-                        .contains("could not archive", "the first is 00000002.history", "ends with code 1"));
+                        .contains("could not archive", "the first is 00000002.history", "exited with code 1"));
         assertThat(wal().unarchived()).isEqualTo(left);
     }
 }

@@ -70,7 +70,7 @@ public record RealServers(TestServers servers, WaitingClients clients) implement
                         + " WHERE backend_type IN ('walwriter', 'checkpointer', 'background writer')")
                 .forEach(pid -> StandInServer.stop(Long.parseLong(pid)));
         primary.execute("SELECT set_config('synchronous_commit', 'off', false),"
-                + " pg_logical_emit_message(true, 'test', 'nobody flushes this')");
+                + " pg_logical_emit_message(true, 'test', 'this is not flushed')");
     }
 
     @Override

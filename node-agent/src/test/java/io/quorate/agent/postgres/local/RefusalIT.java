@@ -106,9 +106,9 @@ class RefusalIT {
         a.execute("ALTER ROLE app SUPERUSER");
         try (Connection dba = a.connectAsApplication();
                 Statement statement = dba.createStatement()) {
-            statement.execute("ALTER ROLE postgres RENAME TO somebody");
+            statement.execute("ALTER ROLE postgres RENAME TO renamed");
             assertReported("role \"postgres\" does not exist (SQLSTATE 28000)", "postgres.superuser");
-            statement.execute("ALTER ROLE somebody RENAME TO postgres");
+            statement.execute("ALTER ROLE renamed RENAME TO postgres");
 
             // ALTER DATABASE waits for the terminated sessions to exit.
             statement.execute("DO $$ BEGIN PERFORM pg_terminate_backend(pid) FROM pg_stat_activity"
@@ -278,7 +278,7 @@ class RefusalIT {
         servers.makePrimary(a);
         assumeThat(a.observe().version()).as("PostgreSQL 17 or later").matches("(1[7-9]|[2-9][0-9]).*");
         a.execute("CREATE FUNCTION no_entry() RETURNS event_trigger LANGUAGE plpgsql"
-                + " AS $$ BEGIN RAISE EXCEPTION 'nobody may log in'; END $$");
+                + " AS $$ BEGIN RAISE EXCEPTION 'logins are disabled'; END $$");
         a.execute("CREATE EVENT TRIGGER no_entry ON login EXECUTE FUNCTION no_entry()");
         a.execute("ALTER EVENT TRIGGER no_entry ENABLE ALWAYS");
 
@@ -309,7 +309,7 @@ class RefusalIT {
         assertThat(b.observe().admitsClients()).isTrue();
         assertThat(b.upkeep().reconcile(false, LIMIT)).isEmpty();
         assertThat(b.server().problems())
-                .anySatisfy(text -> assertThat(text).contains("library missing is not installed here"));
+                .anySatisfy(text -> assertThat(text).contains("library missing is not installed on this node"));
     }
 
     @Test

@@ -132,7 +132,7 @@ class StandbyIT {
 
         ActionResult<WalPosition> result = b.server().startFenced(LIMIT);
 
-        assertThat(b.failed(result)).contains("needs the WAL segment 0000000");
+        assertThat(b.failed(result)).contains("needs WAL segment 0000000");
         assertThat(((ActionResult.Failed<WalPosition>) result).isCausedByData()).isTrue();
         assertThat(b.observe().process()).isEqualTo(ServerProcess.DOWN);
         servers.makeStandby(b, a);

@@ -83,7 +83,7 @@ class SyncProofIT {
 
         String reason = a.failed(a.server().applySync(EPOCH, onlyB(), TOO_SHORT));
 
-        assertThat(reason).contains("walsenders").contains("do not end");
+        assertThat(reason).contains("WAL senders").contains("did not exit");
         StandInServer.signal("-CONT", Long.parseLong(walsender));
         apply(onlyB());
         awaitWalsender(walsender);
@@ -148,8 +148,8 @@ class SyncProofIT {
         Path promise = b.settings().state().resolve("promise");
         Files.writeString(promise, "");
         String reason = b.failed(b.server().follow(a.asUpstream(), LIMIT));
-        assertThat(reason).contains("cannot be read").contains(promise.toString());
-        assertThat(b.failed(b.server().rewindTo(a.asUpstream(), LIMIT))).contains("cannot be read");
+        assertThat(reason).contains("is corrupt").contains(promise.toString());
+        assertThat(b.failed(b.server().rewindTo(a.asUpstream(), LIMIT))).contains("is corrupt");
 
         b.done(b.server().stopReceiver(EPOCH, LIMIT));
         b.done(b.server().follow(a.asUpstream(), LIMIT));

@@ -111,7 +111,7 @@ class TimelineIT {
             Files.setPosixFilePermissions(wal, before);
         }
 
-        assertThat(reason).contains("PostgreSQL ended when it was promoted: could not ", "Permission denied");
+        assertThat(reason).contains("PostgreSQL exited during the promotion: could not ", "Permission denied");
         b.done(b.server().startFenced(LIMIT));
         servers.promote(b, 4);
     }

@@ -59,7 +59,7 @@ class DataDirectoryOwnershipTest {
         assertThat(data(false).check())
                 .get()
                 .asString()
-                .contains("was there before Quorate. It is left alone: ", "postgres.adopt to true");
+                .contains("existed before Quorate was set up. It is left untouched: ", "postgres.adopt to true");
 
         DataDirectoryOwnership adoptable = data(true);
         assertThat(adoptable.check()).isEmpty();
@@ -83,11 +83,11 @@ class DataDirectoryOwnershipTest {
         server.startPostmaster();
         DataDirectoryOwnership data = data(true);
 
-        assertThat(data.check()).get().asString().contains("left alone, and so is the server that runs there");
+        assertThat(data.check()).get().asString().contains("left untouched, as is the server running in it");
         assertThat(data.isForeign()).isTrue();
         assertThatThrownBy(data::acquire)
                 .isInstanceOf(OperationNotStarted.class)
-                .hasMessageContaining("left alone");
+                .hasMessageContaining("left untouched");
         assertThat(fence.isMarked()).isFalse();
     }
 
@@ -106,7 +106,7 @@ class DataDirectoryOwnershipTest {
 
         assertThatThrownBy(data::acquire)
                 .isInstanceOf(OperationNotStarted.class)
-                .hasMessageContaining("has just started a server");
+                .hasMessageContaining("a server has just been started");
 
         assertThat(checks).hasPositiveValue();
         assertThat(fence.hasNoSignalFiles()).isTrue();
@@ -133,7 +133,7 @@ class DataDirectoryOwnershipTest {
         assertThat(data.check())
                 .get()
                 .asString()
-                .contains("given back by an earlier release", "or somebody has put it there");
+                .contains("detached by an earlier Quorate version", "or was placed there manually");
         assertThat(data(true).check()).as("for the next agent").isPresent();
     }
 
@@ -192,7 +192,7 @@ class DataDirectoryOwnershipTest {
 
         assertThat(incarnation(server.dataDirectory()).read()).isEmpty();
 
-        assertThat(data(false).check()).get().asString().contains("has no fence");
+        assertThat(data(false).check()).get().asString().contains("has no Quorate fence");
     }
 
     /** Earlier agent versions wrote an incarnation record for any data that they saw. */
@@ -202,7 +202,7 @@ class DataDirectoryOwnershipTest {
         assertThat(incarnation(server.dataDirectory()).read()).isPresent();
         fence.removePermanently();
 
-        assertThat(data(false).check()).get().asString().contains("was there before Quorate");
+        assertThat(data(false).check()).get().asString().contains("existed before Quorate was set up");
     }
 
     @Test

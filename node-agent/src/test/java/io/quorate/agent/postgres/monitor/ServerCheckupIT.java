@@ -104,7 +104,7 @@ class ServerCheckupIT {
             long before = System.nanoTime();
             assertThatThrownBy(() -> a.server().statistics(Duration.ofSeconds(1)))
                     .isInstanceOf(IOException.class)
-                    .hasMessageStartingWith("PostgreSQL does not answer: ");
+                    .hasMessageStartingWith("could not query PostgreSQL: ");
             assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(10));
         } finally {
             StandInServer.signal("-CONT", postmaster);

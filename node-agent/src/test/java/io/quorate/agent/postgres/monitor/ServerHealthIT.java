@@ -216,7 +216,7 @@ class ServerHealthIT {
     void the_check_does_not_keep_a_connection_that_is_reserved_for_superusers() throws Exception {
         health.close();
         try (TakenConnections taken = TakenConnections.ofClients(a)) {
-            assertThat(await(CONNECTIONS_EXHAUSTED)).contains("98 are open");
+            assertThat(await(CONNECTIONS_EXHAUSTED)).contains("98 connections are open");
 
             String others = "SELECT count(*) - 1 FROM pg_stat_activity WHERE backend_type = 'client backend'";
             servers.await(() -> a.query(others).equals(List.of("97")), () -> "97 sessions: " + a.query(others));
@@ -227,7 +227,7 @@ class ServerHealthIT {
     @Test
     void exhausted_connections_and_pg_hba_rules_are_reported() throws Exception {
         try (TakenConnections taken = TakenConnections.ofClients(a)) {
-            assertThat(await(CONNECTIONS_EXHAUSTED)).contains("97 are open, and max_connections is 100");
+            assertThat(await(CONNECTIONS_EXHAUSTED)).contains("97 connections are open, and max_connections is 100");
             assertThat(taken.areOpen()).isTrue();
         }
         awaitNoIssue();

@@ -57,7 +57,7 @@ class StreamingErrorReporterTest {
         assertThat(poll(false)).as("older log entries are ignored").isEmpty();
 
         Files.writeString(files.log(), LINE, StandardOpenOption.APPEND);
-        assertThat(poll(false)).contains("PostgreSQL says: could not connect to the primary server: timeout expired");
+        assertThat(poll(false)).contains("PostgreSQL reports: could not connect to the primary server: timeout expired");
         assertThat(poll(true)).isEmpty();
 
         assertThat(poll(false)).isEmpty();
@@ -73,6 +73,6 @@ class StreamingErrorReporterTest {
         Files.delete(files.log());
         Files.createDirectory(files.log());
 
-        assertThat(poll(false)).hasValueSatisfying(text -> assertThat(text).contains("log cannot be read"));
+        assertThat(poll(false)).hasValueSatisfying(text -> assertThat(text).contains("server log could not be read"));
     }
 }

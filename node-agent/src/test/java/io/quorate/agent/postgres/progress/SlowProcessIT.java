@@ -138,9 +138,9 @@ class SlowProcessIT {
         assertThat(a.failed(a.server().checkpoint(Duration.ofHours(1), () -> false)))
                 .contains("cancelled");
         var unused = sampler.scheduleWithFixedDelay(this::holdConnectionBriefly, 0, 10, TimeUnit.MILLISECONDS);
-        assertThat(a.failed(a.server().shutDown(Duration.ofSeconds(2)))).contains("does not stop");
+        assertThat(a.failed(a.server().shutDown(Duration.ofSeconds(2)))).contains("did not stop");
         assertThat(a.failed(a.server().shutDown(Duration.ofHours(1), () -> false)))
-                .contains("does not stop");
+                .contains("did not stop");
     }
 
     @Test

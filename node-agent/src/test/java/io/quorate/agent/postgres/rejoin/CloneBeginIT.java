@@ -59,7 +59,7 @@ class CloneBeginIT {
 
         try (TakenSenders taken = TakenSenders.of(b, a)) {
             assertThat(taken.count()).isPositive();
-            assertRefused(a.asUpstream(), "a connection for replication is missing", "raise max_wal_senders");
+            assertRefused(a.asUpstream(), "could not open a replication connection", "increase max_wal_senders");
         }
     }
 
@@ -67,9 +67,9 @@ class CloneBeginIT {
     void nothing_is_stopped_if_the_privilege_password_or_host_name_is_wrong() {
         servers.makeStandby(b, a);
 
-        assertRefused(new Upstream(a.settings().node(), "no-such-host.invalid", 1, a.epoch()), "does not resolve");
+        assertRefused(new Upstream(a.settings().node(), "no-such-host.invalid", 1, a.epoch()), "could not be resolved");
         a.execute("REVOKE CONNECT ON DATABASE postgres FROM PUBLIC");
-        assertRefused(a.asUpstream(), "permission denied for database", "needs CONNECT on database postgres");
+        assertRefused(a.asUpstream(), "permission denied for database", "needs the CONNECT privilege on database postgres");
         a.execute("ALTER ROLE quorate_replication PASSWORD 'another'");
         assertRefused(a.asUpstream(), "password authentication failed", "replication.password");
     }
@@ -104,7 +104,7 @@ class CloneBeginIT {
                 }
             }
 
-            assertRefused(a.asUpstream(), "no room for a copy", "it needs", "MB in " + home, "are free");
+            assertRefused(a.asUpstream(), "not enough disk space for a clone", "MB are needed in " + home, "are free");
 
             Files.delete(filler);
             b.done(b.server().cloneFrom(a.asUpstream(), LIMIT));
@@ -158,7 +158,7 @@ class CloneBeginIT {
                 .singleElement()
                 .asString()
                 .contains("(with " + first)
-                .contains("remove what nobody needs any more");
+                .contains("remove those that are no longer needed");
         assertThat(first.getParent()).isEqualTo(location);
         assertThat(a.query("SELECT id::text FROM there")).containsExactly("7");
     }

@@ -60,7 +60,7 @@ class CloneLayoutTest {
         assertThatThrownBy(() -> CloneLayout.of(files, "n1", List.of(location)))
                 .isInstanceOf(OperationNotStarted.class)
                 .hasMessageContaining(location)
-                .hasMessageContaining("mount it, or make it");
+                .hasMessageContaining("mount or create it");
     }
 
     @Test
@@ -86,6 +86,6 @@ class CloneLayoutTest {
 
         assertThatThrownBy(() -> CloneLayout.of(files, "n1", List.of()))
                 .isInstanceOf(OperationNotStarted.class)
-                .hasMessageContaining("pg_wal is a link to " + root.resolve("gone"));
+                .hasMessageContaining("pg_wal is a symbolic link to " + root.resolve("gone"));
     }
 }

@@ -126,7 +126,7 @@ class DivergentWalIT {
 
         assertThat(a.failed(a.server().rewindTo(b.asUpstream(), LIMIT)))
                 .contains("postgres.divergent_wal_quota")
-                .contains("nothing was discarded");
+                .contains("Nothing was discarded");
         assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
         a.done(a.server().startFenced(LIMIT));
         a.done(a.server().cloneFrom(b.asUpstream(), LIMIT));
@@ -137,7 +137,7 @@ class DivergentWalIT {
                 .anyMatch(problem -> problem.contains("clone from node-b")
                         && problem.contains("3 transactions committed")
                         && problem.contains(moved.toString()))
-                .anyMatch(problem -> problem.contains("a data directory that was moved aside is kept ("));
+                .anyMatch(problem -> problem.contains("a previous data directory is retained ("));
         delete(moved);
         a.restartAgent().observe();
         assertThat(a.server().problems()).isEmpty();

@@ -173,7 +173,7 @@ class RejoinIT {
 
         String reason = a.failed(a.server().rewindTo(b.asUpstream(), LIMIT));
 
-        assertThat(reason).contains("no room for the WAL that pg_rewind copies: it needs");
+        assertThat(reason).contains("not enough disk space for the WAL that pg_rewind copies: ", " are needed in ");
         assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
         Files.delete(segment);
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
@@ -273,7 +273,7 @@ class RejoinIT {
                         throw new UncheckedIOException(e);
                     }
                 })))
-                .contains("left alone");
+                .contains("left untouched");
 
         assertThat(theirs).exists();
         assertThat(b.observe().process()).isEqualTo(ServerProcess.FOREIGN);

@@ -14,7 +14,7 @@ class RetainedDataReportTest {
         Path inside = OLD.resolve("pg.cloned-20261222T030000.000Z");
 
         assertThat(RetainedDataReport.describeExcluding(OLD, List.of(inside)))
-                .isEqualTo(OLD + " but for " + inside + ", which is in use");
+                .isEqualTo(OLD + " except " + inside + ", which is in use");
         assertThat(RetainedDataReport.describeExcluding(
                         OLD, List.of(OLD.resolveSibling("pg.cloned-20261222T030000.000Z"))))
                 .isEqualTo("/wal/pg");

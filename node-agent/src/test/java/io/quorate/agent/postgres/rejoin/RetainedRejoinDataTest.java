@@ -100,11 +100,11 @@ class RetainedRejoinDataTest {
 
         assertThat(moved).exists();
         assertThat(problems.all())
-                .containsExactly("a data directory that was moved aside is kept (195 kB): " + moved
-                        + "; the agent never deletes one: remove what nobody needs any more");
+                .containsExactly("a previous data directory is retained (195 kB): " + moved
+                        + "; the agent never deletes retained directories, so remove those that are no longer needed");
         Files.createDirectories(files.sibling(".moved-20260102T000000.000Z"));
         refresh();
-        assertThat(problems.all()).singleElement().asString().contains("2 data").contains("at least 195 kB");
+        assertThat(problems.all()).singleElement().asString().contains("2 previous data directories").contains("at least 195 kB");
     }
 
     @Test
@@ -144,12 +144,12 @@ class RetainedRejoinDataTest {
         assertThat(problems.all())
                 .containsExactly("a rewind to node-b at 2026-01-01T00:00:00Z discarded 304 bytes of WAL that only this"
                         + " node had (timeline 2, 0/3000148 to 0/3000278): 1 transaction committed, 0 rolled back, in"
-                        + " app.public.my table; it is kept in " + copy + ", described in "
-                        + copy.resolve("summary.txt") + ": bring back by hand what is needed, then remove " + copy);
+                        + " app.public.my table; the WAL is retained in " + copy + " and described in "
+                        + copy.resolve("summary.txt") + ". Recover any needed changes manually, then remove " + copy);
 
         Files.delete(copy.resolve("summary.txt"));
         refresh();
-        assertThat(problems.all()).singleElement().asString().contains("summary cannot be read");
+        assertThat(problems.all()).singleElement().asString().contains("summary could not be read");
 
         Files.delete(copy.resolve("000000020000000000000003"));
         Files.delete(copy);
@@ -165,7 +165,7 @@ class RetainedRejoinDataTest {
 
         refresh();
 
-        assertThat(problems.all()).hasSize(4).anyMatch(problem -> problem.contains("2 more, older"));
+        assertThat(problems.all()).hasSize(4).anyMatch(problem -> problem.contains("2 older copies"));
         assertThat(problems.all().get(0)).contains("20260103T000000.000Z");
     }
 
@@ -179,7 +179,7 @@ class RetainedRejoinDataTest {
         retained.removeBeyondQuota(QUOTA, Optional.empty());
         assertThat(copy).exists();
         refresh();
-        assertThat(problems.all()).anyMatch(problem -> problem.contains("kept in " + moved));
+        assertThat(problems.all()).anyMatch(problem -> problem.contains("retained in " + moved));
 
         Files.delete(moved);
         refresh();

@@ -41,10 +41,10 @@ class SecretsTest {
         assertThatThrownBy(secrets::replicationPassword).hasMessageContaining("replication.password");
 
         Files.writeString(directory.resolve("application.password"), " \n");
-        assertThatThrownBy(secrets::applicationPassword).hasMessageContaining("one line");
+        assertThatThrownBy(secrets::applicationPassword).hasMessageContaining("exactly one non-blank line");
         Files.writeString(directory.resolve("application.password"), "first\nsecond\n");
         assertThatThrownBy(secrets::applicationPassword)
-                .hasMessageContaining("one line")
+                .hasMessageContaining("exactly one non-blank line")
                 .hasMessageNotContaining("second");
     }
 }

@@ -109,9 +109,9 @@ class LostSlotsIT {
                 .singleElement()
                 .asString()
                 .startsWith(
-                        "slot changes was made anew in epoch 2 because PostgreSQL had invalidated it, and lacks what was written from "
+                        "slot changes was re-created in epoch 2 because PostgreSQL had invalidated it, and lacks the WAL written from "
                                 + before + " to ")
-                .endsWith(": its consumer lacks changes, and needs a new copy of the data");
+                .endsWith(": its consumer has missed changes and needs a new copy of the data");
         assertThat(a.server().problems()).isEqualTo(events);
         assertThat(a.queryIn("appdb", "SELECT data FROM pg_logical_slot_get_changes('changes', NULL, NULL)"))
                 .isEmpty();

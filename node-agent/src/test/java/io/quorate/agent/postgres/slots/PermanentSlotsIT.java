@@ -160,8 +160,8 @@ class PermanentSlotsIT {
                 .singleElement()
                 .asString()
                 .startsWith("the consumer of slot changes had received WAL up to " + new Lsn(ahead))
-                .endsWith("that was lost with the primary before: it lacks what was committed in epoch 4 up to now,"
-                        + " and needs a new copy of the data");
+                .endsWith("that was lost with the previous primary: it has missed the transactions"
+                        + " committed so far in epoch 4 and needs a new copy of the data");
         assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
         b.executeIn(APP, "INSERT INTO t VALUES (5)");
         assertThat(b.queryIn(APP, CHANGES)).anyMatch(change -> change.contains("INSERT: id[integer]:5"));
@@ -255,7 +255,7 @@ class PermanentSlotsIT {
 
         failOver();
 
-        assertThat(synchronizeOnB(VERSION, Optional.empty())).hasSize(2).allMatch(event -> event.contains("made anew"));
+        assertThat(synchronizeOnB(VERSION, Optional.empty())).hasSize(2).allMatch(event -> event.contains("was re-created"));
     }
 
     @Test
@@ -268,8 +268,8 @@ class PermanentSlotsIT {
         List<String> events = synchronizeOnB(VERSION, Optional.empty());
         assertThat(events)
                 .containsExactly(
-                        "slot backup was made anew in epoch 4: WAL that its consumer has not received may be gone",
-                        "slot changes was made anew in epoch 4: its consumer lacks changes, and needs a new copy of the data");
+                        "slot backup was re-created in epoch 4: WAL that its consumer has not received may have been removed",
+                        "slot changes was re-created in epoch 4: its consumer has missed changes and needs a new copy of the data");
         assertThat(b.server().problems()).isEqualTo(events);
         assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
 

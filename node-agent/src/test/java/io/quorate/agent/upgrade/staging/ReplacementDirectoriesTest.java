@@ -151,7 +151,7 @@ class ReplacementDirectoriesTest {
 
         assertThatThrownBy(() -> settle(OLD, true))
                 .isInstanceOf(OperationFailed.class)
-                .hasMessageContaining("gives its lease back");
+                .hasMessageContaining("must release its lease");
         assertThat(context.files().data()).doesNotExist();
 
         settle(OLD, false);
