@@ -117,7 +117,7 @@ public final class JoinProvisioner {
     }
 
     private RuntimeException lacking(String what) {
-        return Refusals.refused(node + ", which is asked, " + LegacyText.LACKS_JOIN_DATA + what);
+        return Refusals.refused("the contacted node " + node + " " + LegacyText.LACKS_JOIN_DATA + what);
     }
 
     public static Equipment withMembers(Equipment.Builder secrets, Collection<Member> members) {

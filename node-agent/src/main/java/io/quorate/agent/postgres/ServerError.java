@@ -88,7 +88,7 @@ public final class ServerError {
     /** Shortens the reason for a failed operation to one line, preferring PostgreSQL's own error message. */
     public static String brief(String reason) {
         return startupError(reason)
-                .map(message -> "PostgreSQL says: " + message)
+                .map(message -> "PostgreSQL reports: " + message)
                 .orElseGet(() -> oneLine(reason));
     }
 

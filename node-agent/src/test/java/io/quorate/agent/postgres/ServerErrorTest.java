@@ -34,7 +34,7 @@ class ServerErrorTest {
                         + "LOG:  " + line + " | " + PREFIX
                         + "FATAL:  configuration file \"/s/postgresql.user.conf\" contains errors";
 
-        assertThat(ServerError.brief(reason)).isEqualTo("PostgreSQL says: " + line);
+        assertThat(ServerError.brief(reason)).isEqualTo("PostgreSQL reports: " + line);
     }
 
     @Test
@@ -80,7 +80,7 @@ class ServerErrorTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             permission denied for database postgres | permission denied for database postgres
-            app@shop ERROR:  no\u001b[31m red       | PostgreSQL says: no [31m red
+            app@shop ERROR:  no\u001b[31m red       | PostgreSQL reports: no [31m red
             TIPP:  nichts                           | TIPP:  nichts
             """)
     void other_reasons_are_unchanged_except_for_control_characters(String reason, String brief) {

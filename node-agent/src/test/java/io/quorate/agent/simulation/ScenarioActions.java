@@ -80,7 +80,7 @@ final class ScenarioActions {
             Action.onServer("the PostgreSQL of X crashes", SimPostgres::kill),
             Action.onServer("the PostgreSQL of X hangs", SimPostgres::hang),
             Action.onServer("the PostgreSQL of X goes on", SimPostgres::resume),
-            Action.onServer("somebody starts the PostgreSQL of X by hand", SimPostgres::start),
+            Action.onServer("an operator starts the PostgreSQL of X by hand", SimPostgres::start),
             Action.of("the disk of X takes no more writes", (actions, hosts) -> {
                 hosts.get(0).postgres().hangWrites();
                 actions.world.hangWrites(hosts.get(0).id());

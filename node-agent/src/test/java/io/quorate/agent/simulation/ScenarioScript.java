@@ -88,11 +88,11 @@ record ScenarioScript(
                 case "disks" -> disks(value);
                 case "failover" -> failover(value);
                 case "client" -> client(value);
-                case "must tell" -> requiredTexts.add(value);
+                case "expect" -> requiredTexts.add(value);
                 default ->
                     throw new IllegalArgumentException(
                             "invalid key \"" + key + "\" in line \"" + line
-                                    + "\": expected nodes, seed, disks, failover, client, must tell, or a time such as '0 s' or '0.5 s after \"trace text\"'");
+                                    + "\": expected nodes, seed, disks, failover, client, expect, or a time such as '0 s' or '0.5 s after \"trace text\"'");
             }
         }
 
