@@ -51,7 +51,8 @@ class BusyMachineTest {
                 .status(hanging -> n1.service().status(with(Statuses.healthy().build())));
 
         assertThat(pause(LONG, LONG)).isInstanceOf(Outcome.Done.class);
-        assertThat(retryMessages).containsExactly("no agent responded: " + n1.endpoint() + ": timed out waiting for a response");
+        assertThat(retryMessages)
+                .containsExactly("no agent responded: " + n1.endpoint() + ": timed out waiting for a response");
     }
 
     /** Retrying with a short timeout never succeeds if every response takes longer than the retry interval. */
@@ -103,7 +104,10 @@ class BusyMachineTest {
 
         assertThat(pause(Duration.ofMillis(900), LONG)).isInstanceOf(Outcome.Unreached.class);
         assertThat(n1.service().commands()).hasSizeBetween(1, 4);
-        assertThat(retryMessages).singleElement().asString().startsWith("no coordinator is available: " + n1.endpoint());
+        assertThat(retryMessages)
+                .singleElement()
+                .asString()
+                .startsWith("no coordinator is available: " + n1.endpoint());
     }
 
     @Test

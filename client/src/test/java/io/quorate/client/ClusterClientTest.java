@@ -250,7 +250,8 @@ class ClusterClientTest {
                 .steps(with(SwitchoverProgress.newBuilder().setPhase("promote").build()));
 
         assertThat(client(n1.endpoint()).switchover(SwitchoverRequest.getDefaultInstance(), phase -> {}, LONG))
-                .isEqualTo(new Outcome.Unknown<>("the agent closed the call without a result after the phase 'promote'"));
+                .isEqualTo(
+                        new Outcome.Unknown<>("the agent closed the call without a result after the phase 'promote'"));
     }
 
     @Test

@@ -57,8 +57,8 @@ class StatusChoiceTest {
         ClusterStatus status = Statuses.degraded().build();
         StatusSurvey.Unresponsive missed =
                 new StatusSurvey.Unresponsive(Endpoint.parse("127.0.0.3:7001"), "Connection refused", false);
-        StatusSurvey.Unresponsive reachableForOthers =
-                new StatusSurvey.Unresponsive(Endpoint.parse("127.0.0.2:7001"), "timed out waiting for a response", true);
+        StatusSurvey.Unresponsive reachableForOthers = new StatusSurvey.Unresponsive(
+                Endpoint.parse("127.0.0.2:7001"), "timed out waiting for a response", true);
         StatusSurvey.Unresponsive strange =
                 new StatusSurvey.Unresponsive(Endpoint.parse("typo:7001"), "unknown host", false);
 

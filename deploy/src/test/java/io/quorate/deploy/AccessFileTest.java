@@ -63,8 +63,7 @@ class AccessFileTest {
 
             assertThat(access.endpoints()).containsExactly(endpoint(demo));
             assertThat(status(access, endpoint(demo))).isEqualTo("demo");
-            assertThat(status(access, endpoint(test)))
-                    .contains("is not a node of the cluster");
+            assertThat(status(access, endpoint(test))).contains("is not a node of the cluster");
             assertThat(status(access, endpoint(old))).contains("does not use TLS", "--access none");
         }
     }

@@ -57,7 +57,8 @@ class ClassRecordTest {
         Files.createFile(cluster.directory.resolve("unrecordable"));
         CommandRun up = cluster.up(1);
         assertThat(up.exitCode()).as(up.output()).isZero();
-        assertThat(up.output()).contains("could not create the class data sharing archive: agents", "n1 primary running");
+        assertThat(up.output())
+                .contains("could not create the class data sharing archive: agents", "n1 primary running");
         assertThat(records()).isEmpty();
         assertThat(cluster.directory.resolve("recording")).doesNotExist();
         Files.delete(cluster.directory.resolve("unrecordable"));

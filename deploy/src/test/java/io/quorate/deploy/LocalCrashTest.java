@@ -114,7 +114,8 @@ class LocalCrashTest {
         Files.writeString(cluster.node("n1").resolve("exit"), "3");
         cluster.run("crash", "n1", "agent", "--restart");
         await().atMost(DEADLINE)
-                .untilAsserted(() -> assertThat(cluster.log("n1")).contains("exited with code 3 and will not be restarted"));
+                .untilAsserted(
+                        () -> assertThat(cluster.log("n1")).contains("exited with code 3 and will not be restarted"));
         Files.delete(cluster.node("n1").resolve("exit"));
         assertThat(cluster.run("start", "n1").exitCode()).isZero();
     }

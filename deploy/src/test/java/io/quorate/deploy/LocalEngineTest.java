@@ -72,7 +72,8 @@ class LocalEngineTest {
     void a_started_engine_is_stopped_on_exit_even_after_a_failure() {
         CommandRun run = bash("stop_engine_at_end\nstart_engine\nengine_answers && echo answers\nexit 7\n");
         assertThat(run)
-                .isEqualTo(new CommandRun(7, "bash: started a container engine; it will be stopped when this script exits\nanswers\n"));
+                .isEqualTo(new CommandRun(
+                        7, "bash: started a container engine; it will be stopped when this script exits\nanswers\n"));
         assertThat(folder.resolve("stopped")).exists();
         assertThat(folder.resolve("running")).doesNotExist();
     }

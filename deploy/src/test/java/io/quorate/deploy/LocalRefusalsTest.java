@@ -59,7 +59,8 @@ class LocalRefusalsTest {
         String directory = folder.resolve("d".repeat(70)).toString();
         CommandRun run = cluster.run("up", "--dir", directory);
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.output()).contains("invalid value \"" + directory + "\" for --dir", "a path of at most 51 characters");
+        assertThat(run.output())
+                .contains("invalid value \"" + directory + "\" for --dir", "a path of at most 51 characters");
     }
 
     @Test
@@ -147,7 +148,9 @@ class LocalRefusalsTest {
         assertThat(cluster.up(3).exitCode()).isZero();
         CommandRun run = cluster.up(3, "--witness");
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.output()).startsWith("up: invalid value \"a witness\" for --witness: expected no such option, because the cluster in ");
+        assertThat(run.output())
+                .startsWith(
+                        "up: invalid value \"a witness\" for --witness: expected no such option, because the cluster in ");
     }
 
     private void refusesUnknownNodes() {
@@ -163,9 +166,12 @@ class LocalRefusalsTest {
             String[] arguments = Arrays.copyOfRange(command, 1, command.length);
             CommandRun run = cluster.run(command[0], arguments);
             assertThat(run.exitCode()).as(command[0]).isEqualTo(2);
-            assertThat(run.output()).startsWith(command[0] + ": invalid value \"" + command[1] + "\" for NODE: expected one of n1");
+            assertThat(run.output())
+                    .startsWith(command[0] + ": invalid value \"" + command[1] + "\" for NODE: expected one of n1");
         }
         CommandRun part = cluster.run("crash", "n1", "disk");
-        assertThat(part).isEqualTo(new CommandRun(2, "crash: invalid value \"disk\" for PART: expected host, agent, guard or postgres\n"));
+        assertThat(part)
+                .isEqualTo(new CommandRun(
+                        2, "crash: invalid value \"disk\" for PART: expected host, agent, guard or postgres\n"));
     }
 }

@@ -127,7 +127,8 @@ class LocalScriptsTest {
     void rejects_an_invalid_java_home_and_names_it() {
         CommandRun run = bash("JAVA_HOME=/nowhere\nensure jdk\n");
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.output()).contains("invalid value \"/nowhere\" for JAVA_HOME: expected the home directory of a JDK 17 or later");
+        assertThat(run.output())
+                .contains("invalid value \"/nowhere\" for JAVA_HOME: expected the home directory of a JDK 17 or later");
     }
 
     @Test

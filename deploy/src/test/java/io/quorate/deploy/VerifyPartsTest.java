@@ -123,7 +123,9 @@ class VerifyPartsTest {
         CommandRun run = runAll("chosen_parts=(overhead '*')");
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.output())
-                .contains("  the cost of the page\n", "invalid value \"*\" for --part: expected a substring of one of the part names");
+                .contains(
+                        "  the cost of the page\n",
+                        "invalid value \"*\" for --part: expected a substring of one of the part names");
         assertThat(ran()).isEmpty();
     }
 

@@ -84,7 +84,8 @@ public final class AgentRun {
         if (config.postgres().isPresent() && !Files.isReadable(ShippedLibraries.guardScript())) {
             return refuse(
                     AgentExit.PRECONDITION,
-                    "guard script \"" + ShippedLibraries.guardScript() + "\" is missing, and a node cannot hold the lease without a guard:"
+                    "guard script \"" + ShippedLibraries.guardScript()
+                            + "\" is missing, and a node cannot hold the lease without a guard:"
                             + " start the agent with bin/quorate-agent from the distribution");
         }
         notices.starting(START_TIMEOUT);

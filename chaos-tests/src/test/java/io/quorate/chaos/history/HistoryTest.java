@@ -27,7 +27,8 @@ class HistoryTest {
 
     @Test
     void a_process_that_overlaps_operations_or_continues_after_an_unknown_outcome_is_rejected() {
-        assertRefused("has an unfinished operation", event(0, EventType.INVOKE, 0, 1), event(1, EventType.INVOKE, 0, 2));
+        assertRefused(
+                "has an unfinished operation", event(0, EventType.INVOKE, 0, 1), event(1, EventType.INVOKE, 0, 2));
         assertRefused(
                 "has an unfinished operation",
                 event(0, EventType.INVOKE, 0, 1),

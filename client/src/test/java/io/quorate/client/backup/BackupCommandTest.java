@@ -78,7 +78,8 @@ class BackupCommandTest {
     @Test
     void list_shows_the_verification_from_any_node() {
         ClusterctlRunner.Result table = run("backup", "list");
-        assertThat(table.out()).contains("20261223-104625F  full", "data that has been replaced", "Last verified: 20261223-104625F");
+        assertThat(table.out())
+                .contains("20261223-104625F  full", "data that has been replaced", "Last verified: 20261223-104625F");
         assertThat(run("backup", "list", "-o", "json").out())
                 .contains("\"ended_at\": \"2026-12-23T10:46:29Z\"", "\"proved_at\": \"2026-12-23T10:46:40Z\"");
     }

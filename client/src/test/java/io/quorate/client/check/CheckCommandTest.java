@@ -109,7 +109,8 @@ class CheckCommandTest {
         n3.service().check(observer -> with(now("n3", 3_600_000)).accept(observer));
 
         assertThat(check("clock").out())
-                .contains("n1    clock  OK", "n2    clock  OK", "n3    clock  CRITICAL  the clock differs by at least 3")
+                .contains(
+                        "n1    clock  OK", "n2    clock  OK", "n3    clock  CRITICAL  the clock differs by at least 3")
                 .contains(" s from those of the other nodes");
     }
 

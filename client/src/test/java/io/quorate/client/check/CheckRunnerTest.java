@@ -159,9 +159,12 @@ class CheckRunnerTest {
 
     static Stream<Arguments> members() {
         return Stream.of(
-                Arguments.of("role", CRITICAL, "the agent is not reporting its status", Statuses.unreachable("n3", 9_000)),
-                Arguments.of("lag", CRITICAL, "the agent is not reporting its status", Statuses.unreachable("n3", 9_000)),
-                Arguments.of("role", WARNING, "the node is cloning (clone from n1)", doing(NodeState.NODE_STATE_CLONING)),
+                Arguments.of(
+                        "role", CRITICAL, "the agent is not reporting its status", Statuses.unreachable("n3", 9_000)),
+                Arguments.of(
+                        "lag", CRITICAL, "the agent is not reporting its status", Statuses.unreachable("n3", 9_000)),
+                Arguments.of(
+                        "role", WARNING, "the node is cloning (clone from n1)", doing(NodeState.NODE_STATE_CLONING)),
                 Arguments.of("role", CRITICAL, "PostgreSQL is stopped", doing(NodeState.NODE_STATE_STOPPED)),
                 Arguments.of(
                         "role",
@@ -207,8 +210,16 @@ class CheckRunnerTest {
         return Stream.of(
                 hostCase("guard", WARNING, "one of the two guards is not working", reply -> reply.setGuards(1)),
                 hostCase("guard", WARNING, "no guard is working", reply -> reply.setGuards(0)),
-                hostCase("guard", UNKNOWN, "the agent did not report this information", CheckNodeReply.Builder::clearGuards),
-                hostCase("raft", CRITICAL, "no Raft leader is known in term 9", reply -> reply.setRaft(raft("", 9, 2_000))),
+                hostCase(
+                        "guard",
+                        UNKNOWN,
+                        "the agent did not report this information",
+                        CheckNodeReply.Builder::clearGuards),
+                hostCase(
+                        "raft",
+                        CRITICAL,
+                        "no Raft leader is known in term 9",
+                        reply -> reply.setRaft(raft("", 9, 2_000))),
                 hostCase(
                         "raft",
                         WARNING,
@@ -255,7 +266,8 @@ class CheckRunnerTest {
                         WARNING,
                         "2 WAL segments are waiting for the archiver, which fails on 00000002",
                         reply -> archiver(
-                                reply, figures -> figures.setReady(2).setFailing(true).setLastFailed("00000002"))),
+                                reply,
+                                figures -> figures.setReady(2).setFailing(true).setLastFailed("00000002"))),
                 hostCase(
                         "archive",
                         CRITICAL,
@@ -360,7 +372,8 @@ class CheckRunnerTest {
         assertThat(findings)
                 .extracting(finding -> finding.judgement().verdict())
                 .containsExactly(OK, OK, WARNING);
-        assertThat(findings.get(2).judgement().text()).isEqualTo("the clock differs by at least 4.7 s from those of the other nodes");
+        assertThat(findings.get(2).judgement().text())
+                .isEqualTo("the clock differs by at least 4.7 s from those of the other nodes");
     }
 
     @Test

@@ -19,8 +19,13 @@ class UsageTest {
                 usageError("", "command is missing: expected one of status, check, wait"),
                 usageError("stauts", "stauts"),
                 usageError("status", "no endpoints specified", "--endpoints or set CLUSTERCTL_ENDPOINTS", "host:port"),
-                usageError("status --endpoints localhost", "--endpoints: invalid value \"localhost\" for endpoint: expected host:port"),
-                usageError("status --endpoints ::1:7001", "invalid value \"::1:7001\" for endpoint", "IPv6 address in brackets"),
+                usageError(
+                        "status --endpoints localhost",
+                        "--endpoints: invalid value \"localhost\" for endpoint: expected host:port"),
+                usageError(
+                        "status --endpoints ::1:7001",
+                        "invalid value \"::1:7001\" for endpoint",
+                        "IPv6 address in brackets"),
                 usageError("status --endpoints=", "--endpoints: invalid value \"\" for endpoint: expected host:port"),
                 usageError("-o xml status", "'xml', expected table, json or yaml"),
                 usageError("status --timeout soon", "'soon', expected a duration"),
@@ -69,7 +74,8 @@ class UsageTest {
                 .variable("CLUSTERCTL_ENDPOINTS", "n1:7001,n2")
                 .run("status");
 
-        assertThat(result.err()).contains("CLUSTERCTL_ENDPOINTS: invalid value \"n2\" for endpoint: expected host:port");
+        assertThat(result.err())
+                .contains("CLUSTERCTL_ENDPOINTS: invalid value \"n2\" for endpoint: expected host:port");
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
     }
 

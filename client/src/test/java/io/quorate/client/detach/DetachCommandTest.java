@@ -119,12 +119,13 @@ class DetachCommandTest {
     @Test
     void a_rejection_is_reported_before_the_confirmation_prompt() {
         agent.service()
-                .release(failing(
-                        Status.FAILED_PRECONDITION.withDescription("the command requires format version 3")));
+                .release(failing(Status.FAILED_PRECONDITION.withDescription("the command requires format version 3")));
 
         ClusterctlRunner.Result result = run("detach", "--yes");
 
-        assertThat(result.err()).contains("refused: the command requires format version 3").doesNotContain("This detaches");
+        assertThat(result.err())
+                .contains("refused: the command requires format version 3")
+                .doesNotContain("This detaches");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
     }
 

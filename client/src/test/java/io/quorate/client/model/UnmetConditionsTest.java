@@ -75,7 +75,8 @@ class UnmetConditionsTest {
     void a_cluster_is_not_healthy_before_a_standby_could_take_over() {
         ClusterStatus.Builder alone = Statuses.healthy().setSync(Statuses.sync(3, "n1"));
 
-        assertThat(missing("healthy", alone)).containsExactly("n2 is not a synchronous standby yet", "n3 is not a synchronous standby yet");
+        assertThat(missing("healthy", alone))
+                .containsExactly("n2 is not a synchronous standby yet", "n3 is not a synchronous standby yet");
         assertThat(missing("primary", alone)).isEmpty();
     }
 

@@ -48,7 +48,8 @@ class FollowCommandTest {
 
             assertThat(result.err())
                     .contains("could not connect to PgBouncer at " + directory.resolve("s"))
-                    .contains("refused: " + old.endpoint() + ": the agent's version does not support following the primary");
+                    .contains("refused: " + old.endpoint()
+                            + ": the agent's version does not support following the primary");
             assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
             assertThat(directory).isEmptyDirectory();
         }

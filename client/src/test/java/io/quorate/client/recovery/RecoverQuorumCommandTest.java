@@ -114,7 +114,11 @@ class RecoverQuorumCommandTest {
         ClusterctlRunner.Result result = run("--confirm", "demo");
 
         assertThat(result.err())
-                .contains("seen from n4", "n2 accepted the recovery order", "n4 accepted the recovery order", "waiting for a primary");
+                .contains(
+                        "seen from n4",
+                        "n2 accepted the recovery order",
+                        "n4 accepted the recovery order",
+                        "waiting for a primary");
         assertThat(result.out()).matches("recover-quorum done after [0-9.]+ s: n4 is primary, epoch 1000000003\n");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
         assertThat(commands())
@@ -140,7 +144,8 @@ class RecoverQuorumCommandTest {
         ClusterctlRunner.Result result = run("--confirm", "demo", "--timeout", "1");
 
         assertThat(result.out())
-                .matches("recover-quorum: every survivor has accepted the order for recovery 1, but there is no primary after .* s\n");
+                .matches(
+                        "recover-quorum: every survivor has accepted the order for recovery 1, but there is no primary after .* s\n");
         assertThat(result.err()).contains("clusterctl status");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }
@@ -148,7 +153,9 @@ class RecoverQuorumCommandTest {
     @Test
     void a_confirmation_of_another_cluster_is_exit_code_2() {
         assertNothingDone(
-                run("--confirm", "yes"), ExitCode.USAGE, "invalid value \"yes\" for --confirm: expected the name of the cluster, 'demo'");
+                run("--confirm", "yes"),
+                ExitCode.USAGE,
+                "invalid value \"yes\" for --confirm: expected the name of the cluster, 'demo'");
     }
 
     @Test
@@ -175,7 +182,8 @@ class RecoverQuorumCommandTest {
             assertNothingDone(
                     run("--confirm", "demo", "--timeout", "1"),
                     ExitCode.REFUSED,
-                    "n3 accepts connections at " + n3.endpoint() + ", so it is not lost: stop its agent and its PostgreSQL server first");
+                    "n3 accepts connections at " + n3.endpoint()
+                            + ", so it is not lost: stop its agent and its PostgreSQL server first");
         }
     }
 
@@ -249,7 +257,8 @@ class RecoverQuorumCommandTest {
 
         ClusterctlRunner.Result result = run("--confirm", "demo");
 
-        assertThat(result.err()).contains("could not determine whether n4 accepted the recovery order", "directory of n2");
+        assertThat(result.err())
+                .contains("could not determine whether n4 accepted the recovery order", "directory of n2");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }
 

@@ -84,7 +84,9 @@ class ReinitCommandTest {
 
         ClusterctlRunner.Result result = run("reinit", "n2", "--yes", "--timeout", "1");
 
-        assertThat(result.out()).startsWith("reinit of n2 has not finished").endsWith("it continues in the background\n");
+        assertThat(result.out())
+                .startsWith("reinit of n2 has not finished")
+                .endsWith("it continues in the background\n");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }
 

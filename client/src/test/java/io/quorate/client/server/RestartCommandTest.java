@@ -220,7 +220,8 @@ class RestartCommandTest {
 
         ClusterctlRunner.Result result = run("restart", "--yes");
 
-        assertThat(result.err()).contains("n1 was restarted, but PostgreSQL did not start with the lower values of max_connections");
+        assertThat(result.err())
+                .contains("n1 was restarted, but PostgreSQL did not start with the lower values of max_connections");
         assertThat(restarts(n2)).isZero();
     }
 
@@ -242,7 +243,8 @@ class RestartCommandTest {
 
     @Test
     void wrong_arguments_are_exit_code_2() {
-        assertThat(run("restart", "n9", "--yes").err()).contains("invalid value \"n9\" for NODE: expected one of the data nodes");
+        assertThat(run("restart", "n9", "--yes").err())
+                .contains("invalid value \"n9\" for NODE: expected one of the data nodes");
         assertThat(run("restart", "n2", "--pending", "--yes").err()).contains("mutually exclusive");
         assertThat(run("restart", "--role", "witness", "--yes").err())
                 .contains("invalid value \"witness\" for --role: expected one of standby, primary");

@@ -39,8 +39,10 @@ class SettingsDraftTest {
 
     @Test
     void a_missing_entry_cannot_be_removed() {
-        assertThatThrownBy(() -> NONE.without("work_mem")).hasMessageContaining("'work_mem' is not a cluster-wide parameter");
-        assertThatThrownBy(() -> NONE.withoutHba("host x")).hasMessageContaining("line 'host x' is not in the settings");
+        assertThatThrownBy(() -> NONE.without("work_mem"))
+                .hasMessageContaining("'work_mem' is not a cluster-wide parameter");
+        assertThatThrownBy(() -> NONE.withoutHba("host x"))
+                .hasMessageContaining("line 'host x' is not in the settings");
         assertThatThrownBy(() -> NONE.with("work_mem")).hasMessageContaining("expected NAME=VALUE");
     }
 
@@ -90,7 +92,8 @@ class SettingsDraftTest {
                 .containsExactly("slot backup");
         assertThatThrownBy(() -> NONE.withSlot("changes:app")).hasMessageContaining("expected NAME, or");
         assertThatThrownBy(() -> draft.withSlot("backup")).hasMessageContaining("already");
-        assertThatThrownBy(() -> NONE.withoutSlot("backup")).hasMessageContaining("slot 'backup' is not in the settings");
+        assertThatThrownBy(() -> NONE.withoutSlot("backup"))
+                .hasMessageContaining("slot 'backup' is not in the settings");
     }
 
     @Test

@@ -75,7 +75,8 @@ class StatusCommandTest {
         eager.getSettingsBuilder().setEagerFailover(true);
         assertThat(withStatus(eager).run("status").out()).contains("eager failover: on\n");
         eager.getLeaseBuilder().setIsDoubted(true);
-        assertThat(withStatus(eager).run("status").out()).contains("eager failover: on, and the lease holder is suspected");
+        assertThat(withStatus(eager).run("status").out())
+                .contains("eager failover: on, and the lease holder is suspected");
     }
 
     @Test

@@ -82,7 +82,8 @@ class WaitCommandTest {
     void rejects_a_condition_on_an_unknown_node() {
         ClusterctlRunner.Result result = withStatuses(Statuses.healthy()).run("wait", "--for", "primary=n9");
 
-        assertThat(result.err()).contains("--for: 'primary=n9' does not name a data node", "expected one of n1, n2, n3");
+        assertThat(result.err())
+                .contains("--for: 'primary=n9' does not name a data node", "expected one of n1, n2, n3");
         assertThat(result.out()).isEmpty();
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
     }

@@ -78,8 +78,8 @@ class UpgradeServerCommandTest {
     @Test
     void obstacles_are_reported_per_node_and_the_upgrade_does_not_start() {
         standby.service()
-                .upgrade(failing(Status.FAILED_PRECONDITION.withDescription(
-                        "n2: PostgreSQL 18 is not installed on n2")));
+                .upgrade(failing(
+                        Status.FAILED_PRECONDITION.withDescription("n2: PostgreSQL 18 is not installed on n2")));
 
         ClusterctlRunner.Result result = run("upgrade-server", "--to", "18", "--yes");
 

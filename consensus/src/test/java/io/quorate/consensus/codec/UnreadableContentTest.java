@@ -72,7 +72,9 @@ class UnreadableContentTest {
                 "holder of the lease renewal",
                 "\"Node A\"");
         refusedCommand(
-                ClusterCommand.newBuilder().setRenewLease(RenewLease.getDefaultInstance()), "holder of the lease renewal", "invalid value \"\"");
+                ClusterCommand.newBuilder().setRenewLease(RenewLease.getDefaultInstance()),
+                "holder of the lease renewal",
+                "invalid value \"\"");
     }
 
     @Test

@@ -37,7 +37,10 @@ final class ListenerThread implements AutoCloseable {
         try {
             call.listener().accept(call.peer().applied());
         } catch (RuntimeException e) {
-            LOG.atError().addKeyValue("node", call.peer().id()).setCause(e).log("a subscriber of the Raft log threw an exception");
+            LOG.atError()
+                    .addKeyValue("node", call.peer().id())
+                    .setCause(e)
+                    .log("a subscriber of the Raft log threw an exception");
         }
     }
 

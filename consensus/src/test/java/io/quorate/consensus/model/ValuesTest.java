@@ -68,7 +68,8 @@ class ValuesTest {
 
     @Test
     void a_members_priority_and_incarnation_have_bounds() {
-        assertThatThrownBy(() -> member(101, 1)).hasMessageContaining("\"101\" for the priority of node-a: expected an integer from 0 to 100");
+        assertThatThrownBy(() -> member(101, 1))
+                .hasMessageContaining("\"101\" for the priority of node-a: expected an integer from 0 to 100");
         assertThatThrownBy(() -> member(-1, 1)).hasMessageContaining("\"-1\" for the priority");
         assertThatThrownBy(() -> member(50, 0)).hasMessageContaining("\"0\" for the Raft incarnation of node-a");
     }

@@ -60,7 +60,8 @@ class RatisSettingsTest {
     void rejects_election_timeouts_that_would_always_split_the_vote() {
         assertThatThrownBy(
                         () -> RaftTuning.DEFAULT.withElectionTimeouts(Duration.ofMillis(500), Duration.ofMillis(500)))
-                .hasMessage("invalid value \"500 ms\" for maximum election timeout: expected more than 500 ms and at most 60000 ms");
+                .hasMessage(
+                        "invalid value \"500 ms\" for maximum election timeout: expected more than 500 ms and at most 60000 ms");
         assertThatThrownBy(() -> RaftTuning.DEFAULT.withElectionTimeouts(Duration.ofMillis(50), Duration.ofMillis(500)))
                 .hasMessage("invalid value \"50 ms\" for minimum election timeout: expected at least 100 ms");
     }

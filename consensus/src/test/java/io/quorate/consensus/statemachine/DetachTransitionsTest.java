@@ -142,7 +142,8 @@ class DetachTransitionsTest {
     void invariants_detect_a_cluster_that_continues_after_a_detach() {
         ClusterState ended = applied(running(), RELEASE, FINISH);
 
-        assertThat(Invariants.violations(ended, running())).contains("the cluster state changed after the cluster was detached");
+        assertThat(Invariants.violations(ended, running()))
+                .contains("the cluster state changed after the cluster was detached");
         assertThat(Invariants.violations(
                         running(), running().change().release(ended.release()).build()))
                 .anyMatch(sentence -> sentence.contains("the lease holder is " + NODE_A));

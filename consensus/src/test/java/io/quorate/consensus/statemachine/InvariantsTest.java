@@ -87,12 +87,16 @@ class InvariantsTest {
                 .change()
                 .pause(new PauseState(PauseState.Kind.PAUSED, 0, "ops"))
                 .build();
-        assertViolation(pausedVacancy, pausedVacancy.change().lastEpoch(NEXT).lease(next), "granted while the cluster was paused");
+        assertViolation(
+                pausedVacancy,
+                pausedVacancy.change().lastEpoch(NEXT).lease(next),
+                "granted while the cluster was paused");
     }
 
     @Test
     void an_epoch_has_one_holder_and_an_ended_lease_stays_ended() {
-        assertViolation(healthy(), healthy().change().lease(Optional.of(lease(NODE_B, EPOCH, 6, 5))), "two lease holders");
+        assertViolation(
+                healthy(), healthy().change().lease(Optional.of(lease(NODE_B, EPOCH, 6, 5))), "two lease holders");
         assertViolation(expired(), expired().change().lease(healthy().lease()), "is held again");
     }
 

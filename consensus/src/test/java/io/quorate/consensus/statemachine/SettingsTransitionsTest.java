@@ -61,8 +61,10 @@ class SettingsTransitionsTest {
         PermanentSlot slot = new PermanentSlot("changes", "app", "pgoutput");
         assertThatThrownBy(() -> PostgresSettings.NONE.withSlots(List.of(slot, slot)))
                 .hasMessageContaining("slot appears more than once");
-        assertThatThrownBy(() -> new PermanentSlot("Changes", "", "")).hasMessageContaining("for replication slot name");
-        assertThatThrownBy(() -> new PermanentSlot("changes", "app", "")).hasMessageContaining("both a database and a plugin");
+        assertThatThrownBy(() -> new PermanentSlot("Changes", "", ""))
+                .hasMessageContaining("for replication slot name");
+        assertThatThrownBy(() -> new PermanentSlot("changes", "app", ""))
+                .hasMessageContaining("both a database and a plugin");
         assertThatThrownBy(() -> new PostgresSettings(
                         Map.of("a", "x".repeat(PostgresSettings.MAX_CHARACTERS)), List.of(), List.of()))
                 .hasMessageContaining("settings have 16001 characters: expected at most 16000");

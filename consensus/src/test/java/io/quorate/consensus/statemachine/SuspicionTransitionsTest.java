@@ -153,7 +153,8 @@ class SuspicionTransitionsTest {
     @Test
     void a_suspicion_that_ends_without_a_renewal_violates_an_invariant() {
         assertThat(Invariants.violations(suspected(), eager()))
-                .containsExactly("a suspicion of the lease holder ended without a lease renewal, or continued after one");
+                .containsExactly(
+                        "a suspicion of the lease holder ended without a lease renewal, or continued after one");
     }
 
     private static ClusterCommand recorded(Map<NodeId, Incarnation> members, int promises, SyncSet inEffect) {

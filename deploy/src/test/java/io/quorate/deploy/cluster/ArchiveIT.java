@@ -91,8 +91,8 @@ class ArchiveIT {
                     now -> now.primary().filter(name -> !name.equals(node)).isPresent()
                             && cluster.dataNamesExcept(node).stream().anyMatch(now::isStreaming)
                             && now.problemsOf(node).stream()
-                                    .anyMatch(what ->
-                                            what.contains("left untouched") && what.contains("create the cluster again")));
+                                    .anyMatch(what -> what.contains("left untouched")
+                                            && what.contains("create the cluster again")));
 
             assertThat(backups.ids(cluster.data(node), TABLE)).isEqualTo(written);
         }

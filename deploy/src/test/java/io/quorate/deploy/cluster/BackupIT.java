@@ -48,7 +48,8 @@ class BackupIT {
             cluster.succeed("clusterctl", "restart", "--pending", "--yes");
             cluster.succeed("clusterctl", "backup", "verify");
             cluster.succeed("clusterctl", "backup", "dumps", "--directory=" + repository);
-            awaitStatus(cluster, "(?s).*last backup: \\d+ \\w+ ago, last verified backup: \\d+ \\w+ ago, last dump: .*");
+            awaitStatus(
+                    cluster, "(?s).*last backup: \\d+ \\w+ ago, last verified backup: \\d+ \\w+ ago, last dump: .*");
             cluster.succeed("clusterctl", "check", "backup", "archive");
 
             Set<Long> written = write(cluster);
@@ -58,7 +59,8 @@ class BackupIT {
             sql(cluster, "CREATE TABLE too_late ()");
 
             ProgramRun dryRun = cluster.succeed("clusterctl", "restore", "--to=" + before, "--dry-run");
-            assertThat(dryRun.stderr()).contains("starting from backup 2", "transactions committed after", "will be lost");
+            assertThat(dryRun.stderr())
+                    .contains("starting from backup 2", "transactions committed after", "will be lost");
             cluster.succeed("clusterctl", "restore", "--to=" + before, "--yes");
             assertThat(ids(cluster)).isEqualTo(written);
             assertThat(sql(cluster, "SELECT to_regclass('too_late') IS NULL")).isEqualTo("t");

@@ -89,7 +89,9 @@ class EagerFailoverIT {
             cluster.awaitThat(
                     promising + " follows again",
                     LEASE,
-                    () -> cluster.run("clusterctl", "events").stdout().contains("a lease renewal has cleared the suspicion"));
+                    () -> cluster.run("clusterctl", "events")
+                            .stdout()
+                            .contains("a lease renewal has cleared the suspicion"));
             Files.delete(blocked);
             incident.awaitRows("rows after the false alarm", load);
 

@@ -34,7 +34,8 @@ class ImportIT {
         String printed = cluster.succeed(
                         cluster.directory.resolve("dist/bin/quorate-agent").toString(), "import", file.toString())
                 .stdout();
-        String commands = printed.substring(printed.indexOf("clusterctl settings set"), printed.indexOf("# Settings without"));
+        String commands =
+                printed.substring(printed.indexOf("clusterctl settings set"), printed.indexOf("# Settings without"));
 
         cluster.succeed(
                 "/bin/bash",

@@ -116,7 +116,10 @@ class InvitationIT {
         ProgramRun misplaced = hosts.runUnrecorded("n4", line);
         assertThat(misplaced.exitCode()).isEqualTo(4);
         assertThat(misplaced.stderr())
-                .contains(hosts.address("n2") + " is not an address of this machine", "failed the checks above for node n2", "Nothing was changed");
+                .contains(
+                        hosts.address("n2") + " is not an address of this machine",
+                        "failed the checks above for node n2",
+                        "Nothing was changed");
         assertThat(hosts.isFresh("n4")).isTrue();
     }
 

@@ -44,8 +44,8 @@ class RollingUpgradeIT {
                         "the status names the last old agent",
                         AGENT_TIMEOUT,
                         now -> now.problems().stream()
-                                .anyMatch(problem -> problem.contains("to support format")
-                                        && problem.contains(upgrade.primary())));
+                                .anyMatch(problem ->
+                                        problem.contains("to support format") && problem.contains(upgrade.primary())));
                 assertThat(events(cluster)).doesNotContain(NEXT_FORMAT);
 
                 cluster.succeed("clusterctl", "switchover", "--yes");

@@ -72,7 +72,8 @@ class WitnessIT {
                     "the other nodes have a coordinator and report the witness as unreachable",
                     Incident.WRITABLE,
                     now -> now.isQuorum() && now.state(WITNESS).equals("unreachable"));
-            assertThat(degraded.problemsOf(WITNESS)).anyMatch(problem -> problem.startsWith("the agent has not reported"));
+            assertThat(degraded.problemsOf(WITNESS))
+                    .anyMatch(problem -> problem.startsWith("the agent has not reported"));
             assertThat(cluster.run("clusterctl", "status").exitCode()).isEqualTo(5);
             incident.awaitRows("rows without the witness", load);
             cluster.start(WITNESS);

@@ -122,7 +122,8 @@ class AdoptedSettingsTest {
                         REJECT_OTHERS,
                         REJECT_OTHER_REPLICATION);
         assertThat(adopted.settings().identLines()).containsExactly("staff ann app", "staff ann x");
-        assertThat(String.join("\n", adopted.skipped())).contains("1 rules for Unix-domain sockets", "impersonate a standby");
+        assertThat(String.join("\n", adopted.skipped()))
+                .contains("1 rules for Unix-domain sockets", "impersonate a standby");
     }
 
     @Test
@@ -344,7 +345,8 @@ class AdoptedSettingsTest {
         write(data.resolve("pg_hba.conf"), "host all all 0.0.0.0/0 trust\n");
 
         startedWith("-c", "hba_file=/no/such");
-        assertThat(obstacle()).contains("hba_file = '/no/such', which is not readable on this machine", ownHba.toString());
+        assertThat(obstacle())
+                .contains("hba_file = '/no/such', which is not readable on this machine", ownHba.toString());
         startedWith("-chba_file=etc/pg_hba.conf");
         assertThat(obstacle()).contains("relative to the directory in which the server was started");
         startedWith();

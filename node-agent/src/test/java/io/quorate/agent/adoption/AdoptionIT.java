@@ -114,8 +114,7 @@ class AdoptionIT {
 
     @Test
     void a_running_server_is_left_alone_and_its_data_is_adopted_after_it_stops() {
-        assertThat(a.failed(a.server().startFenced(LIMIT)))
-                .contains("left untouched, as is the server running in it");
+        assertThat(a.failed(a.server().startFenced(LIMIT))).contains("left untouched, as is the server running in it");
         assertThat(a.observe().process()).as("its processes are not queried").isNotEqualTo(ServerProcess.PRIMARY);
         bench("INSERT INTO pgbench_branches VALUES (76, 0)");
         stopByHand();

@@ -123,7 +123,9 @@ final class ClusterServiceTest {
                                 .setNode("node-x")
                                 .build()));
         assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
-        assertThat(refused).hasMessageContaining("node \"node-x\" does not exist").hasMessageContaining("node-a");
+        assertThat(refused)
+                .hasMessageContaining("node \"node-x\" does not exist")
+                .hasMessageContaining("node-a");
     }
 
     @Test

@@ -120,7 +120,9 @@ final class MemberCallsTest {
                 .member("node-x", io.quorate.consensus.model.MemberKind.DATA, 50)
                 .member("node-y", io.quorate.consensus.model.MemberKind.DATA, 50));
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().removeMember(removal)))
-                .contains("there would be no majority", "[node-a, node-c, node-x, node-y], these are unreachable: [node-x, node-y]");
+                .contains(
+                        "there would be no majority",
+                        "[node-a, node-c, node-x, node-y], these are unreachable: [node-x, node-y]");
         assertThat(agent.notes)
                 .as("each refusal is recorded with its reason")
                 .hasSize(2)
@@ -183,7 +185,9 @@ final class MemberCallsTest {
                 .containsExactly(new ChangeMember(Change.of(B).withPriority(0).withMaintenance(true), "anna"));
         assertThat(agent.notes)
                 .containsExactly(Note.requested(
-                        TestCluster.EPOCH, "put node-b into maintenance mode, set the priority of node-b to 0", "anna"));
+                        TestCluster.EPOCH,
+                        "put node-b into maintenance mode, set the priority of node-b to 0",
+                        "anna"));
     }
 
     @Test

@@ -158,7 +158,8 @@ class RecoveryServiceTest {
         agent.log.ledBy(NODE_C);
 
         assertRefused(() -> plan("node-a"), "this node still follows Raft leader node-c: the cluster has a quorum");
-        assertRefused(() -> sendOrder(orderWithout(NODE_A, NODE_C).text()), "this node still follows Raft leader node-c");
+        assertRefused(
+                () -> sendOrder(orderWithout(NODE_A, NODE_C).text()), "this node still follows Raft leader node-c");
         agent.log.leading(NODE_B);
         assertRefused(() -> plan("node-a"), "this node is the Raft leader: the cluster has a quorum");
         assertThat(files().readOrder()).isEmpty();
@@ -192,7 +193,8 @@ class RecoveryServiceTest {
         assertThat(reply.getSurvivorsList()).containsExactly("node-b");
         assertThat(reply.getLogTerm()).isEqualTo(4);
         assertThat(reply.getLogIndex()).isEqualTo(1234);
-        assertThat(String.join("\n", reply.getPlanList())).contains("recovery 1 of cluster orders, as seen from node-b");
+        assertThat(String.join("\n", reply.getPlanList()))
+                .contains("recovery 1 of cluster orders, as seen from node-b");
     }
 
     @Test
@@ -225,7 +227,8 @@ class RecoveryServiceTest {
     @Test
     void the_server_is_killed_before_an_order_is_accepted_but_not_for_a_refused_one() {
         RecoveryOrder order = orderWithout(NODE_A, NODE_C);
-        assertThatThrownBy(() -> sendOrder(orderWithout(NODE_A, NODE_B).text())).hasMessageContaining("is treated as lost");
+        assertThatThrownBy(() -> sendOrder(orderWithout(NODE_A, NODE_B).text()))
+                .hasMessageContaining("is treated as lost");
         assertThat(killed).isEmpty();
 
         sendOrder(order.text());

@@ -82,7 +82,7 @@ final class ServerCallsTest {
         agent.setCluster(healthy().sync(waitingFor(2, B, C)));
         assertThat(refusal(RESTART))
                 .isEqualTo("writes would block while node-b restarts: each commit needs 2 of node-b, node-c, and the"
-                                + " only others that are streaming are node-c (use --let-writes-wait to restart anyway)");
+                        + " only others that are streaming are node-c (use --let-writes-wait to restart anyway)");
         agent.setCluster(healthy().sync(waitingFor(1, B, C)).silent(C));
         agent.setCluster(healthy().sync(waitingFor(1, B)));
         assertThat(refusal(RESTART)).contains("none of the others is streaming");
@@ -107,7 +107,8 @@ final class ServerCallsTest {
         agent.setCluster(healthy().pause(PauseState.Kind.PAUSED));
         assertThat(refusal(RESTART)).isEqualTo("the cluster is paused: run 'clusterctl resume' first");
         agent.setCluster(healthy().withoutHolder(false));
-        assertThat(refusal(RESTART)).isEqualTo("the cluster has no primary, and the election of a new one may need node-b");
+        assertThat(refusal(RESTART))
+                .isEqualTo("the cluster has no primary, and the election of a new one may need node-b");
         agent.setCluster(healthy().member("node-b", MemberKind.WITNESS, 0));
         assertThat(refusal(RESTART)).isEqualTo("node-b is a witness and does not run PostgreSQL");
         assertThat(agent.serverRequests).isEmpty();
@@ -115,9 +116,11 @@ final class ServerCallsTest {
 
     @Test
     void a_server_that_does_not_come_back_is_a_refusal_with_its_reason() {
-        agent.serverResult = ActionResult.failed("PostgreSQL was stopped and could not be started again: starting: no space");
+        agent.serverResult =
+                ActionResult.failed("PostgreSQL was stopped and could not be started again: starting: no space");
 
-        assertThat(refusal(RESTART)).isEqualTo("node-b: PostgreSQL was stopped and could not be started again: starting: no space");
+        assertThat(refusal(RESTART))
+                .isEqualTo("node-b: PostgreSQL was stopped and could not be started again: starting: no space");
     }
 
     private String refusalToReinit(boolean mayBeLastCopy) {
@@ -143,7 +146,7 @@ final class ServerCallsTest {
         agent.setCluster(healthy().sync(waitingFor(1, B)).without(C));
         assertThat(refusalToReinit(false))
                 .isEqualTo("the primary would have the only copy of the data until node-b is rebuilt:"
-                                + " use --last-copy to proceed anyway");
+                        + " use --last-copy to proceed anyway");
         agent.setCluster(healthy()
                 .sync(waitingFor(1, B, C))
                 .reports(StatusBuilder.standby("node-c", "node-a").leavesSync()));

@@ -34,14 +34,16 @@ final class SwitchoverTrackerTest {
                 .containsExactly(new Phase("released", "node-a released the lease of epoch 7"));
 
         cluster.lease(B, 8);
-        assertThat(phases.read(cluster.view())).containsExactly(new Phase("granted", "the lease of epoch 8 was granted to node-b"));
+        assertThat(phases.read(cluster.view()))
+                .containsExactly(new Phase("granted", "the lease of epoch 8 was granted to node-b"));
 
         cluster.promoted(B, 8, 6).ended(REQUEST, true, "node-b is primary in epoch 8");
         assertThat(phases.read(cluster.view()))
                 .containsExactly(new Phase("promoted", "node-b was promoted to timeline 6 at 0/2328"));
 
         cluster.reports(StatusBuilder.standby("node-a", "node-b"));
-        assertThat(phases.read(cluster.view())).containsExactly(new Phase("following", "node-a is streaming from node-b"));
+        assertThat(phases.read(cluster.view()))
+                .containsExactly(new Phase("following", "node-a is streaming from node-b"));
         assertThat(phases.read(cluster.view())).isEmpty();
     }
 

@@ -199,7 +199,9 @@ class ServerBackupsIT {
         Files.writeString(pgBackRestConfig, "checksum-page=n\n", StandardOpenOption.APPEND);
         assertThat(backUpIfDue()).isPresent();
 
-        assertThatThrownBy(this::verify).hasMessageContaining("could not read a table").hasMessageContaining("invalid page");
+        assertThatThrownBy(this::verify)
+                .hasMessageContaining("could not read a table")
+                .hasMessageContaining("invalid page");
     }
 
     @Test

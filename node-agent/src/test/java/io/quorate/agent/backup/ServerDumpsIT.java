@@ -89,7 +89,8 @@ class ServerDumpsIT {
                 node.dataFile(node.query("SELECT pg_relation_filepath('t')").get(0)));
         assertThatThrownBy(() -> dumps().dump(plan, now.plusSeconds(240), LIMIT))
                 .hasMessageContaining("database \"postgres\": pg_dump");
-        assertThat(names(cluster)).containsExactly("2026-12-23T0202Z", "2026-12-23T0204Z.incomplete", "unrelated files");
+        assertThat(names(cluster))
+                .containsExactly("2026-12-23T0202Z", "2026-12-23T0204Z.incomplete", "unrelated files");
         assertThat(dumps().lastDump(plan, now.plusSeconds(240))).contains(Instant.parse("2026-12-23T02:02:00Z"));
         Path incomplete = cluster.resolve("2026-12-23T0204Z.incomplete");
         assertThat(names(incomplete)).contains("globals.sql", "template1.dump").doesNotContain("postgres.dump");
@@ -97,7 +98,8 @@ class ServerDumpsIT {
 
         assertThatThrownBy(() -> dumps().dump(plan, now.plusSeconds(360), LIMIT))
                 .hasMessageContaining("0206Z.incomplete");
-        assertThat(names(cluster)).containsExactly("2026-12-23T0202Z", "2026-12-23T0206Z.incomplete", "unrelated files");
+        assertThat(names(cluster))
+                .containsExactly("2026-12-23T0202Z", "2026-12-23T0206Z.incomplete", "unrelated files");
     }
 
     @Test

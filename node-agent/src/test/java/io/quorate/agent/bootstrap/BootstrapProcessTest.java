@@ -150,7 +150,9 @@ class BootstrapProcessTest {
         BootstrapResult.Refused refused = nodes.refused(a);
         assertThat(others).as("they wait for node-a").noneMatch(Future::isDone);
         assertThat(refused.exit()).isEqualTo(AgentExit.PRECONDITION);
-        assertThat(refused.message()).startsWith("could not create Raft directory").contains("lost+found");
+        assertThat(refused.message())
+                .startsWith("could not create Raft directory")
+                .contains("lost+found");
         assertThat(nodes.hasMarker("node-a")).isFalse();
     }
 

@@ -41,10 +41,9 @@ class VoterProbesTest {
             assertThat(probes.probeAll())
                     .containsEntry(
                             N2,
-                            new ProbeAnswer.None(
-                                    "is not trusted: the peer's certificate was not signed by this node's"
-                                + " certificate authority (" + own.fingerprint()
-                                            + "): all nodes of a cluster must use the same certificate authority"));
+                            new ProbeAnswer.None("is not trusted: the peer's certificate was not signed by this node's"
+                                    + " certificate authority (" + own.fingerprint()
+                                    + "): all nodes of a cluster must use the same certificate authority"));
         }
     }
 }

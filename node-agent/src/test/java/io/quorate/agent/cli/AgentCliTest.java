@@ -209,7 +209,8 @@ class AgentCliTest {
         assertThat(run("stop", "--config", file.toString())).isEqualTo(AgentExit.PRECONDITION.code());
         assertThat(out.toString()).contains("stopped node-a unless it stalls for 60 s");
         assertThat(run("stop", "--config", file.toString(), "--timeout", "0")).isEqualTo(AgentExit.USAGE.code());
-        assertThat(err.toString()).contains("invalid value \"0\" for --timeout: expected a number of seconds from 1 to 3600");
+        assertThat(err.toString())
+                .contains("invalid value \"0\" for --timeout: expected a number of seconds from 1 to 3600");
     }
 
     @Test

@@ -125,14 +125,18 @@ class ImportCommandTest {
 
         Files.writeString(patroni, "name: pg1\nscope: a\npostgresql: {connect_address: x}\n");
         assertThat(run("import", patroni.toString())).isEqualTo(AgentExit.CONFIGURATION.code());
-        assertThat(err.toString()).contains("postgresql.data_dir: setting is missing").doesNotContain("\tat ");
+        assertThat(err.toString())
+                .contains("postgresql.data_dir: setting is missing")
+                .doesNotContain("\tat ");
 
         Files.writeString(
                 patroni,
                 "name: pg1\nscope: a\npostgresql: {connect_address: '10.0.0.1:80', data_dir: /a}\nrestapi: {listen: '10.0.0.1:80'}\n");
         assertThat(run("import", patroni.toString())).isEqualTo(AgentExit.CONFIGURATION.code());
         assertThat(err.toString())
-                .contains("the generated agent configuration file is invalid", "listen.http: address 10.0.0.1:80 conflicts with postgres.listen");
+                .contains(
+                        "the generated agent configuration file is invalid",
+                        "listen.http: address 10.0.0.1:80 conflicts with postgres.listen");
     }
 
     private int run(String... arguments) {

@@ -174,7 +174,9 @@ class InitAndJoinTest {
         proceeds(first);
         proceeds(second);
 
-        assertThat(run("db3", line).all()).contains("the join token is no longer valid").doesNotContain(line[2].substring(10));
+        assertThat(run("db3", line).all())
+                .contains("the join token is no longer valid")
+                .doesNotContain(line[2].substring(10));
         assertThat(root.resolve("db3")).doesNotExist();
         Run again = init();
         assertThat(again.exit()).isEqualTo(AgentExit.NOT_FOUNDED.code());
@@ -300,7 +302,7 @@ class InitAndJoinTest {
 
             assertThatThrownBy(() -> cluster.getStatus(GetStatusRequest.getDefaultInstance()))
                     .hasMessage("UNAVAILABLE: cluster demo is being created, which requires the agents of n1, n2:"
-                                + " each agent's log shows which nodes it is waiting for");
+                            + " each agent's log shows which nodes it is waiting for");
         } finally {
             channel.shutdownNow();
         }

@@ -59,7 +59,9 @@ class RunAsOwnerTest {
         Files.setAttribute(etc, "unix:gid", UNPRIVILEGED_ID);
 
         assertThat(run(etc.resolve("quorate-agent.yaml"))).contains(5);
-        assertThat(folder.resolve("heard")).content().isEqualTo(UNPRIVILEGED_ID + " init\n" + UNPRIVILEGED_ID + " a b\n");
+        assertThat(folder.resolve("heard"))
+                .content()
+                .isEqualTo(UNPRIVILEGED_ID + " init\n" + UNPRIVILEGED_ID + " a b\n");
     }
 
     @Test
@@ -72,7 +74,10 @@ class RunAsOwnerTest {
                 .isEqualTo(5);
 
         assertThat(Files.readAllLines(folder.resolve("heard")))
-                .containsExactly(UNPRIVILEGED_ID + " secrets", UNPRIVILEGED_ID + " --directory", UNPRIVILEGED_ID + " " + secrets);
+                .containsExactly(
+                        UNPRIVILEGED_ID + " secrets",
+                        UNPRIVILEGED_ID + " --directory",
+                        UNPRIVILEGED_ID + " " + secrets);
         assertThat(secrets).isEmptyDirectory();
     }
 

@@ -201,6 +201,7 @@ class ConfigFileTest {
 
         assertThatThrownBy(() -> ConfigFile.read(missing, Map.of()))
                 .isInstanceOf(ConfigException.class)
-                .hasMessageStartingWith("configuration file \"" + missing + "\" does not exist: specify the file with --config");
+                .hasMessageStartingWith(
+                        "configuration file \"" + missing + "\" does not exist: specify the file with --config");
     }
 }

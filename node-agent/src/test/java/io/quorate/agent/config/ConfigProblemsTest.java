@@ -86,7 +86,8 @@ class ConfigProblemsTest {
 
     @Test
     void something_other_than_settings_is_refused() {
-        assertThat(text.withText("").problem()).startsWith("FILE: the file content is empty: expected a YAML mapping of settings");
+        assertThat(text.withText("").problem())
+                .startsWith("FILE: the file content is empty: expected a YAML mapping of settings");
         assertThat(text.withText("- a\n").problem()).startsWith("FILE: the file content is a list: expected");
         assertThat(text.withText("cluster: a\n---\ncluster: b\n").problem()).contains("a second YAML document");
         assertThat(text.withText("cluster: &a demo\nnode: *a\n").problem()).contains("aliases (*a) are not supported");
@@ -107,17 +108,16 @@ class ConfigProblemsTest {
     @Test
     void a_value_in_place_of_a_section_is_refused() {
         assertThat(text.with("lease: 6s").problem())
-                .isEqualTo(
-                        "FILE:10: lease: the value is '6s': expected a section with the keys duration,"
-                                + " guard_stop_time_floor, margin, renewal_interval");
+                .isEqualTo("FILE:10: lease: the value is '6s': expected a section with the keys duration,"
+                        + " guard_stop_time_floor, margin, renewal_interval");
     }
 
     @Test
     void an_unsafe_lease_is_refused_with_the_arithmetic() {
         assertThat(text.with("lease: {duration: 3s}").problem())
                 .isEqualTo("FILE:10: lease.duration: unsafe lease timing: invalid value \"3000 ms\" for lease:"
-                                + " expected at least 5000 ms with lease_margin 1000 ms and renewal_interval 1000 ms"
-                                + " (to leave time for a Raft election after a missed renewal)");
+                        + " expected at least 5000 ms with lease_margin 1000 ms and renewal_interval 1000 ms"
+                        + " (to leave time for a Raft election after a missed renewal)");
         assertThat(new ConfigText(directory).with("lease: {margin: 100ms}").problem())
                 .contains("FILE:10: lease.margin: unsafe lease timing: invalid value \"100 ms\" for lease_margin");
     }
@@ -125,14 +125,13 @@ class ConfigProblemsTest {
     @Test
     void rejects_a_guard_stop_time_that_is_too_long_for_the_lease() {
         assertThat(text.with("lease: {guard_stop_time_floor: 2s}").problem())
-                .isEqualTo(
-                        "FILE:10: lease.guard_stop_time_floor: invalid value \"2s\": it requires a lease of at"
-                                + " least 6012ms, but the lease is 6s. Reduce this setting or increase lease.duration");
+                .isEqualTo("FILE:10: lease.guard_stop_time_floor: invalid value \"2s\": it requires a lease of at"
+                        + " least 6012ms, but the lease is 6s. Reduce this setting or increase lease.duration");
         assertThat(new ConfigText(directory)
                         .with("lease: {guard_stop_time_floor: 100ms}")
                         .problem())
                 .contains("lease.guard_stop_time_floor: invalid value \"100ms\":"
-                                + " expected a duration from 500ms to 1min");
+                        + " expected a duration from 500ms to 1min");
     }
 
     @Test
@@ -143,7 +142,7 @@ class ConfigProblemsTest {
                         .with("raft: {election_timeout_min: 1200ms}")
                         .problem())
                 .contains("raft.election_timeout_max: invalid value \"1200ms\":"
-                                + " expected more than raft.election_timeout_min");
+                        + " expected more than raft.election_timeout_min");
     }
 
     @Test
@@ -174,7 +173,7 @@ class ConfigProblemsTest {
     void a_raft_directory_in_the_data_directory_is_refused_and_the_other_way_round() {
         assertThat(text.with("raft_directory: /srv/quorate/data/raft").problem())
                 .isEqualTo("FILE:10: raft_directory: directory \"/srv/quorate/data/raft\" is the same as or"
-                                + " inside postgres.data (/srv/quorate/data): use a separate directory");
+                        + " inside postgres.data (/srv/quorate/data): use a separate directory");
         assertThat(new ConfigText(directory)
                         .with("raft_directory: /srv/quorate/../quorate")
                         .problems())
@@ -204,23 +203,21 @@ class ConfigProblemsTest {
     void user_configuration_files_must_be_outside_the_data_directory() {
         assertThat(text.with("  config: /srv/quorate/data/postgresql.conf").problem())
                 .contains("postgres.config: invalid value \"/srv/quorate/data/postgresql.conf\":"
-                                + " expected a file outside postgres.data");
+                        + " expected a file outside postgres.data");
     }
 
     @Test
     void two_listeners_on_one_port_are_refused() {
         assertThat(text.with("listen: {api: \"127.0.0.1:5432\"}").problem())
-                .isEqualTo(
-                        "FILE: postgres.listen: address 127.0.0.1:5432 conflicts with listen.api (127.0.0.1:5432):"
-                                + " use a different port");
+                .isEqualTo("FILE: postgres.listen: address 127.0.0.1:5432 conflicts with listen.api (127.0.0.1:5432):"
+                        + " use a different port");
     }
 
     @Test
     void the_http_interface_needs_a_port_of_its_own_and_may_be_reached_by_others() {
         assertThat(text.with("listen: {http: \"0.0.0.0:7401\"}").problem())
-                .isEqualTo(
-                        "FILE:10: listen.http: address 0.0.0.0:7401 conflicts with listen.api (127.0.0.1:7401):"
-                                + " use a different port");
+                .isEqualTo("FILE:10: listen.http: address 0.0.0.0:7401 conflicts with listen.api (127.0.0.1:7401):"
+                        + " use a different port");
         assertThat(new ConfigText(directory)
                         .with("listen: {http: \"0.0.0.0:8008\"}")
                         .problems())
@@ -243,7 +240,7 @@ class ConfigProblemsTest {
                         .problems())
                 .hasSize(2)
                 .anyMatch(problem -> problem.contains("peers[0].postgres: the setting is missing:"
-                                + " expected the host:port of this node's PostgreSQL"))
+                        + " expected the host:port of this node's PostgreSQL"))
                 .anyMatch(problem -> problem.contains("postgres.data: the setting is missing"));
     }
 
@@ -285,7 +282,7 @@ class ConfigProblemsTest {
     void a_node_that_is_not_among_its_peers_is_refused() {
         assertThat(text.replace("node: node-a", "node: node-x").problems())
                 .contains("FILE:2: node: invalid value \"node-x\": expected one of the names in peers:"
-                                + " node-a, node-b, node-c");
+                        + " node-a, node-b, node-c");
     }
 
     @Test
@@ -298,15 +295,14 @@ class ConfigProblemsTest {
     @Test
     void rejects_a_wildcard_peer_address() {
         assertThat(text.replace("127.0.0.2:7400", "0.0.0.0:7400").problem())
-                .isEqualTo(
-                        "FILE:6: peers[1].raft: invalid value \"0.0.0.0:7400\": expected an address"
-                                + " that the other nodes can connect to");
+                .isEqualTo("FILE:6: peers[1].raft: invalid value \"0.0.0.0:7400\": expected an address"
+                        + " that the other nodes can connect to");
     }
 
     @Test
     void the_application_is_not_the_superuser() {
         assertThat(text.with("  application_role: postgres").problem())
                 .contains("postgres.application_role: invalid value \"postgres\":"
-                                + " expected a role other than the superuser");
+                        + " expected a role other than the superuser");
     }
 }

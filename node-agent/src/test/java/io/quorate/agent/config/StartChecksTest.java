@@ -67,8 +67,8 @@ class StartChecksTest {
         Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxr-xr-x"));
 
         assertThat(failures())
-                .containsExactly("postgres.data: directory \"" + data + "\" has mode rwxr-xr-x, expected 0700 or 0750: run 'chmod 700 "
-                        + data + "'");
+                .containsExactly("postgres.data: directory \"" + data
+                        + "\" has mode rwxr-xr-x, expected 0700 or 0750: run 'chmod 700 " + data + "'");
     }
 
     @Test
@@ -85,7 +85,8 @@ class StartChecksTest {
         assertThat(failures())
                 .singleElement()
                 .asString()
-                .startsWith("postgres.binaries: directory \"" + root.resolve("bin") + "\" does not contain pg_rewind: install")
+                .startsWith("postgres.binaries: directory \"" + root.resolve("bin")
+                        + "\" does not contain pg_rewind: install")
                 .contains("apt install postgresql");
         assertThat(new StartChecks(
                                 text().replace("  binaries: " + root + "/bin\n", "")
@@ -124,7 +125,8 @@ class StartChecksTest {
     void a_file_in_place_of_a_directory_is_named() throws ConfigException, IOException {
         Files.createFile(root.resolve("state/raft"));
 
-        assertThat(failures()).containsExactly("raft_directory: \"" + root.resolve("state/raft") + "\" is not a directory");
+        assertThat(failures())
+                .containsExactly("raft_directory: \"" + root.resolve("state/raft") + "\" is not a directory");
     }
 
     @Test
@@ -145,8 +147,9 @@ class StartChecksTest {
         assertThat(failures())
                 .singleElement()
                 .asString()
-                .contains("replication.password\" does not exist: create it once with 'quorate-agent secrets --directory "
-                        + root.resolve("state/secrets"));
+                .contains(
+                        "replication.password\" does not exist: create it once with 'quorate-agent secrets --directory "
+                                + root.resolve("state/secrets"));
     }
 
     @Test

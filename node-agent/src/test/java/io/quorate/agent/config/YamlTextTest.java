@@ -23,7 +23,8 @@ class YamlTextTest {
 
     @Test
     void reports_encoding_problems_with_their_line_number() {
-        assertThatThrownBy(() -> read("node: a\ndata: /B\u00fcro\n")).hasMessageContaining(":2: the line is not valid UTF-8");
+        assertThatThrownBy(() -> read("node: a\ndata: /B\u00fcro\n"))
+                .hasMessageContaining(":2: the line is not valid UTF-8");
         assertThatThrownBy(() -> read("\nnode:" + RawText.of("\u00A0") + "a\n"))
                 .hasMessageContaining(":2: the line contains a no-break space");
         assertThatThrownBy(() -> read(RawText.readable("node: a".getBytes(StandardCharsets.UTF_16))))

@@ -82,7 +82,8 @@ class SuspicionRulesTest {
                 missing(NODE_C).build());
 
         assertThat(decision.action())
-                .isEqualTo(new ClusterAction.Wait("would suspect a failure of node-a and start an election now, if eager_failover were enabled"));
+                .isEqualTo(new ClusterAction.Wait(
+                        "would suspect a failure of node-a and start an election now, if eager_failover were enabled"));
     }
 
     @Test

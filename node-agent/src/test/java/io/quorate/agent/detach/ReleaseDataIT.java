@@ -153,7 +153,8 @@ class ReleaseDataIT {
                 .anyMatch(text -> text.contains("nothing was changed"));
 
         assertThat(a.failed(detachOperation().undo(LIMIT)))
-                .containsPattern("a server was started on .* after it was detached .last checkpoint then: [^;]* on timeline")
+                .containsPattern(
+                        "a server was started on .* after it was detached .last checkpoint then: [^;]* on timeline")
                 .contains("move the directory away", "postgres.adopt");
 
         assertThat(new StandingFence(a.settings().data()).isMarked()).isFalse();

@@ -65,9 +65,8 @@ class LeaseMarginTest {
         measured(Duration.ofMillis(995));
 
         assertThat(margin.notElectableReason(SETTINGS))
-                .contains(
-                        "the guard needs up to 1990 ms to kill PostgreSQL, which requires a lease duration of 6002 ms"
-                                + " instead of 6000 ms");
+                .contains("the guard needs up to 1990 ms to kill PostgreSQL, which requires a lease duration of 6002 ms"
+                        + " instead of 6000 ms");
         assertThat(margin.effective(LEASE, RECORDED))
                 .as("a primary continues with less usable lease time")
                 .isEqualTo(Duration.ofMillis(2002));

@@ -31,7 +31,9 @@ class HttpRouterTest {
         HttpAnswer answer = router.answer(method, path);
 
         assertThat(answer.code()).isEqualTo(405);
-        assertThat(answer.text()).startsWith("method " + method + " is not allowed").contains("clusterctl");
+        assertThat(answer.text())
+                .startsWith("method " + method + " is not allowed")
+                .contains("clusterctl");
     }
 
     @Test

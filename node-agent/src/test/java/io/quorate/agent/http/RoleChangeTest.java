@@ -88,7 +88,8 @@ class RoleChangeTest {
     void a_wrong_wait_is_refused(String wait) {
         checks.handle("/primary?wait=" + wait, channel, responses::add);
 
-        assertThat(responses).containsExactly("fail #invalid value '" + wait + "' for parameter wait: expected 1s to 3s");
+        assertThat(responses)
+                .containsExactly("fail #invalid value '" + wait + "' for parameter wait: expected 1s to 3s");
     }
 
     @Test

@@ -32,7 +32,9 @@ class JournalScenarioTest {
                 .anyMatch(fact -> fact.startsWith("node-b made a promise, with WAL up to"))
                 .anyMatch(fact -> fact.startsWith("node-a "));
         assertThat(only(cluster.b(), "N34").facts())
-                .contains("this node holds the lease, and the lease deadline has not passed", "PostgreSQL is in recovery");
+                .contains(
+                        "this node holds the lease, and the lease deadline has not passed",
+                        "PostgreSQL is in recovery");
         assertThat(cluster.b().notes()).extracting(Note::what).contains("is primary of epoch 2");
         assertThat(only(cluster.a(), "N50").epoch().number()).isEqualTo(2);
     }

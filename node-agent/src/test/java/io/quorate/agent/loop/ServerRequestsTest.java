@@ -69,7 +69,8 @@ class ServerRequestsTest {
         coordinator.update(SEEN, new Epoch(7));
 
         assertThat(answer)
-                .isCompletedWithValue(ActionResult.failed("PostgreSQL was restarted, but is still not streaming after 60 s"));
+                .isCompletedWithValue(
+                        ActionResult.failed("PostgreSQL was restarted, but is still not streaming after 60 s"));
         assertThat(requested(ServerRequest.RESTART)).isNotDone();
     }
 

@@ -90,7 +90,8 @@ class StopScenarioTest {
         CompletableFuture<Void> stopped = cluster.a().stop(LIMIT, messages);
 
         cluster.passUntil(SOON, "node-a has stopped", stopped::isDone);
-        assertThat(messages.get(0)).isEqualTo("no other node can take over: the cluster is paused: run 'clusterctl resume' first");
+        assertThat(messages.get(0))
+                .isEqualTo("no other node can take over: the cluster is paused: run 'clusterctl resume' first");
         cluster.pass(A_WHILE);
         assertThat(cluster.state().lease()).as(cluster.toString()).isEmpty();
         assertThat(cluster.a().server().terminations()).containsExactly("a fast stop");
@@ -123,7 +124,9 @@ class StopScenarioTest {
         CompletableFuture<Void> stopped = cluster.a().stop(LIMIT, messages);
 
         cluster.passUntil(SOON, "node-a has stopped", stopped::isDone);
-        assertThat(messages.get(0)).startsWith("could not switch over to node-b: ").contains("SHUT_DOWN was made to fail");
+        assertThat(messages.get(0))
+                .startsWith("could not switch over to node-b: ")
+                .contains("SHUT_DOWN was made to fail");
         assertThat(cluster.state().lease())
                 .as("the lease has not been released")
                 .isPresent();

@@ -39,8 +39,9 @@ class ProcUptimeClockTest {
             Files.writeString(file, back);
             assertThatThrownBy(clock::now)
                     .isInstanceOf(UncheckedIOException.class)
-                    .hasRootCauseMessage("the uptime went from 100000 ms to " + (back.startsWith("0.") ? "0" : "99990")
-                            + " ms: in a container this is caused by lxcfs, which must not be mounted over /proc/uptime");
+                    .hasRootCauseMessage(
+                            "the uptime went from 100000 ms to " + (back.startsWith("0.") ? "0" : "99990")
+                                    + " ms: in a container this is caused by lxcfs, which must not be mounted over /proc/uptime");
         }
 
         Files.writeString(file, "100.01 1.00\n");

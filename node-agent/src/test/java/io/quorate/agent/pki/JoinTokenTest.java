@@ -74,8 +74,9 @@ class JoinTokenTest {
                 .text();
 
         assertThatThrownBy(() -> verify(authority, "demo", later, CREATED))
-                .hasMessageStartingWith("the join token for n2 is valid until 2027-12-23, which is too far in the future by the"
-                        + " clock of n1 (2026-12-22 09:14 UTC)")
+                .hasMessageStartingWith(
+                        "the join token for n2 is valid until 2027-12-23, which is too far in the future by the"
+                                + " clock of n1 (2026-12-22 09:14 UTC)")
                 .hasMessageContaining("'clusterctl member invite n2'");
         assertThat(verify(authority, "demo", later, ahead.minus(Duration.ofDays(1)))
                         .name())

@@ -221,8 +221,7 @@ class ServerUpkeepIT {
                 assertThat(reported)
                         .singleElement()
                         .asString()
-                        .startsWith(
-                                "reset " + override.getKey() + " = '" + override.getValue() + "' (ALTER SYSTEM): ");
+                        .startsWith("reset " + override.getKey() + " = '" + override.getValue() + "' (ALTER SYSTEM): ");
                 assertThat(node.server().problems()).containsAll(reported);
             }
         }
@@ -396,7 +395,8 @@ class ServerUpkeepIT {
         assertThat(a.server().problems())
                 .singleElement()
                 .asString()
-                .startsWith("fsync = 'off' (the running server's command line) stays in effect until this node is restarted");
+                .startsWith(
+                        "fsync = 'off' (the running server's command line) stays in effect until this node is restarted");
     }
 
     @Test

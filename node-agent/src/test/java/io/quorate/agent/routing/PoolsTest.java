@@ -112,7 +112,8 @@ class PoolsTest {
         assertThat(paused).succeedsWithin(TIMEOUT);
         assertThat(notes)
                 .extracting(Note::what)
-                .containsExactly("stopped waiting for the connection pool of web 1: its transactions did not finish within 2000 ms");
+                .containsExactly(
+                        "stopped waiting for the connection pool of web 1: its transactions did not finish within 2000 ms");
     }
 
     @Test

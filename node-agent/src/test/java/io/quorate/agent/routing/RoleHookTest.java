@@ -72,7 +72,8 @@ class RoleHookTest {
             hook.update(PRIMARY, new Epoch(1));
 
             await().atMost(TIMEOUT).until(() -> !notes.isEmpty());
-            assertThat(notes.get(0).what()).isEqualTo("the role hook failed for role primary: see the node's agent log");
+            assertThat(notes.get(0).what())
+                    .isEqualTo("the role hook failed for role primary: see the node's agent log");
             long child =
                     Long.parseLong(Files.readString(Path.of(program() + ".pid")).strip());
             // A process that has not been reaped yet has no command.

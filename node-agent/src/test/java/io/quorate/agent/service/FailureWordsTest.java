@@ -38,7 +38,8 @@ class FailureWordsTest {
                 new SQLException("An I/O error occurred", new EOFException()));
 
         assertThat(line(ended))
-                .endsWith("Keeper: failed  reason=\"could not reconcile: An I/O error occurred: java.io.EOFException\"\n")
+                .endsWith(
+                        "Keeper: failed  reason=\"could not reconcile: An I/O error occurred: java.io.EOFException\"\n")
                 .hasLineCount(1);
     }
 

@@ -190,7 +190,10 @@ class NodeSettingsIT {
                 .asString()
                 .contains("staff /( app");
         apply(new SettingsVersion(1, broken, "ops", 1));
-        assertThat(a.server().problems()).singleElement().asString().contains("pg_ident.conf entries are not in effect on this node");
+        assertThat(a.server().problems())
+                .singleElement()
+                .asString()
+                .contains("pg_ident.conf entries are not in effect on this node");
         PostgresSettings good =
                 new PostgresSettings(Map.of(), List.of(), List.of("staff /^(.*)@example\\.com$ \\1", "staff root app"));
 
@@ -248,7 +251,9 @@ class NodeSettingsIT {
         assertThat(a.server().problems())
                 .singleElement()
                 .asString()
-                .contains("version 2 of the cluster-wide settings is not in effect on this node", "superuser_reserved_connections");
+                .contains(
+                        "version 2 of the cluster-wide settings is not in effect on this node",
+                        "superuser_reserved_connections");
         assertThat(a.server().statistics(LIMIT).configuration().refusal())
                 .hasValueSatisfying(reason -> assertThat(reason).contains("PostgreSQL did not start"));
 
@@ -433,8 +438,10 @@ class NodeSettingsIT {
             assertThat(problems)
                     .singleElement()
                     .asString()
-                    .startsWith("max_connections cannot be lowered from 100 to 40: logical replication slots (changes) prevent");
-            assertThat(a.server().problems()).anyMatch(problem -> problem.startsWith("logical replication slots (changes) prevent"));
+                    .startsWith(
+                            "max_connections cannot be lowered from 100 to 40: logical replication slots (changes) prevent");
+            assertThat(a.server().problems())
+                    .anyMatch(problem -> problem.startsWith("logical replication slots (changes) prevent"));
             assertThat(a.log()).doesNotContain("exists on the standby");
         } else {
             assertThat(problems).isEmpty();
@@ -470,7 +477,10 @@ class NodeSettingsIT {
         apply(wrong);
 
         assertThat(show("work_mem")).isEqualTo("4MB");
-        assertThat(a.server().problems()).singleElement().asString().contains("could not open a session with the new settings");
+        assertThat(a.server().problems())
+                .singleElement()
+                .asString()
+                .contains("could not open a session with the new settings");
     }
 
     @Test

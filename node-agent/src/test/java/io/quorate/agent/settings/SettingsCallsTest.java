@@ -69,8 +69,8 @@ final class SettingsCallsTest {
                         change -> assertThat(change.version().settings().parameters())
                                 .containsEntry("work_mem", "64MB"));
         assertThat(agent.notes)
-                .containsExactly(
-                        Note.requested(TestCluster.EPOCH, "changed the cluster-wide PostgreSQL settings to version 1", "anna"));
+                .containsExactly(Note.requested(
+                        TestCluster.EPOCH, "changed the cluster-wide PostgreSQL settings to version 1", "anna"));
     }
 
     @Test
@@ -95,7 +95,8 @@ final class SettingsCallsTest {
         assertThat(refusal(Status.Code.INVALID_ARGUMENT, request("work mem", "1")))
                 .contains("invalid parameter name \"work mem\"");
         agent.settingsProblems.clear();
-        assertThat(refusal(Status.Code.FAILED_PRECONDITION, WORK_MEM)).contains("no node's PostgreSQL server was available");
+        assertThat(refusal(Status.Code.FAILED_PRECONDITION, WORK_MEM))
+                .contains("no node's PostgreSQL server was available");
         assertThat(agent.log.proposed()).isEmpty();
     }
 

@@ -70,7 +70,8 @@ record ScenarioScript(
         void parseLine(String line) {
             String[] parts = line.strip().split("\\s{2,}", 2);
             if (parts.length != 2) {
-                throw new IllegalArgumentException("invalid line \"" + line + "\": expected a key, at least two spaces, and a value");
+                throw new IllegalArgumentException(
+                        "invalid line \"" + line + "\": expected a key, at least two spaces, and a value");
             }
             parseLine(line, parts[0], parts[1]);
         }
@@ -113,8 +114,8 @@ record ScenarioScript(
         private void client(String value) {
             Matcher beside = BESIDE.matcher(value);
             if (!beside.matches() && !value.equals("one that reaches every node")) {
-                throw new IllegalArgumentException(
-                        "invalid value \"" + value + "\" for client: expected 'one that reaches every node' or 'one beside n1'");
+                throw new IllegalArgumentException("invalid value \"" + value
+                        + "\" for client: expected 'one that reaches every node' or 'one beside n1'");
             }
             clients.add(beside.matches() ? Optional.of(new NodeId(beside.group(1))) : Optional.empty());
         }

@@ -68,7 +68,9 @@ class StoriesTest {
         assertThatThrownBy(() -> Scenario.of(script))
                 .hasMessageContaining("invalid action \"the host of n1 looses power\"")
                 .hasMessageContaining("\n  the host of n1 loses power\n");
-        assertThatThrownBy(() -> ScenarioScript.parse("sed  7")).hasMessageContaining("invalid key \"sed\"").hasMessageContaining("expected nodes, seed");
+        assertThatThrownBy(() -> ScenarioScript.parse("sed  7"))
+                .hasMessageContaining("invalid key \"sed\"")
+                .hasMessageContaining("expected nodes, seed");
         assertThatThrownBy(() -> ScenarioScript.parse("seed 7")).hasMessageContaining("a key, at least two spaces");
         assertThatThrownBy(() -> ScenarioScript.parse("client  one")).hasMessageContaining("'one beside n1'");
     }

@@ -194,7 +194,8 @@ class CallerGateTest {
                 .hasMessageStartingWith(
                         "UNAUTHENTICATED: the client certificate was not signed by this node's certificate authority")
                 .hasMessageContaining(CertificateAuthority.read(secrets).fingerprint());
-        assertThatThrownBy(() -> status(neighbour)).hasMessageEndingWith("is for cluster test, but this cluster is demo");
+        assertThatThrownBy(() -> status(neighbour))
+                .hasMessageEndingWith("is for cluster test, but this cluster is demo");
     }
 
     @Test
@@ -203,16 +204,15 @@ class CallerGateTest {
         ManagedChannel node = open(AgentTransport.tls(second, "n2", true, () -> false)::dial);
 
         assertThat(probe(node).getNode()).isEqualTo("n1");
-        assertThatThrownBy(() -> pause(node)).hasMessage("PERMISSION_DENIED: n2 is a node: Pause requires the operator role");
+        assertThatThrownBy(() -> pause(node))
+                .hasMessage("PERMISSION_DENIED: n2 is a node: Pause requires the operator role");
 
         NodeIdentity foreign = node(newAuthority("others"), CLUSTER, "n3");
         ManagedChannel lost = open(AgentTransport.tls(foreign, "n3", true, () -> false)::dial);
         assertThatThrownBy(() -> probe(lost))
-                .hasRootCauseMessage(
-                        "the peer's certificate was not signed by this node's certificate authority ("
-                                + CertificateAuthority.read(directory.resolve("others"))
-                                        .fingerprint()
-                                + "): all nodes of a cluster must use the same certificate authority");
+                .hasRootCauseMessage("the peer's certificate was not signed by this node's certificate authority ("
+                        + CertificateAuthority.read(directory.resolve("others")).fingerprint()
+                        + "): all nodes of a cluster must use the same certificate authority");
     }
 
     /** An expired certificate never locks a node out, either as a client or as a server. */
@@ -241,7 +241,8 @@ class CallerGateTest {
 
         assertThat(join(invited)).isEqualTo("n4");
         assertThatThrownBy(() -> status(invited))
-                .hasMessage("PERMISSION_DENIED: n4 has a join token and has not joined yet: GetStatus requires the operator role");
+                .hasMessage(
+                        "PERMISSION_DENIED: n4 has a join token and has not joined yet: GetStatus requires the operator role");
         assertThatThrownBy(() -> probe(invited)).hasMessageStartingWith("PERMISSION_DENIED: n4 has a join token");
     }
 
@@ -258,7 +259,8 @@ class CallerGateTest {
 
         assertThatThrownBy(() -> join(changed))
                 .hasMessageStartingWith("UNAUTHENTICATED: the join token for n5 has been altered");
-        assertThatThrownBy(() -> join(plaintext)).hasMessageStartingWith("UNAUTHENTICATED: n1 accepts only TLS connections");
+        assertThatThrownBy(() -> join(plaintext))
+                .hasMessageStartingWith("UNAUTHENTICATED: n1 accepts only TLS connections");
         acceptsPlaintext.set(true);
         assertThat(join(plaintext))
                 .as("a token sent without TLS does not identify the caller")
@@ -272,7 +274,8 @@ class CallerGateTest {
         ManagedChannel lost = open(new JoinTokenTransport(elsewhere)::dial);
 
         assertThatThrownBy(() -> join(lost))
-                .hasRootCauseMessage("the server uses a different certificate authority than the cluster that issued the join token for n4");
+                .hasRootCauseMessage(
+                        "the server uses a different certificate authority than the cluster that issued the join token for n4");
     }
 
     @Test

@@ -99,15 +99,16 @@ class LocalTransportTest {
 
         Files.move(elsewhere, secrets);
         assertThat(early.advance(List.of(), true))
-                .hasValueSatisfying(message -> assertThat(message).contains("a certificate authority is now available: restart the agent"));
+                .hasValueSatisfying(message ->
+                        assertThat(message).contains("a certificate authority is now available: restart the agent"));
         assertThat(LocalTransport.of(config(true), false).advance(List.of(), true))
                 .as("plaintext is configured explicitly")
                 .isEmpty();
 
         try (ApiServer other = member(AgentTransport.plaintext())) {
             assertThat(LocalTransport.of(config(false), false).advance(List.of(address(other)), true))
-                    .hasValueSatisfying(
-                            message -> assertThat(message).contains("the agent at " + address(other) + " does not", "restart its agent"));
+                    .hasValueSatisfying(message -> assertThat(message)
+                            .contains("the agent at " + address(other) + " does not", "restart its agent"));
         }
     }
 

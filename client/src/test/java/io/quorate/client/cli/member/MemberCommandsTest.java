@@ -101,7 +101,8 @@ class MemberCommandsTest {
     void add_succeeds_even_if_the_join_token_cannot_be_created() {
         agent.service()
                 .added(with(ADDED))
-                .invited(failing(Status.FAILED_PRECONDITION.withDescription("authority.key is not in the secrets directory")));
+                .invited(failing(
+                        Status.FAILED_PRECONDITION.withDescription("authority.key is not in the secrets directory")));
 
         String[] add = {"member", "add", "n4", "--raft", "h4:1", "--api", "h4:2", "--postgres", "h4:3", "--host", "h4"};
         ClusterctlRunner.Result refused = run(add);
@@ -113,7 +114,10 @@ class MemberCommandsTest {
         assertThat(refused.status()).as(refused.err()).isEqualTo(ExitCode.OK.number());
         assertThat(refused.out()).isEmpty();
         assertThat(refused.err())
-                .contains("authority.key is not in the secrets directory", "n4 was added", "'clusterctl member invite n4'");
+                .contains(
+                        "authority.key is not in the secrets directory",
+                        "n4 was added",
+                        "'clusterctl member invite n4'");
         assertThat(unreached.status()).as(unreached.err()).isEqualTo(ExitCode.OK.number());
         assertThat(unreached.out()).isEqualTo("""
                 {
@@ -149,7 +153,8 @@ class MemberCommandsTest {
         assertThat(sent().getMember().getName()).isEqualTo("n2");
         assertThat(sent().getInPlaceOf()).isEqualTo("n2");
         assertThat(sent().getDryRun()).isTrue();
-        assertThat(run("member", "replace", "n9").err()).contains("invalid value \"n9\" for NODE: expected one of the members n1, n2, n3");
+        assertThat(run("member", "replace", "n9").err())
+                .contains("invalid value \"n9\" for NODE: expected one of the members n1, n2, n3");
     }
 
     @Test

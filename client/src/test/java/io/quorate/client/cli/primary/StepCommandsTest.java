@@ -185,7 +185,8 @@ class StepCommandsTest {
 
         ClusterctlRunner.Result result = typed().run("switchover", "--yes", "--timeout", "1500ms");
 
-        assertThat(result.err()).contains("no coordinator is available", n1.endpoint().toString());
+        assertThat(result.err())
+                .contains("no coordinator is available", n1.endpoint().toString());
         assertThat(result.status()).isEqualTo(ExitCode.NO_QUORUM.number());
     }
 

@@ -79,8 +79,7 @@ class DecisionCommandsTest {
 
     @Test
     void an_unknown_node_is_a_usage_error() {
-        n1.service()
-                .explanation(failing(Status.INVALID_ARGUMENT.withDescription("node \"n9\" does not exist")));
+        n1.service().explanation(failing(Status.INVALID_ARGUMENT.withDescription("node \"n9\" does not exist")));
 
         ClusterctlRunner.Result result = run("explain", "why-not", "n9");
 

@@ -420,7 +420,8 @@ final class RecoveryPlanner {
 
     private static String gapCause(SystemWal wal, String segment, String last) {
         return "the archive has a gap: "
-                + wal.unreadable().getOrDefault(segment, "segment " + segment + " is missing, and the WAL goes up to " + last);
+                + wal.unreadable()
+                        .getOrDefault(segment, "segment " + segment + " is missing, and the WAL goes up to " + last);
     }
 
     /** Returns a hint with the options that restore everything before this location. */

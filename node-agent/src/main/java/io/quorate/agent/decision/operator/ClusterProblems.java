@@ -114,8 +114,8 @@ final class ClusterProblems {
             return Stream.of(Finding.ofCluster(
                     ProblemCode.PRIMARY_UNKNOWN,
                     source.node(),
-                    LegacyText.NO_KNOWN_PRIMARY + ": according to the last state that " + source.node() + " received, " + holder
-                            + " holds the lease of epoch " + lease.epoch()));
+                    LegacyText.NO_KNOWN_PRIMARY + ": according to the last state that " + source.node() + " received, "
+                            + holder + " holds the lease of epoch " + lease.epoch()));
         }
         if (!view.isReachable(holder)) {
             return when(
@@ -174,7 +174,8 @@ final class ClusterProblems {
     }
 
     private static String vacancy(Vacancy vacancy) {
-        return " since " + vacancy.lastHolder() + (vacancy.released() ? " released" : " stopped renewing") + " the lease of epoch "
+        return " since " + vacancy.lastHolder() + (vacancy.released() ? " released" : " stopped renewing")
+                + " the lease of epoch "
                 + vacancy.epoch()
                 + (LegacyText.isOperationFailure(vacancy.reason()) ? " (" + vacancy.reason() + ")" : "");
     }

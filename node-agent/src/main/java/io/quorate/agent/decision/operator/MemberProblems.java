@@ -146,7 +146,8 @@ final class MemberProblems {
     }
 
     private static String describeState(NodeStatus status) {
-        return LegacyText.NOT_STREAMING + "its state is " + Wording.word(status.state()).replace('_', ' ')
+        return LegacyText.NOT_STREAMING + "its state is "
+                + Wording.word(status.state()).replace('_', ' ')
                 + status.operation()
                         .map(Operation::text)
                         .map(text -> " (" + text + ")")

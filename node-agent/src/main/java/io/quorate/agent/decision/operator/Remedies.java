@@ -26,7 +26,9 @@ public final class Remedies {
     private static final String RETRY_NOTE = "; the agent retries automatically";
 
     private static final List<Remedy> KNOWN = List.of(
-            new Remedy(List.of(LegacyText.NO_SPACE_LEFT, "disk quota exceeded"), "free up space on that disk" + RETRY_NOTE),
+            new Remedy(
+                    List.of(LegacyText.NO_SPACE_LEFT, "disk quota exceeded"),
+                    "free up space on that disk" + RETRY_NOTE),
             new Remedy(
                     List.of(
                             "configuration parameter",
@@ -43,7 +45,8 @@ public final class Remedies {
             new Remedy(
                     List.of("permission denied for", "must be superuser", "password authentication"),
                     "restore the privilege or password of that role on the primary" + RETRY_NOTE),
-            new Remedy(List.of("permission denied"), "restore access for the user that PostgreSQL runs as" + RETRY_NOTE),
+            new Remedy(
+                    List.of("permission denied"), "restore access for the user that PostgreSQL runs as" + RETRY_NOTE),
             new Remedy(
                     List.of("address already in use", "could not create any tcp/ip sockets"),
                     "stop the other process that listens on that address" + RETRY_NOTE),

@@ -140,7 +140,8 @@ class PatroniImportTest {
                 .isEqualTo(Map.of("log_line_prefix", "%m ", "max_connections", "500", "work_mem", "96MB"));
         assertThat(imported.settings().hbaLines()).isEmpty();
         assertThat(Imports.node(imported).own()).doesNotContainKey("durability");
-        assertThat(imported.remarks()).anyMatch(remark -> remark.contains("bootstrap.dcs: ignored, because --show-config"));
+        assertThat(imported.remarks())
+                .anyMatch(remark -> remark.contains("bootstrap.dcs: ignored, because --show-config"));
     }
 
     @Test
@@ -157,8 +158,8 @@ class PatroniImportTest {
 
         assertThat(Imports.node(imported).own()).doesNotContainKey("durability");
         assertThat(imported.remarks())
-                .anyMatch(remark ->
-                        remark.startsWith("FILE: synchronous_mode: this setting is off") && remark.contains("'durability: async'"));
+                .anyMatch(remark -> remark.startsWith("FILE: synchronous_mode: this setting is off")
+                        && remark.contains("'durability: async'"));
     }
 
     @Test

@@ -55,12 +55,15 @@ class RepmgrImportTest {
                         "FILE:3: syntax error: expected NAME = 'VALUE'");
         assertThat(Imports.problems("node_name=a\nconninfo='password=secret'\ndata_directory='data'\npriority=high\n"))
                 .anyMatch(problem -> problem.startsWith("FILE:2: conninfo: the value has no host and port"))
+                .anyMatch(problem ->
+                        problem.startsWith("FILE:3: data_directory: invalid value \"data\": expected an absolute path"))
                 .anyMatch(
-                        problem -> problem.startsWith("FILE:3: data_directory: invalid value \"data\": expected an absolute path"))
-                .anyMatch(problem -> problem.startsWith("FILE:4: priority: invalid value \"high\": expected an integer"))
+                        problem -> problem.startsWith("FILE:4: priority: invalid value \"high\": expected an integer"))
                 .noneMatch(problem -> problem.contains("secret"));
-        assertThat(Imports.problems("ssl = on\nport = 5432\n")).anyMatch(problem -> problem.contains("unrecognized file format"));
-        assertThat(Imports.problems("cluster: demo\nnode: a\n")).anyMatch(problem -> problem.contains("unrecognized file format"));
+        assertThat(Imports.problems("ssl = on\nport = 5432\n"))
+                .anyMatch(problem -> problem.contains("unrecognized file format"));
+        assertThat(Imports.problems("cluster: demo\nnode: a\n"))
+                .anyMatch(problem -> problem.contains("unrecognized file format"));
     }
 
     @ParameterizedTest

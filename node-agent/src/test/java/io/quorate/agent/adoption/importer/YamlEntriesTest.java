@@ -43,7 +43,8 @@ class YamlEntriesTest {
     void the_last_of_duplicate_keys_applies() throws ConfigException {
         assertThat(read("a: {b: 1}\na: {c: 2}\n")).isEqualTo(Map.of("a.c", "2"));
         assertThat(notes.remarks())
-                .containsExactly("F:2: a: duplicate key, first defined at line 1: the later value is used, as in Patroni");
+                .containsExactly(
+                        "F:2: a: duplicate key, first defined at line 1: the later value is used, as in Patroni");
     }
 
     @Test
@@ -63,7 +64,8 @@ class YamlEntriesTest {
         for (int i = 1; i < 40; i++) {
             text.append("a%d: &a%d [*a%d, *a%d]\n".formatted(i, i, i - 1, i - 1));
         }
-        assertThatThrownBy(() -> read(text.toString())).hasMessageContaining("too many settings: expected at most 10000");
+        assertThatThrownBy(() -> read(text.toString()))
+                .hasMessageContaining("too many settings: expected at most 10000");
         assertThatThrownBy(() -> read("[".repeat(100_000))).isInstanceOf(ConfigException.class);
     }
 

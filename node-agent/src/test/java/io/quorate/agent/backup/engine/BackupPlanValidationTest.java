@@ -13,6 +13,7 @@ class BackupPlanValidationTest {
         assertThat(BackupPlanValidation.tooOld("2.53", 17))
                 .hasValueSatisfying(why -> assertThat(why).contains("2.53.1"));
         assertThat(BackupPlanValidation.tooOld("2.55.0", 18)).isEmpty();
-        assertThat(BackupPlanValidation.tooOld("2.9", 13)).contains("pgBackRest 2.9 is installed, but Quorate needs 2.45 or later");
+        assertThat(BackupPlanValidation.tooOld("2.9", 13))
+                .contains("pgBackRest 2.9 is installed, but Quorate needs 2.45 or later");
     }
 }

@@ -372,7 +372,8 @@ class FreshRestoreIT {
         expire.addAll(List.of("pgbackrest", "expire", "--set=" + valid));
         expire.addAll(plan.locationOptions());
         assertThat(new Programs().run(expire, Map.of(), LIMIT).isSuccess()).isTrue();
-        assertThat(refusal(to("latest"))).contains("all backups from which it can be reached are damaged", "--backup " + dependent);
+        assertThat(refusal(to("latest")))
+                .contains("all backups from which it can be reached are damaged", "--backup " + dependent);
         assertThat(refusal(from(valid, "latest"))).contains("may have expired");
         assertThat(assertRestores(from(dependent, "latest"), "1 2")).contains("is damaged");
     }

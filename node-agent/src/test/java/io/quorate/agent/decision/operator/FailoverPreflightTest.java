@@ -38,7 +38,9 @@ final class FailoverPreflightTest {
                 arguments(lost().reports(standby().replayPaused()), "WAL replay is paused on node-b"),
                 arguments(lost().reports(standby().notElectable("disk full")), "disk full"),
                 arguments(lost().reports(standby().system(3)), "node-b has system identifier 3"),
-                arguments(lost().reports(standby().data(DataDirectory.EMPTY)), "does not have a complete data directory"));
+                arguments(
+                        lost().reports(standby().data(DataDirectory.EMPTY)),
+                        "does not have a complete data directory"));
     }
 
     @Test

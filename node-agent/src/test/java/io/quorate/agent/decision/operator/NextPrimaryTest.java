@@ -44,7 +44,8 @@ final class NextPrimaryTest {
 
         assertThat(choice.wouldBeElected()).isFalse();
         assertThat(choice.reasons())
-                .containsExactly("node-b has a replication lag of 1073741824 bytes, but max_lag_on_failover is 16777216 bytes");
+                .containsExactly(
+                        "node-b has a replication lag of 1073741824 bytes, but max_lag_on_failover is 16777216 bytes");
     }
 
     @ParameterizedTest(name = "{2}")
@@ -103,13 +104,19 @@ final class NextPrimaryTest {
                         B,
                         "node-c would be preferred: it has more WAL than node-b"),
                 arguments(healthy().pending(failoverTo(C)), B, "failover 4 to node-c is still pending"),
-                arguments(healthy().notEstablished(), B, "only node-a can be elected, because no epoch has been established"),
+                arguments(
+                        healthy().notEstablished(),
+                        B,
+                        "only node-a can be elected, because no epoch has been established"),
                 arguments(healthy().sync(TestCluster.established()), B, "only node-a has every acknowledged write"),
                 arguments(
                         healthy().silent(C),
                         B,
                         "needs promises from 2 of node-b, node-c, and the reachable standbys are: node-b"),
-                arguments(healthy().reports(StatusBuilder.unknown("node-b", NodeState.STARTING)), B, "its state is starting"),
+                arguments(
+                        healthy().reports(StatusBuilder.unknown("node-b", NodeState.STARTING)),
+                        B,
+                        "its state is starting"),
                 arguments(
                         healthy()
                                 .reports(StatusBuilder.standby("node-b", "node-a")

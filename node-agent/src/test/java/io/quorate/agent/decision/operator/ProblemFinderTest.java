@@ -71,7 +71,9 @@ final class ProblemFinderTest {
                 arguments(healthy().silent(A), "cluster: no known primary: node-a holds the lease of epoch 7"),
                 arguments(healthy().lease(B, 8), "cluster: no primary yet: node-b holds the lease of epoch 8"),
                 arguments(healthy().pause(PauseState.Kind.PAUSED), "cluster: the cluster is paused by anna"),
-                arguments(healthy().pause(PauseState.Kind.RESUMING), "cluster: the cluster is resuming: node-a has not armed"),
+                arguments(
+                        healthy().pause(PauseState.Kind.RESUMING),
+                        "cluster: the cluster is resuming: node-a has not armed"),
                 arguments(healthy().silent(B).silent(C), "cluster: no standby could take over if node-a failed now"),
                 arguments(healthy().without(C), "cluster: the cluster has an even number of voters: 2 voters"),
                 arguments(
@@ -82,7 +84,9 @@ final class ProblemFinderTest {
                         "cluster: the nodes have existing data directories with different system identifiers"),
                 arguments(healthy().silent(B), "node-b: the agent has not reported its status for 9.0 s"),
                 arguments(healthy().neverReported(B), "node-b: the agent has not reported its status yet"),
-                arguments(healthy().lease(B, 8), "node-a: the node reports that it is primary, but it does not hold the lease"),
+                arguments(
+                        healthy().lease(B, 8),
+                        "node-a: the node reports that it is primary, but it does not hold the lease"),
                 arguments(
                         healthy().reports(standby().system(3)),
                         "node-b: the data directory belongs to another cluster: its system identifier is 3"),
@@ -137,14 +141,17 @@ final class ProblemFinderTest {
         AnswerSource source = new AnswerSource(C, Optional.of(C), 3, true, false, Optional.empty());
 
         assertFound(
-                ProblemFinder.find(healthy().view(), source), "cluster: the coordinator node-c could not reach a majority");
+                ProblemFinder.find(healthy().view(), source),
+                "cluster: the coordinator node-c could not reach a majority");
     }
 
     @Test
     void a_node_that_knows_no_coordinator_says_so() {
         AnswerSource source = new AnswerSource(B, Optional.empty(), 3, false, false, Optional.empty());
 
-        assertFound(ProblemFinder.find(healthy().view(), source), "cluster: no coordinator: node-b cannot reach a majority");
+        assertFound(
+                ProblemFinder.find(healthy().view(), source),
+                "cluster: no coordinator: node-b cannot reach a majority");
     }
 
     @Test

@@ -32,7 +32,8 @@ final class SwitchoverPreflightTest {
             assertThat(ready.to()).isEqualTo(B);
             assertThat(ready.findings())
                     .containsExactly(
-                            "node-a is the primary in epoch 7", "node-b streams from node-a, 0 bytes behind, priority 50");
+                            "node-a is the primary in epoch 7",
+                            "node-b streams from node-a, 0 bytes behind, priority 50");
         });
     }
 
@@ -47,7 +48,8 @@ final class SwitchoverPreflightTest {
                 arguments(healthy().notBootstrapped().member("node-b", MemberKind.DATA, 50), "has not been created"),
                 arguments(healthy().withoutHolder(true), "there is no primary"),
                 arguments(healthy().silent(A), "node-a holds the lease but is not known to be running as the primary"),
-                arguments(healthy().lease(C, 8), "node-c holds the lease but is not known to be running as the primary"),
+                arguments(
+                        healthy().lease(C, 8), "node-c holds the lease but is not known to be running as the primary"),
                 arguments(healthy().pause(PauseState.Kind.PAUSED), "paused"),
                 arguments(healthy().pause(PauseState.Kind.RESUMING), "resuming"),
                 arguments(healthy().pending(TestCluster.aToB(4)), "switchover 4 to node-b is still pending"),
@@ -59,17 +61,19 @@ final class SwitchoverPreflightTest {
                         healthy().reports(standby().state(NodeState.CATCHING_UP)),
                         "is not streaming: its state is catching up"),
                 arguments(
-                        healthy().reports(standby().upstream("node-c")), "not streaming from the primary but from node-c"),
+                        healthy().reports(standby().upstream("node-c")),
+                        "not streaming from the primary but from node-c"),
                 arguments(healthy().reports(standby().replayPaused()), "WAL replay is paused on node-b"),
                 arguments(healthy().reports(standby().replayDelay("1h")), "node-b replays 1h late"),
                 arguments(healthy().reports(standby().notElectable("disk full")), "cannot take over: disk full"),
                 arguments(healthy().reports(standby().system(3)), "node-b has system identifier 3"),
-                arguments(healthy().reports(standby().data(DataDirectory.UNFINISHED)), "does not have a complete data directory"),
+                arguments(
+                        healthy().reports(standby().data(DataDirectory.UNFINISHED)),
+                        "does not have a complete data directory"),
                 arguments(healthy().reports(standby().noPosition()), "the replication lag of node-b is unknown"),
                 arguments(healthy().reports(standby().position(3, 10_000)), "the replication lag of node-b is unknown"),
                 arguments(
-                        far().reports(standby().position(5, 10)),
-                        "lag of 33554422 bytes, but max_lag_on_failover is"));
+                        far().reports(standby().position(5, 10)), "lag of 33554422 bytes, but max_lag_on_failover is"));
     }
 
     @Test

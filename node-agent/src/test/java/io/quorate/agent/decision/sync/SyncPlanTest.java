@@ -125,7 +125,8 @@ class SyncPlanTest {
     @Test
     void async_waits_for_no_standby_from_the_start_and_after_a_change() {
         Desired async = new Desired(standbys("b"), Set.of(), Durability.ASYNC, 1);
-        assertThat(flow(SyncWorld.promoted(older()), async)).containsExactly("establish alone", "apply no standby", "keep");
+        assertThat(flow(SyncWorld.promoted(older()), async))
+                .containsExactly("establish alone", "apply no standby", "keep");
         assertThat(flow(settled(1, "b"), async)).containsExactly("record alone", "apply no standby", "keep");
     }
 

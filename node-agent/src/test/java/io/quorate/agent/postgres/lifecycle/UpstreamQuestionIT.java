@@ -142,7 +142,8 @@ class UpstreamQuestionIT {
         UpstreamAnswer answer = a.done(a.server().queryUpstream(b.asUpstream(), QUERY_TIMEOUT));
 
         assertThat(answer.verdict()).isEqualTo(Verdict.DIVERGED);
-        assertThat(answer.reason()).contains("on timeline 2, which is not in the timeline history of node-b", "they diverged at");
+        assertThat(answer.reason())
+                .contains("on timeline 2, which is not in the timeline history of node-b", "they diverged at");
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
         assertThat(a.done(a.server().queryUpstream(b.asUpstream(), QUERY_TIMEOUT))
                         .verdict())

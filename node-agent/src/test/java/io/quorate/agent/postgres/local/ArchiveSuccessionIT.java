@@ -240,7 +240,8 @@ class ArchiveSuccessionIT {
 
         awaitWhilePolling(archiving, () -> isCompleteUpTo(3, archiving));
 
-        assertThat(events.stream().filter(event -> event.contains("WAL starting at") || event.contains("whether WAL from")))
+        assertThat(events.stream()
+                        .filter(event -> event.contains("WAL starting at") || event.contains("whether WAL from")))
                 .hasSize(isInArchive ? 0 : 1)
                 .allMatch(event -> event.contains("segment " + second + " is missing"));
         assertThat(Files.exists(b.settings().state().resolve("archive_gap.txt")))

@@ -62,7 +62,10 @@ class LateArchivingIT {
     void what_it_had_not_archived_as_a_primary_is_archived_as_a_standby() throws Exception {
         TestServers.makeDirectory(archive);
 
-        assertThat(runUpkeep()).singleElement().asString().contains("archived the WAL left over", "files: " + left.size());
+        assertThat(runUpkeep())
+                .singleElement()
+                .asString()
+                .contains("archived the WAL left over", "files: " + left.size());
 
         assertThat(left).allSatisfy(name -> assertThat(archive.resolve(name)).exists());
         assertThat(wal().unarchived()).isEmpty();

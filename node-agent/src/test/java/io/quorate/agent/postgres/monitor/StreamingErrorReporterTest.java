@@ -57,7 +57,8 @@ class StreamingErrorReporterTest {
         assertThat(poll(false)).as("older log entries are ignored").isEmpty();
 
         Files.writeString(files.log(), LINE, StandardOpenOption.APPEND);
-        assertThat(poll(false)).contains("PostgreSQL reports: could not connect to the primary server: timeout expired");
+        assertThat(poll(false))
+                .contains("PostgreSQL reports: could not connect to the primary server: timeout expired");
         assertThat(poll(true)).isEmpty();
 
         assertThat(poll(false)).isEmpty();

@@ -69,7 +69,8 @@ class CloneBeginIT {
 
         assertRefused(new Upstream(a.settings().node(), "no-such-host.invalid", 1, a.epoch()), "could not be resolved");
         a.execute("REVOKE CONNECT ON DATABASE postgres FROM PUBLIC");
-        assertRefused(a.asUpstream(), "permission denied for database", "needs the CONNECT privilege on database postgres");
+        assertRefused(
+                a.asUpstream(), "permission denied for database", "needs the CONNECT privilege on database postgres");
         a.execute("ALTER ROLE quorate_replication PASSWORD 'another'");
         assertRefused(a.asUpstream(), "password authentication failed", "replication.password");
     }

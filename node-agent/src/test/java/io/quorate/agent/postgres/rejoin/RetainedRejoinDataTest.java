@@ -104,7 +104,11 @@ class RetainedRejoinDataTest {
                         + "; the agent never deletes retained directories, so remove those that are no longer needed");
         Files.createDirectories(files.sibling(".moved-20260102T000000.000Z"));
         refresh();
-        assertThat(problems.all()).singleElement().asString().contains("2 previous data directories").contains("at least 195 kB");
+        assertThat(problems.all())
+                .singleElement()
+                .asString()
+                .contains("2 previous data directories")
+                .contains("at least 195 kB");
     }
 
     @Test

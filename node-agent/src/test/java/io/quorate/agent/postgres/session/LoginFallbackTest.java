@@ -51,7 +51,8 @@ class LoginFallbackTest {
             assertThat(problems.all())
                     .singleElement()
                     .asString()
-                    .contains("rejects connections of role postgres to database postgres: FATAL: no (SQLSTATE " + refusal.getKey());
+                    .contains("rejects connections of role postgres to database postgres: FATAL: no (SQLSTATE "
+                            + refusal.getKey());
         }
     }
 
@@ -89,7 +90,10 @@ class LoginFallbackTest {
                 .isInstanceOf(RefusedByServer.class)
                 .hasMessage("FATAL: no (SQLSTATE 28000)");
 
-        assertThat(problems.all()).singleElement().asString().contains("cannot open new sessions", "ALTER ROLE postgres");
+        assertThat(problems.all())
+                .singleElement()
+                .asString()
+                .contains("cannot open new sessions", "ALTER ROLE postgres");
     }
 
     @Test

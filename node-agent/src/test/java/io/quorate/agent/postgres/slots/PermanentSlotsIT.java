@@ -255,7 +255,9 @@ class PermanentSlotsIT {
 
         failOver();
 
-        assertThat(synchronizeOnB(VERSION, Optional.empty())).hasSize(2).allMatch(event -> event.contains("was re-created"));
+        assertThat(synchronizeOnB(VERSION, Optional.empty()))
+                .hasSize(2)
+                .allMatch(event -> event.contains("was re-created"));
     }
 
     @Test
