@@ -18,10 +18,10 @@ public final class LegacyText {
     public static final String BOOTSTRAP_REASON = "first primary of a new cluster";
 
     /** The stored reason for {@link PromotionCause#ADOPTION}. */
-    public static final String ADOPTION_REASON = "the only node with existing data";
+    public static final String ADOPTION_REASON = "the only node that brings data";
 
     /** The stored reason for {@link PromotionCause#NO_LEASE_HOLDER}. */
-    public static final String NO_LEASE_HOLDER_REASON = "no node held the lease";
+    public static final String NO_LEASE_HOLDER_REASON = "nobody holds the lease";
 
     /** The stored reason for {@link PromotionCause#RESTART}. The state machine writes it on every node. */
     public static final String RESTART_REASON = "restarted in place";

@@ -26,7 +26,7 @@ class ValuesTest {
     void an_invalid_lsn_is_refused_and_quoted(String text) {
         assertThatThrownBy(() -> Lsn.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("'" + text + "'");
+                .hasMessageContaining("\"" + text + "\"");
     }
 
     @Test
