@@ -79,7 +79,7 @@ class HistoryFilesTest {
     void a_history_without_an_ancestor_or_with_a_broken_line_is_refused() {
         assertThatThrownBy(() -> TimelineHistory.parse(new Timeline(2), "").parent())
                 .hasMessageContaining("timeline 2");
-        assertThatThrownBy(() -> TimelineHistory.parse(new Timeline(2), "1\n")).hasMessageContaining("line '1'");
+        assertThatThrownBy(() -> TimelineHistory.parse(new Timeline(2), "1\n")).hasMessageContaining("timeline 2: '1'");
     }
 
     private void write(String name, String text) throws IOException {
