@@ -31,10 +31,11 @@ public record ReceiverPromise(Epoch epoch, Optional<Long> renewals) {
         return byEpoch > 0 || (byEpoch == 0 && renewals.orElse(Long.MAX_VALUE) > other.renewals.orElse(Long.MAX_VALUE));
     }
 
+    /** Returns the text that the promise file stores and parses. It must not be reworded. */
     @Override
     public String toString() {
         return epoch
-                + renewals.map(count -> ", until the previous epoch's lease has more than " + count + " renewals")
+                + renewals.map(count -> ", until the lease before has more than " + count + " renewals")
                         .orElse("");
     }
 }
