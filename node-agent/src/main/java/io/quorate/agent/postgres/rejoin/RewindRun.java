@@ -74,7 +74,20 @@ public final class RewindRun {
             throw new CloneRequired("the data directory is unfinished ("
                     + on.rejoin().operation().orElse("?") + ") and cannot be rewound. This node will be cloned");
         }
+        requireCorrectProgram();
         attempt(this::begin);
+    }
+
+    /**
+     * Refuses the versions whose pg_rewind reads the target's WAL only up to its last checkpoint. The target has usually been shut down in recovery,
+     * so they would report success and leave its later changes in place.
+     */
+    private void requireCorrectProgram() throws OperationFailed, InterruptedException {
+        String version = on.programs().version(step());
+        if (version.equals("13.0") || version.equals("13.1")) {
+            throw new CloneRequired("cannot rewind: pg_rewind of PostgreSQL " + version + " misses changes after the"
+                    + " last checkpoint. This node will be cloned. Install PostgreSQL 13.2 or later");
+        }
     }
 
     /** Continues from the state that an interrupted rewind has recorded. */

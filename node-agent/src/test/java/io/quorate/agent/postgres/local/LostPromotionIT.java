@@ -120,6 +120,27 @@ class LostPromotionIT {
 
     @Tag("slow")
     @Test
+    void pg_control_is_restored_if_pg_rewind_fails_before_any_change() throws IOException {
+        losePromotion(true);
+        Path history = b.dataFile("pg_wal/00000003.history");
+        Path hidden = b.dataFile("hidden.history");
+        LocalPostgresServer server = b.restartAgent(boundary -> {
+            if (boundary == Boundary.BEFORE_MARKER) {
+                assertThat(history.toFile().renameTo(hidden.toFile())).isTrue();
+            }
+        });
+
+        assertThat(b.failed(server.rewindTo(c.asUpstream(), LIMIT))).contains("pg_rewind", "00000003.history");
+
+        assertThat(b.byHand("pg_controldata", b.settings().data().toString()).output())
+                .containsPattern("Latest checkpoint's TimeLineID: +[12]\\n");
+        Files.move(hidden, history);
+        b.done(b.restartAgent().rewindTo(c.asUpstream(), LIMIT));
+        assertFollows();
+    }
+
+    @Tag("slow")
+    @Test
     void a_server_whose_replay_is_delayed_is_cloned() throws IOException {
         String config = losePromotionAndDelayReplay();
 

@@ -3,6 +3,8 @@ package io.quorate.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.ActionResult.Extent;
 import io.quorate.agent.postgres.access.UnfinishedRejoin.Boundary;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.TestServer;
@@ -11,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -88,6 +91,33 @@ class DivergentWalIT {
         assertThat(onlySummary().gap().orElseThrow()).contains("pg_waldump is missing");
         assertThat(a.server().problems()).anyMatch(problem -> problem.contains("pg_waldump is missing"));
         assertThat(files(onlyPlace())).anyMatch(name -> name.startsWith("00000002"));
+    }
+
+    @Tag("slow")
+    @Test
+    void a_version_whose_pg_rewind_ignores_the_minimum_recovery_point_is_not_rewound() throws IOException {
+        Path binaries = binariesWithout("postgres");
+        for (String version : List.of("13.0", "13.1")) {
+            reportVersion(binaries, version);
+            assertThat(a.restartAgent(MUCH, binaries).rewindTo(b.asUpstream(), LIMIT))
+                    .isInstanceOfSatisfying(
+                            ActionResult.Failed.class,
+                            failed -> assertThat(failed.extent()).isEqualTo(Extent.FOR_DATA));
+            assertThat(a.look().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
+        }
+
+        reportVersion(binaries, "13.10");
+        a.done(a.restartAgent(MUCH, binaries).rewindTo(b.asUpstream(), LIMIT));
+    }
+
+    /** Installs a {@code postgres} that reports this version, and is otherwise the real program. */
+    private void reportVersion(Path binaries, String version) throws IOException {
+        Path program = binaries.resolve("postgres");
+        Files.writeString(
+                program,
+                "#!/bin/sh\n[ \"$1\" = --version ] && exec echo 'postgres (PostgreSQL) " + version + "'\nexec '"
+                        + a.settings().binaries().resolve("postgres") + "' \"$@\"\n");
+        Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
     @Test

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -153,6 +154,24 @@ class IncompleteRecordIT {
         standby.done(standby.server().rewindTo(successor.asUpstream(), LIMIT));
         servers.startStandby(standby, successor);
 
+        successor.execute("INSERT INTO kept VALUES (2)");
+        awaitRows(standby, "1", "2");
+    }
+
+    @Tag("slow")
+    @Test
+    void a_delayed_standby_that_has_received_wal_beyond_the_fork_is_rewound() throws IOException {
+        Files.writeString(standby.settings().userConfig(), "recovery_min_apply_delay = '1h'\n");
+        standby.done(standby.server().reload(LIMIT));
+        former.execute("INSERT INTO kept VALUES (-1)");
+        awaitOnStandby("EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'RecoveryApplyDelay')");
+        failOver();
+
+        standby.done(standby.server().rewindTo(successor.asUpstream(), LIMIT));
+
+        Files.writeString(standby.settings().userConfig(), "");
+        standby.done(standby.server().reload(LIMIT));
+        servers.startStandby(standby, successor);
         successor.execute("INSERT INTO kept VALUES (2)");
         awaitRows(standby, "1", "2");
     }
