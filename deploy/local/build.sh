@@ -5,7 +5,7 @@ distribution_archive() {
     local archive version
     if [[ -n ${QUORATE_LOCAL_ARCHIVE:-} ]]; then
         [[ -f $QUORATE_LOCAL_ARCHIVE && -r $QUORATE_LOCAL_ARCHIVE ]] || is_distribution "$QUORATE_LOCAL_ARCHIVE" ||
-            refuse QUORATE_LOCAL_ARCHIVE "$QUORATE_LOCAL_ARCHIVE" "a quorate-VERSION.tar.gz that can be read, or the directory of an unpacked one"
+            refuse QUORATE_LOCAL_ARCHIVE "$QUORATE_LOCAL_ARCHIVE" "a readable quorate-VERSION.tar.gz, or the directory of an unpacked archive"
         printf '%s\n' "$QUORATE_LOCAL_ARCHIVE"
         return
     fi
@@ -32,6 +32,6 @@ first_newer_source() {
 build_distribution() {
     say "building (mvn package, without tests)"
     (cd "$project_root" && mvn -q -B -ntp -Dstyle.color=never -DskipTests -pl deploy -am package) ||
-        die "the build failed: see above"
+        die "the build failed: see the messages above"
     say "built"
 }

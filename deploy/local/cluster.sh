@@ -12,7 +12,7 @@ default_directory() {
     if [[ $EUID -eq 0 ]]; then
         echo /var/lib/quorate-local
     else
-        printf '%s\n' "${XDG_DATA_HOME:-${HOME:?HOME is not set: name the directory with --dir}/.local/share}/quorate/local"
+        printf '%s\n' "${XDG_DATA_HOME:-${HOME:?HOME is not set: specify the directory with --dir}/.local/share}/quorate/local"
     fi
 }
 
@@ -26,7 +26,7 @@ remember_directory() {
     local file
     file=$(memory_file)
     if ! { mkdir -p "$(dirname "$file")" && printf '%s\n' "$dir" >"$file" && add_line "$dir" "$file.all"; } 2>/dev/null; then
-        say "cannot write $file: give the other scripts --dir $dir, or QUORATE_LOCAL_DIR"
+        say "could not write $file: pass --dir $dir to the other scripts, or set QUORATE_LOCAL_DIR"
     fi
 }
 
@@ -44,7 +44,7 @@ known_clusters() {
 # Of the clusters that this user has, which one is meant? Nobody who named it is told.
 tell_directory() {
     [[ -z $is_named && ($dir != "$(default_directory)" || $(known_clusters | wc -l) -gt 1) ]] || return 0
-    say "the cluster in $dir, the last that you ran 'up' on (--dir DIR names another)"
+    say "using the cluster in $dir, on which 'up' ran last (select another with --dir DIR)"
 }
 
 forget_directory() {
@@ -88,7 +88,7 @@ take_directory() {
     fi
     dir=$(realpath -m -- "${given:-$(default_directory)}")
     case $dir in
-        / | *[!A-Za-z0-9/._+@~-]*) refuse "$name" "$dir" "a directory, named with letters, digits and any of . _ + @ ~ - /" ;;
+        / | *[!A-Za-z0-9/._+@~-]*) refuse "$name" "$dir" "a directory path that contains only letters, digits and . _ + @ ~ - /" ;;
     esac
 }
 
@@ -107,11 +107,11 @@ load_cluster() {
         esac
     done <"$dir/$cluster_file"
     [[ $nodes && $port_base && $owner ]] ||
-        die "$dir/$cluster_file is not whole: nodes, port_base or owner is missing"
+        die "$dir/$cluster_file is incomplete: nodes, port_base or owner is missing"
 }
 
 use_cluster() {
-    is_cluster || die "there is no local cluster in $dir: start one with deploy/local/up, or name its directory with --dir"
+    is_cluster || die "there is no local cluster in $dir: start one with deploy/local/up, or specify its directory with --dir"
     tell_directory
     load_cluster
 }
@@ -119,7 +119,7 @@ use_cluster() {
 # A process of another user can neither be found nor signalled.
 require_owner() {
     if [[ $(id -u) -ne 0 && $(id -un) != "$owner" ]]; then
-        die "the cluster in $dir runs as user '$owner': do this as that user, or as root"
+        die "the cluster in $dir runs as user '$owner': run this command as that user or as root"
     fi
 }
 
@@ -182,11 +182,11 @@ take_node() {
     case ${1:-} in
         PRIMARY | primary)
             node=$(primary_node)
-            is_node "$node" || die "NODE is '$1', and the cluster knows no primary now; allowed: $(node_names | paste -sd ' ')"
+            is_node "$node" || die "could not resolve \"$1\": the cluster currently has no known primary. Specify one of $(node_names | paste -sd ' ')"
             say "the primary is $node"
             ;;
         *)
-            is_node "${1:-}" || refuse NODE "${1:-}" "$(node_names | paste -sd ' ') PRIMARY"
+            is_node "${1:-}" || refuse NODE "${1:-}" "one of $(node_names | paste -sd ' ') PRIMARY"
             node=$1
             ;;
     esac
@@ -196,7 +196,7 @@ take_node() {
 take_data_node() {
     take_node "${1:-}"
     ! is_witness "$node" ||
-        refuse NODE "$node" "$(data_nodes | paste -sd ' ') PRIMARY ($node is the witness: it has neither PostgreSQL nor guards)"
+        refuse NODE "$node" "one of $(data_nodes | paste -sd ' ') PRIMARY ($node is the witness, which runs neither PostgreSQL nor guards)"
 }
 
 primary_node() {

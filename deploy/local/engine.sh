@@ -17,17 +17,17 @@ start_engine() {
         return
     fi
     if [[ -n ${DOCKER_HOST:-} ]]; then
-        say "no container engine answers at DOCKER_HOST, '$DOCKER_HOST'"
+        say "could not connect to a container engine at DOCKER_HOST '$DOCKER_HOST'"
         return 1
     fi
     if [[ $(id -u) -ne 0 ]]; then
-        say "no container engine answers to user '$(id -un)'; only root can have one started by this script"
+        say "could not connect to a container engine as user '$(id -un)'; this script can start one only when run as root"
         return 1
     fi
     # Installing it may start it.
     [[ ! -d $systemd ]] || started_engine=service
     (ensure docker) && launch_engine || return 1
-    say "started a container engine; it is stopped at the end"
+    say "started a container engine; it will be stopped when this script exits"
 }
 
 launch_engine() {
@@ -41,7 +41,7 @@ launch_engine() {
     fi
     until engine_answers; do
         if ((SECONDS >= deadline)) || ! is_engine_alive; then
-            say "the container engine does not start:"
+            say "could not start the container engine:"
             [[ -z $engine_log ]] || tail -n 10 "$engine_log" >&2
             return 1
         fi

@@ -10,7 +10,7 @@ check_directory() {
         refuse --dir "$dir" "a path of at most $((longest_state_directory - ${#state} + ${#dir})) characters"
     fi
     if [[ -e $dir ]] && ! is_cluster && [[ ! -d $dir || -n $(ls -A -I founding -I "$cluster_file.new" "$dir") ]]; then
-        refuse --dir "$dir" "a directory of a local cluster, an empty one, or one that does not exist"
+        refuse --dir "$dir" "the directory of a local cluster, an empty directory, or a path that does not exist"
     fi
 }
 
@@ -20,12 +20,12 @@ check_adopted() {
     local found
     [[ -n $adopted ]] || return 0
     [[ -r $adopted/PG_VERSION ]] ||
-        refuse --adopt "$adopted" "an existing data directory of PostgreSQL (there is no file PG_VERSION that $(id -un) can read)"
+        refuse --adopt "$adopted" "an existing PostgreSQL data directory (PG_VERSION is missing, or user $(id -un) cannot read it)"
     found=$(stat -c %U "$adopted")
     [[ $found == "$owner" ]] ||
-        die "--adopt is '$adopted', which belongs to '$found'; allowed: a data directory of '$owner', as whom this cluster runs (QUORATE_LOCAL_USER=$found changes that, for root)"
+        die "invalid value \"$adopted\" for --adopt: expected a data directory owned by '$owner', the user that runs this cluster, but its owner is '$found'. As root, you can set QUORATE_LOCAL_USER=$found."
     if ! is_cluster && [[ $(server_pid n1) ]]; then
-        die "--adopt is '$adopted', and its PostgreSQL is running (pid $(server_pid n1)): stop it first"
+        die "cannot adopt \"$adopted\": PostgreSQL is running in it (pid $(server_pid n1)). Stop the server first."
     fi
 }
 
@@ -33,7 +33,7 @@ check_adopted() {
 choose_owner() {
     if [[ $(id -u) -eq 0 ]]; then
         owner=${QUORATE_LOCAL_USER:-postgres}
-        id "$owner" >/dev/null 2>&1 || refuse QUORATE_LOCAL_USER "$owner" "a user of this machine"
+        id "$owner" >/dev/null 2>&1 || refuse QUORATE_LOCAL_USER "$owner" "an existing operating system user"
     else
         owner=$(id -un)
     fi
@@ -49,7 +49,7 @@ choose_java() {
             return
         fi
     done
-    die "user '$owner' can run no JDK $oldest_java or later: install openjdk-$oldest_java-jdk-headless"
+    die "could not find a JDK $oldest_java or later that user '$owner' can run: install openjdk-$oldest_java-jdk-headless"
 }
 
 # All nodes run one version: that of the adopted directory, else the one that is asked for, else the newest.
@@ -65,7 +65,7 @@ choose_binaries() {
         return
     fi
     binaries=$(find_postgresql "$version") ||
-        die "--adopt is '$adopted', made by PostgreSQL $version, whose programs are not installed: install postgresql-$version"
+        die "cannot adopt \"$adopted\": it was created by PostgreSQL $version, which is not installed. Install postgresql-$version."
 }
 
 # The programs stay root's, for root may run clusterctl from there; what runs owns only the nodes' directories and the passwords.
@@ -79,7 +79,7 @@ make_directory() {
     fi
     as_owner test -x "$dir" || {
         rmdir "$dir" 2>/dev/null || true
-        die "--dir is '$dir', which user '$owner' cannot enter; allowed: a directory whose parents everybody may pass through"
+        die "invalid value \"$dir\" for --dir: expected a directory that user '$owner' can access. Check the execute permission of its parent directories."
     }
     # Before the first node's directory, and in this order: without "founding" nobody ever founds a cluster here.
     [[ -z $is_new ]] || : >"$dir/founding"
@@ -150,7 +150,7 @@ make_nodes() {
 make_secrets() {
     if [[ ! -e $dir/secrets/replication.password || ! -e $dir/secrets/application.password ]]; then
         JAVA_HOME=$java_home as_owner "$dir/dist/bin/quorate-agent" secrets --directory "$dir/secrets" >&2 ||
-            die "the passwords cannot be made in $dir/secrets"
+            die "could not generate the passwords in $dir/secrets"
     fi
 }
 
@@ -173,7 +173,7 @@ agent_yaml() {
     local home each
     home=$(node_directory "$1")
     cat <<YAML
-# Written once by deploy/local/up; yours to change. Every setting is explained in $dir/dist/conf/quorate-agent.example.yaml
+# Created by deploy/local/up, which never overwrites it. You can edit this file. All settings are described in $dir/dist/conf/quorate-agent.example.yaml
 cluster: $cluster_name
 node: $1
 state_directory: "$home/state"

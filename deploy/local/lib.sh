@@ -15,7 +15,7 @@ die() {
 
 # Refuses what a person typed: NAME VALUE ALLOWED.
 refuse() {
-    say "$1 is '$2'; allowed: $3"
+    say "invalid value \"$2\" for $1: expected $3"
     exit 2
 }
 
@@ -51,7 +51,7 @@ find_jdk() {
     local home
     if [[ -n ${JAVA_HOME:-} ]]; then
         is_usable_jdk "$JAVA_HOME" ||
-            die "JAVA_HOME is '$JAVA_HOME'; allowed: the home of a JDK $oldest_java or later, or unset"
+            die "invalid value \"$JAVA_HOME\" for JAVA_HOME: expected the home directory of a JDK $oldest_java or later. Correct or unset the variable."
         printf '%s\n' "$JAVA_HOME"
         return
     fi
@@ -109,7 +109,7 @@ longest_apt_wait=600
 # Once in a run, and only if something is missing.
 apt_refresh() {
     if [[ -z $apt_is_fresh ]]; then
-        say "reading the lists of packages"
+        say "updating the package lists"
         apt_get update
         apt_is_fresh=yes
     fi
@@ -132,7 +132,7 @@ apt_get() {
             rm -f "$log"
             die "apt-get $* failed"
         fi
-        [[ $is_waiting ]] || say "another program is at work on the packages: waiting for it (at most $longest_apt_wait s)"
+        [[ $is_waiting ]] || say "waiting for another process to release the package manager lock (at most $longest_apt_wait s)"
         is_waiting=yes
         sleep 1
     done
@@ -215,14 +215,14 @@ ensure() {
             chromium) { have chromium && have chromedriver; } || missing+=(chromium) packages+=(chromium chromium-driver) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "ensure: '$tool' is not known; allowed: jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, docker, docker-compose, haproxy, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, shellcheck" ;;
+            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, docker, docker-compose, haproxy, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, shellcheck" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then
         return
     fi
     if ! may_install; then
-        say "missing: ${missing[*]}. Only root on Debian or Ubuntu can have it installed by this script; install by hand:"
+        say "missing: ${missing[*]}. This script can install packages only as root on Debian or Ubuntu. Install these packages manually:"
         printf '    %s\n' "${packages[@]}" >&2
         exit 1
     fi
@@ -236,6 +236,6 @@ ensure() {
 
 # After `ensure jdk maven`: Maven runs on the JDK that was found, whatever `java` is on PATH.
 use_jdk() {
-    JAVA_HOME=$(find_jdk) || die "there is no JDK $oldest_java or later"
+    JAVA_HOME=$(find_jdk) || die "could not find a JDK $oldest_java or later"
     export JAVA_HOME
 }

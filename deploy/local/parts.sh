@@ -16,7 +16,7 @@ backup_tests='*Backup*IT,*Restore*IT,*Archiv*IT,*Repository*IT,*Dump*IT'
 
 run_parts() {
     local commit
-    commit=$(tested_commit) || say "this checkout is not the same as a commit: no part is kept in mind"
+    commit=$(tested_commit) || say "the working tree does not match a commit, so passed parts will not be recorded"
     only_names=yes all_parts
     require_known_parts
     [[ $commit && ! $again ]] || rm -f "$passed_parts" "$project_root"/target/endurance-*.txt
@@ -46,7 +46,7 @@ all_parts() {
     for version in "${postgresql_versions[@]}"; do
         left_out=''
         if ! pgbackrest_knows "$version"; then
-            [[ ${only_names-} ]] || say "$(pgbackrest version) does not know PostgreSQL $version: backups are not tested with it"
+            [[ ${only_names-} ]] || say "$(pgbackrest version) does not support PostgreSQL $version: skipping the backup tests for that version"
             left_out=',!*Backup*IT,!*Restore*IT,!*Repository*IT'
         fi
         part "servers of PostgreSQL $version" -pl node-agent "${only[@]}" -Dexcluded.integration-tests=slow \
@@ -105,7 +105,7 @@ part() {
         return
     fi
     if has_passed "$@"; then
-        say "$name: has passed on this very commit, and is not repeated"
+        say "$name: skipped, because it already passed on this commit"
         outcomes+=("passed before  $name")
         return
     fi
@@ -113,7 +113,7 @@ part() {
     check "$@" || code=$?
     tell_times
     if ((code > 128)); then
-        say "broken off in '$name': the same call goes on there"
+        say "interrupted during '$name': run the same command again to resume from that part"
         exit "$code"
     elif ((code > 0)); then
         worst_code=$code
@@ -131,7 +131,7 @@ require_known_parts() {
             [[ $name != *"$text"* ]] || continue 2
         done
         printf '  %s\n' "${names_of_parts[@]}" >&2
-        refuse --part "$text" "a piece of a name in this list"
+        refuse --part "$text" "a substring of one of the part names listed above"
     done
 }
 
@@ -144,9 +144,9 @@ is_chosen() {
 }
 
 tell_parts() {
-    printf '\nThe parts of everything:\n'
+    printf '\nResults by part:\n'
     printf '  %s\n' "${outcomes[@]}"
-    ((worst_code == 0)) || say "the same call repeats what has failed"
+    ((worst_code == 0)) || say "run the same command again to repeat the failed parts"
     return "$worst_code"
 }
 

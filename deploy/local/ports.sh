@@ -17,10 +17,10 @@ socket_owners() {
 describe_owners() {
     local pid name text=
     for pid in "$@"; do
-        { read -r name <"/proc/$pid/comm"; } 2>/dev/null || name='a program'
+        { read -r name <"/proc/$pid/comm"; } 2>/dev/null || name='a process'
         text+="${text:+, }$name (pid $pid)"
     done
-    printf '%s\n' "${text:-a program of another user (root sees it: ss -ltnp)}"
+    printf '%s\n' "${text:-a process of another user (to identify it, run ss -ltnp as root)}"
 }
 
 # PORT WHOSE PIDS...: fails, with a sentence, when a process listens there that is none of these.
@@ -49,5 +49,5 @@ check_ports() {
         check_port "$(raft_port "$node")" "Raft of $node" "${pids[@]}" || is_free=
         check_port "$(http_port "$node")" "HTTP of $node" "${pids[@]}" || is_free=
     done
-    [[ $is_free ]] || die "end what is in the way, or choose other ports: up --port-base P (on a cluster that exists, down --purge first)"
+    [[ $is_free ]] || die "stop the processes that use these ports, or choose other ports with up --port-base P (for an existing cluster, run down --purge first)"
 }

@@ -114,7 +114,7 @@ kill_all() {
         [[ -z $deadline ]] || ((SECONDS < deadline)) || is_last=yes
         mapfile -t found < <(node_pids "$1")
         ((${#found[@]})) || break
-        [[ -z $is_last ]] || die "these processes of $1 do not end: ${found[*]}"
+        [[ -z $is_last ]] || die "could not kill these processes of $1: ${found[*]}"
         signal KILL "${found[@]}"
         deadline=${deadline:-$((SECONDS + longest_end))}
         sleep 0.05
@@ -128,7 +128,7 @@ release_segment() {
     { mapfile -t lines <"$(data_directory "$1")/postmaster.pid"; } 2>/dev/null || return 0
     read -r _ id <<<"${lines[6]:-}"
     if awk -v id="$id" -v pid="${lines[0]:-}" '$2 == id && $5 == pid && $7 == 0 { found = 1 } END { exit !found }' /proc/sysvipc/shm; then
-        as_owner ipcrm -m "$id" || say "the shared memory segment $id of $1 stays"
+        as_owner ipcrm -m "$id" || say "could not remove shared memory segment $id of $1"
     fi
 }
 
@@ -147,7 +147,7 @@ wait_until_none() {
 # SIGKILL, and the return when the process has ended: on a busy machine that is later.
 kill_now() {
     signal KILL "$1"
-    wait_until_none 10 running "$1" || die "process $1 does not end"
+    wait_until_none 10 running "$1" || die "could not kill process $1"
 }
 
 running() { ! is_running "$1" || echo "$1"; }
@@ -189,9 +189,9 @@ launch_node() {
         as_owner rm -f "$home/agent.exit"
         start_supervisor "$1"
     elif [[ -z $pid ]]; then
-        say "starting the agent of $1 again"
+        say "restarting the agent of $1"
     elif [[ $(process_state "$pid") == T ]]; then
-        say "the agent of $1 is frozen: deploy/local/thaw $1"
+        say "the agent of $1 is frozen. Resume it with deploy/local/thaw $1"
     else
         say "$1 is running"
     fi
@@ -203,7 +203,7 @@ await_agent() {
     until [[ -n $(agent_pid "$1") ]]; do
         if has_given_up "$1" || ((SECONDS >= deadline)); then
             show_log_end "$1"
-            die "the agent of $1 does not start: see the end of its log above"
+            die "could not start the agent of $1: see the end of its log above"
         fi
         sleep 0.05
     done

@@ -21,7 +21,7 @@ record_classes() {
     # A distribution of somebody else stays as it is.
     [[ -w $dir/dist/lib/ ]] || return 0
     # First, because whoever waits for an agent starts clusterctl again and again.
-    record_commands || say "the classes of clusterctl could not be recorded: it will start more slowly"
+    record_commands || say "could not create the class data sharing archive for clusterctl: it will start more slowly"
     record_agent
 }
 
@@ -39,9 +39,9 @@ record_agent() {
     remove_recording
     # The ports are those of a node, and whatever runs may start an agent at any moment.
     [[ -z $(any_process) ]] || return 0
-    say "recording the classes of the agent, so that it starts in half the time"
+    say "creating a class data sharing archive, which halves the startup time of the agent"
     trap remove_recording EXIT
-    (recorded_life "$record") || say "the classes could not be recorded: agents will start more slowly"
+    (recorded_life "$record") || say "could not create the class data sharing archive: agents will start more slowly"
     trap - EXIT
     remove_recording
 }
@@ -111,7 +111,7 @@ remove_recording() {
         release_segment n1
     ) || {
         # The directory stays: by it the next one finds what is left.
-        say "what is left of the recording in $dir/recording does not end; end it, then run this again"
+        say "could not stop the remaining processes of the temporary cluster in $dir/recording. Stop them, then run this command again."
         return 1
     }
     rm -rf "$dir/recording"

@@ -49,7 +49,7 @@ discard_cluster() {
         remove_control_group "$node"
         release_segment "$node"
     done
-    say "ended the cluster in $dir"
+    say "terminated the cluster in $dir"
 }
 
 # What is frozen could not end.
@@ -63,7 +63,7 @@ stop_agents() {
     done
     for node in $(node_names); do
         wait_until_none "$agent_seconds" agent_and_supervisor "$node" || {
-            say "the agent of $node did not end within $agent_seconds s: killing it"
+            say "the agent of $node did not exit within $agent_seconds s: killing it"
             mapfile -t pids < <(agent_and_supervisor "$node")
             signal KILL "${pids[@]}"
         }
@@ -81,10 +81,10 @@ is_primary() {
 
 # SIGINT to the postmaster is the fast shutdown: sessions end, everything is written (manual, "Shutting Down the Server").
 stop_postgres() {
-    say "stopping PostgreSQL of $1"
+    say "stopping PostgreSQL on $1"
     signal INT "$(server_pid "$1")"
     await_shutdown "$postgres_seconds" server_pid "$1" ||
-        say "the shutdown of PostgreSQL on $1 made no progress for $postgres_seconds s: killing it; it recovers at its next start"
+        say "PostgreSQL shutdown on $1 made no progress for $postgres_seconds s: killing the server, which will run crash recovery at its next start"
 }
 
 # The guards leave when they are told so; nothing is left for them to end. The order must not outlive them: the next ones would leave too.
@@ -102,9 +102,9 @@ write_deadline() {
 # A data directory that was adopted keeps the fence: it would come up read-only for ever, and what takes the fence off is about to go.
 check_released() {
     if [[ -n $adopted && -d $adopted/standby.signal ]]; then
-        die "$adopted was adopted and cannot be started without Quorate yet. Run deploy/local/down, then as user '$owner'
-    env -i PATH=/usr/bin:/bin JAVA_HOME=$java_home $dir/dist/bin/quorate-agent release-data --config $dir/n1/quorate-agent.yaml
-and deploy/local/down --purge again; or remove $adopted/standby.signal and recovery.signal by hand"
+        die "$adopted was adopted and cannot be started without Quorate yet. Run deploy/local/down, then run as user '$owner':
+    env -i PATH=/usr/bin:/bin JAVA_HOME=$java_home $dir/dist/bin/quorate-agent detach-data --config $dir/n1/quorate-agent.yaml
+Then run deploy/local/down --purge again. Alternatively, remove $adopted/standby.signal and recovery.signal manually."
     fi
 }
 
@@ -120,6 +120,6 @@ purge() {
     if rmdir "$dir" 2>/dev/null; then
         say "removed $dir"
     else
-        say "removed the cluster; in $dir is still: $(ls -A "$dir" | paste -sd ' ')"
+        say "removed the cluster; $dir still contains: $(ls -A "$dir" | paste -sd ' ')"
     fi
 }

@@ -26,7 +26,7 @@ style_holds() {
         await_end "$style_judge" || style_code=$?
         attended='' style_judge=''
     fi
-    ((style_code == 0)) || say "the style does not hold: see above, or run 'mvn test-compile spotless:check'"
+    ((style_code == 0)) || say "the style check failed: see the messages above, or run 'mvn test-compile spotless:check'"
     return "$style_code"
 }
 

@@ -34,14 +34,14 @@ timed_maven() {
     attend ${maven_wrapper:+"$maven_wrapper"} mvn "$@" >&"$output" || code=$?
     exec {output}>&-
     # It ends with what it reads.
-    wait "$reader" || say "some of what Maven said is missing"
+    wait "$reader" || say "part of the Maven output was lost"
     return "$code"
 }
 
 # Prints what took how long since the first step, also of a run that has failed or was interrupted.
 tell_times() {
     if [[ $notes ]]; then
-        "$JAVA_HOME/bin/java" "$timing_report" "$project_root" "$notes" || say "cannot tell where the time went: see above"
+        "$JAVA_HOME/bin/java" "$timing_report" "$project_root" "$notes" || say "could not produce the timing report: see the messages above"
         rm -f "$notes" "$notes.reading"
         notes=''
     fi

@@ -88,7 +88,7 @@ wait_until_it_stands() {
     done
     end_watch
     show_what_happened
-    die "the cluster does not stand after $1 s; it goes on trying: deploy/local/clusterctl status, or run up again"
+    die "the cluster is not ready after $1 s, but the agents keep trying. Check deploy/local/clusterctl status, or run up again."
 }
 
 # A standby that has just come counts about a second later, and before that none could take over. Nothing is wrong where none ever counts.
@@ -105,7 +105,7 @@ check_supervisors() {
         if has_given_up "$node"; then
             end_watch
             show_log_end "$node"
-            die "the agent of $node has given up: see the end of its log above, put it right, and run up again"
+            die "the agent of $node exited and will not be restarted: see the end of its log above, fix the problem, and run up again"
         fi
     done
 }

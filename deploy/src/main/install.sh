@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Makes a service of the unpacked archive that this file lies in, on a Linux with systemd. On Debian and Ubuntu the packages do the same.
+# Install this unpacked archive as a systemd service. On Debian and Ubuntu, the packages do the same.
 #     install.sh [--root DIR]
-# as root. The programs stay where they are. It makes links to them in /usr/local/bin, the directories of the agent, and the unit
-# quorate-agent.service, which it does not start. It may be run again, and from another release: that one then counts.
-#     --root DIR   installs below DIR, an image of a system, instead of into the running one
-# Exit codes: 0 done, 1 not possible, 2 wrong argument.
+# Run it as root. The programs are not moved. The script creates links to them in /usr/local/bin, the agent's directories, and the unit
+# quorate-agent.service, which it does not start. You can run it again. Running it from another version switches to that version.
+#     --root DIR   Install into the system image in DIR instead of the running system.
+# Exit codes: 0 success, 1 installation failed, 2 invalid argument.
 set -euo pipefail
 home=$(cd -P "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 unit=/etc/systemd/system/quorate-agent.service
@@ -26,12 +26,12 @@ take_options() {
                 exit 0
                 ;;
             --root)
-                [[ -d ${2:-} ]] || { printf "install.sh: --root is '%s'; allowed: a directory\n" "${2:-}" >&2; exit 2; }
+                [[ -d ${2:-} ]] || { printf "install.sh: invalid value \"%s\" for --root: expected an existing directory\n" "${2:-}" >&2; exit 2; }
                 root=$(cd -P "$2" && pwd)
                 shift 2
                 ;;
             *)
-                printf "install.sh: '%s' is no option; see install.sh --help\n" "$1" >&2
+                printf "install.sh: unrecognized option \"%s\"; see install.sh --help\n" "$1" >&2
                 exit 2
                 ;;
         esac
@@ -41,20 +41,20 @@ take_options() {
 # Everything that could be wrong, before the first change.
 check() {
     local foreign file
-    ((EUID == 0)) || die "this is user $(id -un); run it as root"
-    [[ $root || -d /run/systemd/system ]] || die "systemd does not run here: have your service manager run '$home/bin/quorate-agent run' as user postgres"
-    [[ ! -e $root/usr/lib/quorate ]] || die "a package of Quorate is installed: upgrade or remove that"
-    id postgres >/dev/null 2>&1 || die "there is no user postgres: install PostgreSQL first; for a witness make the user (useradd --system postgres)"
-    [[ $home =~ ^[A-Za-z0-9/._-]+$ ]] || die "this archive lies in '$home'; allowed are letters, digits and /._- in its path"
+    ((EUID == 0)) || die "this script must be run as root, not as user $(id -un)"
+    [[ $root || -d /run/systemd/system ]] || die "systemd is not running: configure your service manager to run '$home/bin/quorate-agent run' as user postgres"
+    [[ ! -e $root/usr/lib/quorate ]] || die "a Quorate package is already installed: upgrade or remove the package"
+    id postgres >/dev/null 2>&1 || die "user postgres does not exist: install PostgreSQL first or, on a witness, create the user with useradd --system postgres"
+    [[ $home =~ ^[A-Za-z0-9/._-]+$ ]] || die "invalid value \"$home\" for the installation directory: expected a path that contains only letters, digits and /._-"
     # systemd runs a part of it as root.
     foreign=$(find "$home" \( ! -user 0 -o -perm /022 ! -type l \) -print -quit)
-    [[ -z $foreign ]] || die "others than root can change $foreign: chown -R root:root $home && chmod -R go-w $home"
+    [[ -z $foreign ]] || die "users other than root can modify $foreign. Run: chown -R root:root $home && chmod -R go-w $home"
     for file in "$unit" "$places" "$slice"; do
-        [[ ! -e $root$file ]] || grep -qxF "$mark" "$root$file" || die "$root$file is there, and somebody else's: move it away"
+        [[ ! -e $root$file ]] || grep -qxF "$mark" "$root$file" || die "$root$file already exists and was not created by this script: move or remove it"
     done
     for file in quorate-agent clusterctl; do
         [[ ! -e $root/usr/local/bin/$file || $(readlink "$root/usr/local/bin/$file") == */bin/$file ]] ||
-            die "$root/usr/local/bin/$file is there, and no link to another release: move it away"
+            die "$root/usr/local/bin/$file already exists and is not a link to another Quorate version: move or remove it"
     done
     # Says itself what is missing.
     (. "$home/libexec/find-java.sh")
@@ -81,9 +81,9 @@ make_link() {
 
 # Nothing depends on the records.
 record() {
-    bash "$home/libexec/record-classes" >/dev/null 2>&1 || echo "The classes of clusterctl could not be recorded: it will start more slowly."
+    bash "$home/libexec/record-classes" >/dev/null 2>&1 || echo "Could not create the class data sharing archive for clusterctl: it will start more slowly."
     bash "$home/libexec/record-agent" >/dev/null 2>&1 ||
-        echo "The agent's classes could not be recorded: it will start more slowly. To try again: bash $home/libexec/record-agent"
+        echo "Could not create the class data sharing archive for the agent: it will start more slowly. To try again: bash $home/libexec/record-agent"
 }
 
 take_options "$@"
@@ -101,4 +101,4 @@ if [[ -z $root ]]; then
     systemctl daemon-reload
     record
 fi
-echo "Go on with $home/share/doc/quorate/deploy/docs/install.md"
+echo "For the next steps, see $home/share/doc/quorate/deploy/docs/install.md"

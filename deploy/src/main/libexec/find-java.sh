@@ -27,15 +27,15 @@ read_java_version() {
 
 if [ -n "${JAVA_HOME:-}" ]; then
     java=$JAVA_HOME/bin/java
-    [ -x "$java" ] || refuse "JAVA_HOME is '$JAVA_HOME', which has no bin/java; allowed: the home of Java $oldest_java or later"
+    [ -x "$java" ] || refuse "invalid value \"$JAVA_HOME\" for JAVA_HOME: expected the home directory of Java $oldest_java or later, but it has no bin/java"
 else
-    java=$(command -v java) || refuse "there is no java on PATH and JAVA_HOME is not set; needed: Java $oldest_java or later"
+    java=$(command -v java) || refuse "could not find java on PATH, and JAVA_HOME is not set; Java $oldest_java or later is required"
 fi
 
 read_java_version
 java_major=${java_version%%[!0-9]*}
-[ -n "$java_major" ] || refuse "cannot tell the version of '$java'; needed: Java $oldest_java or later"
-[ "$java_major" -ge "$oldest_java" ] || refuse "'$java' is version $java_version; needed: Java $oldest_java or later"
+[ -n "$java_major" ] || refuse "could not determine the version of '$java'; Java $oldest_java or later is required"
+[ "$java_major" -ge "$oldest_java" ] || refuse "'$java' is version $java_version; Java $oldest_java or later is required"
 
 # In the locale C, which services often have, Java takes every letter beyond ASCII in an argument or a file's name for question marks.
 case ${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in

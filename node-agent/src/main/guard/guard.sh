@@ -382,7 +382,7 @@ watch_other() {
     [ $((now - last_round)) -gt $longest_starvation ] || ! is_runnable "$last_pid" || return
     need_processes
     waiting_since=$now
-    log "guard $other has made no round for long: starting it again"
+    log "guard $other has stopped reporting heartbeats: restarting it"
     setsid sh "$self" "$data" "$lease" "$other" "$boot_id_file" "$fired" </dev/null 2>&3 4<&- &
 }
 
@@ -408,12 +408,12 @@ fire() {
         [ "$order" = "$ending_for" ] || is_passed || return
         fired=$order
         is_fence_due=yes
-        log "no process of $data is left"
+        log "all PostgreSQL processes of $data have exited"
     fi
     [ -z "$is_fence_due" ] || need_processes
     if [ -n "$is_fence_due" ] && raise_fence; then
         is_fence_due=
-        log "the fence of $data stands"
+        log "the standing fence is in place in $data"
     fi
 }
 
@@ -428,7 +428,7 @@ round() {
     if [ ! -d "$lease" ]; then
         order="vanished"
         fire
-        log "$lease has vanished"
+        log "lease directory $lease no longer exists"
         leave
     fi
     read_order

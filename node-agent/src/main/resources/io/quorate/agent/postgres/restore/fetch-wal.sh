@@ -17,7 +17,7 @@ place() { echo "${1#????????}"; }
 
 # Its record names the place that the tablespace has in the living server. It may begin in the segment before.
 makes_tablespace() {
-    mkdir -p "$work/wal" && cp "$path" "$work/wal/$name" || refuse "$name cannot be copied into $work"
+    mkdir -p "$work/wal" && cp "$path" "$work/wal/$name" || refuse "could not copy $name to $work"
     before=
     if [ -e "$work/before" ]; then
         before=${name%????????????????}$(cat "$work/before.place")
@@ -33,7 +33,7 @@ makes_tablespace() {
 
 is_after() { expr "x$1" \> "x$2" >/dev/null; }
 
-take_own() { cp "$own/$name" "$path" || refuse "$name cannot be copied from $own"; }
+take_own() { cp "$own/$name" "$path" || refuse "could not copy $name from $own"; }
 
 case $name in *.history) segment= ;; *) segment=yes ;; esac
 
@@ -55,9 +55,9 @@ fi
 
 if [ -n "$segment" ] && [ -n "$waldump" ]; then
     # Its exit code says nothing later: it fails at the end of every segment.
-    "$waldump" --version >/dev/null 2>&1 || refuse "$waldump cannot be run, so it is not known whether $name makes a tablespace"
+    "$waldump" --version >/dev/null 2>&1 || refuse "could not run $waldump to check whether $name creates a tablespace"
     if makes_tablespace; then
-        refuse "$name makes a tablespace, and its replay could write into a tablespace of the present or of retained data: use a later backup, or another host"
+        refuse "$name creates a tablespace, so replaying it could write into a tablespace of the current or a retained data directory. Use a later backup or another host."
     fi
 fi
 # Also of a later timeline: the next primary may have taken over within it.
