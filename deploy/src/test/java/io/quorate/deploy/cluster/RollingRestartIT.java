@@ -73,7 +73,7 @@ class RollingRestartIT {
             assertThat(restart.stdout())
                     .startsWith("restart stopped at " + standbys.get(0))
                     .endsWith("not restarted: " + standbys.get(1) + ", " + incident.primary() + "\n");
-            assertThat(restart.output()).contains("it was stopped, and has not come back", SETTING);
+            assertThat(restart.output()).contains("PostgreSQL was stopped and could not be started again", SETTING);
             FaultMeasurement figure = incident.report("a restart that stopped", load, Duration.ZERO);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch());
         }

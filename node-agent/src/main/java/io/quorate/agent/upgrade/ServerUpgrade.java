@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ServerUpgrade implements AutoCloseable {
     /** The logger is not named after this class, because its name appears in the agent log during a restore too. */
-    private static final Logger LOG = LoggerFactory.getLogger("io.quorate.agent.upgrade.DataReplacement");
+    private static final Logger LOG = LoggerFactory.getLogger(ServerUpgrade.class);
 
     /** The maximum length of a rejection message, which is sent in a gRPC trailer that is limited to 8 kB. */
     private static final int MAX_REFUSAL_LENGTH = 5000;

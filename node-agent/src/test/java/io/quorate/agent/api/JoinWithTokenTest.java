@@ -220,7 +220,7 @@ class JoinWithTokenTest {
         Files.delete(secrets.resolve(CertificateAuthority.KEY));
 
         assertThatThrownBy(() -> join(before, "node-d"))
-                .hasMessageContainingAll("node-c, which ", "lacks what a new node needs: ")
+                .hasMessageContainingAll("the contacted node node-c ", "lacks what a new node needs: ")
                 .hasMessageContaining("authority.key");
     }
 

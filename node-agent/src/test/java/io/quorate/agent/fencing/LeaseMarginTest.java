@@ -91,7 +91,7 @@ class LeaseMarginTest {
 
         stopTime = stopTime.afterFailure("no sleep");
 
-        assertThat(margin.notElectableReason(SETTINGS)).contains("its guard could not be tried: no sleep");
+        assertThat(margin.notElectableReason(SETTINGS)).contains("the guard's stop time could not be tried: no sleep");
     }
 
     @Test

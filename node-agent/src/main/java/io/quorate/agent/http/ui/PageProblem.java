@@ -79,7 +79,7 @@ record PageProblem(Problem problem, String what) {
     List<Command> commands() {
         boolean isCut = !what.equals(problem.getWhat());
         if (isCut && problem.getCommandsList().stream().allMatch(Hint.SHOW_AGENT_LOG::equals)) {
-            return List.of(new Command("clusterctl status", "has the whole text"));
+            return List.of(new Command("clusterctl status", "shows the complete message"));
         }
         return problem.getCommandsList().stream()
                 .map(line -> new Command(line, remark(line)))
@@ -88,7 +88,7 @@ record PageProblem(Problem problem, String what) {
 
     private String remark(String line) {
         if (line.startsWith("clusterctl")) {
-            return line.endsWith(" N") ? "with a number for N" : "";
+            return line.endsWith(" N") ? "replace N with a number" : "";
         }
         if (!problem.getNode().isEmpty()) {
             return "on " + problem.getNode();

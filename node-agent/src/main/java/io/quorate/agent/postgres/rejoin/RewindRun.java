@@ -243,6 +243,7 @@ public final class RewindRun {
 
     private void resume(RewindState state, ProgressNote note)
             throws IOException, SQLException, OperationFailed, InterruptedException {
+        requireCorrectProgram();
         if (!context.incarnation().isOfThisDirectory()) {
             throw new CloneRequired(
                     "cannot resume the rewind: the data directory has been replaced. This node will be cloned");

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReplacementDirectories {
     /** The logger is not named after this class, because the agent log prints the name during a restore too. */
-    private static final Logger LOG = LoggerFactory.getLogger("io.quorate.agent.postgres.rejoin.DataReplacement");
+    private static final Logger LOG = LoggerFactory.getLogger(ReplacementDirectories.class);
 
     private static final String MAKING = "making ";
     private static final String MADE = "made ";

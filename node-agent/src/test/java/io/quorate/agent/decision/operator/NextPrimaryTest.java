@@ -79,7 +79,7 @@ final class NextPrimaryTest {
         cluster.reports(StatusBuilder.unknown("node-a", NodeState.STOPPED).data(DataDirectory.EMPTY))
                 .reports(StatusBuilder.unknown("node-c", NodeState.STOPPED).data(DataDirectory.EMPTY));
         assertThat(NextPrimary.of(cluster.view(), B))
-                .isEqualTo(new NextPrimary(true, List.of("node-b would be elected: the only node with existing data")));
+                .isEqualTo(new NextPrimary(true, List.of("node-b would be elected: the only node that brings data")));
         assertThat(NextPrimary.of(cluster.view(), C).wouldBeElected()).isFalse();
     }
 

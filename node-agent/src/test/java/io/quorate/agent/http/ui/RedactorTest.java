@@ -111,7 +111,7 @@ class RedactorTest {
                     .doesNotContain(SECRET)
                     .contains(
                             ProblemCode.START_FAILED.summary(),
-                            "make room on that disk",
+                            "free up space on that disk",
                             "\"restart_for\":[\"cluster_name\"]");
         }
     }

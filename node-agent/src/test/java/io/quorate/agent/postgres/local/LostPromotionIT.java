@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -124,20 +125,29 @@ class LostPromotionIT {
         losePromotion(true);
         Path history = b.dataFile("pg_wal/00000003.history");
         Path hidden = b.dataFile("hidden.history");
+        List<String> before = new ArrayList<>();
         LocalPostgresServer server = b.restartAgent(boundary -> {
             if (boundary == Boundary.BEFORE_MARKER) {
+                before.add(checkpointTimeline());
                 assertThat(history.toFile().renameTo(hidden.toFile())).isTrue();
             }
         });
 
         assertThat(b.failed(server.rewindTo(c.asUpstream(), LIMIT))).contains("pg_rewind", "00000003.history");
 
-        assertThat(b.runManually("pg_controldata", b.settings().data().toString())
-                        .output())
-                .containsPattern("Latest checkpoint's TimeLineID: +[12]\\n");
+        assertThat(before).containsExactly(checkpointTimeline());
         Files.move(hidden, history);
         b.done(b.restartAgent().rewindTo(c.asUpstream(), LIMIT));
         assertFollows();
+    }
+
+    private String checkpointTimeline() {
+        return b.runManually("pg_controldata", b.settings().data().toString())
+                .output()
+                .lines()
+                .filter(line -> line.startsWith("Latest checkpoint's TimeLineID:"))
+                .findFirst()
+                .orElseThrow();
     }
 
     @Tag("slow")

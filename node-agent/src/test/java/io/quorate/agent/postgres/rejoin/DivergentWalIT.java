@@ -110,6 +110,27 @@ class DivergentWalIT {
         a.done(a.restartAgent(LARGE_QUOTA, binaries).rewindTo(b.asUpstream(), LIMIT));
     }
 
+    @Tag("slow")
+    @Test
+    void an_interrupted_rewind_is_not_resumed_with_such_a_version() throws IOException {
+        LocalPostgresServer interrupted = a.restartAgent(boundary -> {
+            if (boundary == Boundary.PROGRAM_ENDED) {
+                throw new InterruptedException("the agent is killed");
+            }
+        });
+        assertThat(interrupted.rewindTo(b.asUpstream(), LIMIT)).isInstanceOf(ActionResult.Failed.class);
+        assertThat(Thread.interrupted()).isTrue();
+        Path binaries = binariesWithout("postgres");
+        reportVersion(binaries, "13.1");
+
+        ActionResult resumed = a.restartAgent(LARGE_QUOTA, binaries)
+                .rejoinSteps()
+                .orElseThrow()
+                .resumeRewind(b.asUpstream(), LIMIT);
+
+        assertThat(a.failed(resumed)).contains("pg_rewind of PostgreSQL 13.1", "will be cloned");
+    }
+
     /** Installs a {@code postgres} that reports this version, and is otherwise the real program. */
     private void reportVersion(Path binaries, String version) throws IOException {
         Path program = binaries.resolve("postgres");
