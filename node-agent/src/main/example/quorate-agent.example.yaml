@@ -79,7 +79,7 @@ listen:
   # Unit: host:port. Default: none, no HTTP.
   #http: 0.0.0.0:8008
   # A plain TCP port for scripts that use nc. It answers "MASTER", "STANDBY" or "OFFLINE", without authentication.
-  # Unit: host:port. Default: none, no such port.
+  # Unit: host:port. Default: none, the port is not opened.
   #role: 0.0.0.0:8009
 
 # A program that the agent runs when this node's role changes. Failover does not wait for it, so do not use it for
@@ -96,7 +96,7 @@ hooks:
 # If secrets_directory has a certificate authority, the agents use mutual TLS. Without one they listen only on loopback,
 # because any client that reaches the ports could promote a node. "plaintext" turns TLS off in either case; use it only
 # on a network that only the nodes can reach.
-# Unit: plaintext. Default: TLS where secrets_directory has an authority, else plaintext on loopback only.
+# Unit: plaintext. Default: TLS if secrets_directory contains a certificate authority, otherwise plaintext on loopback only.
 #transport: plaintext
 
 # The PostgreSQL server of this node. Omit this section for a witness.

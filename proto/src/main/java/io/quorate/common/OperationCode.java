@@ -56,6 +56,11 @@ public enum OperationCode {
         return summary;
     }
 
+    /** Returns the operation with the summary as its text. */
+    public Operation operation() {
+        return named(summary);
+    }
+
     public Operation named(String text) {
         return new Operation(id(), text);
     }

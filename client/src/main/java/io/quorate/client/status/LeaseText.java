@@ -100,7 +100,7 @@ public final class LeaseText {
             return new Cell("unknown");
         }
         String obstacle = figures.get().getNotElectable();
-        return obstacle.isEmpty() ? new Cell("holds", UnaryOperator.identity()) : new Cell(obstacle, style::red);
+        return obstacle.isEmpty() ? new Cell("sufficient", UnaryOperator.identity()) : new Cell(obstacle, style::red);
     }
 
     private static Cell millis(Optional<Long> value) {

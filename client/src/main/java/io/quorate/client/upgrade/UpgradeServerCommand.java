@@ -47,7 +47,7 @@ public final class UpgradeServerCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--to", paramLabel = "RELEASE", description = "Major version to upgrade to, such as 18.")
+    @Option(names = "--to", paramLabel = "VERSION", description = "Major version to upgrade to, such as 18.")
     private int majorVersion;
 
     @Option(

@@ -3,7 +3,7 @@ package io.quorate.client.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.Statuses;
-import io.quorate.client.render.Golden;
+import io.quorate.client.output.Golden;
 import io.quorate.proto.v1.ClusterStatus;
 import java.io.IOException;
 import java.util.Optional;

@@ -56,23 +56,24 @@ public final class LeaseArithmetic {
      */
     public static void check(Duration duration, Duration margin, Duration renewalInterval) {
         if (renewalInterval.compareTo(Duration.ofMillis(100)) < 0) {
-            throw new IllegalArgumentException(
-                    "invalid value \"" + text(renewalInterval) + "\" for renewal_interval: expected at least 100 ms");
+            throw new IllegalArgumentException("invalid value \"" + text(renewalInterval)
+                    + "\" for lease.renewal_interval: expected at least 100 ms");
         }
         if (duration.compareTo(LONGEST_LEASE) > 0) {
             throw new IllegalArgumentException(
-                    "invalid value \"" + text(duration) + "\" for lease: expected at most 1 h");
+                    "invalid value \"" + text(duration) + "\" for lease.duration: expected at most 1 h");
         }
         if (margin.compareTo(minimumMargin(duration)) < 0) {
             throw new IllegalArgumentException("invalid value \"" + text(margin)
-                    + "\" for lease_margin: expected at least " + text(minimumMargin(duration)) + " for a lease of "
+                    + "\" for lease.margin: expected at least " + text(minimumMargin(duration)) + " for a lease of "
                     + text(duration) + " (to cover clock drift and the time that the guard needs to kill PostgreSQL)");
         }
         if (duration.compareTo(minimumDuration(margin, renewalInterval)) < 0) {
-            throw new IllegalArgumentException("invalid value \"" + text(duration) + "\" for lease: expected at least "
-                    + text(minimumDuration(margin, renewalInterval)) + " with lease_margin " + text(margin)
-                    + " and renewal_interval " + text(renewalInterval)
-                    + " (to leave time for a Raft election after a missed renewal)");
+            throw new IllegalArgumentException(
+                    "invalid value \"" + text(duration) + "\" for lease.duration: expected at least "
+                            + text(minimumDuration(margin, renewalInterval)) + " with lease.margin " + text(margin)
+                            + " and lease.renewal_interval " + text(renewalInterval)
+                            + " (to leave time for a Raft election after a missed renewal)");
         }
     }
 

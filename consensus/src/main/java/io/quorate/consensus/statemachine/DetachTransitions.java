@@ -117,7 +117,7 @@ final class DetachTransitions {
                 true,
                 command.finalPosition().or(lease::position),
                 command.finalPosition().isPresent(),
-                "the cluster was released by " + release.get().requestedBy(),
+                "the cluster was detached by " + release.get().requestedBy(),
                 Optional.empty(),
                 lease.completeness());
         return Transition.applied(state.change()

@@ -145,7 +145,7 @@ class UnreadableContentTest {
         var unsafe = ModelCodec.toProto(ClusterSettings.DEFAULT).toBuilder()
                 .setLeaseMarginMs(10)
                 .build();
-        refused(() -> ModelCodec.fromProto(unsafe), "cluster settings", "\"10 ms\" for lease_margin");
+        refused(() -> ModelCodec.fromProto(unsafe), "cluster settings", "\"10 ms\" for lease.margin");
     }
 
     @Test

@@ -89,7 +89,7 @@ class ValuesTest {
         assertThatThrownBy(() ->
                         LeaseArithmetic.check(Duration.ofSeconds(6), Duration.ofMillis(511), Duration.ofSeconds(1)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("\"511 ms\" for lease_margin")
+                .hasMessageContaining("\"511 ms\" for lease.margin")
                 .hasMessageContaining("512 ms");
     }
 
@@ -98,7 +98,7 @@ class ValuesTest {
         LeaseArithmetic.check(Duration.ofSeconds(5), Duration.ofSeconds(1), Duration.ofSeconds(1));
         assertThatThrownBy(() ->
                         LeaseArithmetic.check(Duration.ofMillis(4999), Duration.ofSeconds(1), Duration.ofSeconds(1)))
-                .hasMessageContaining("\"4999 ms\" for lease:")
+                .hasMessageContaining("\"4999 ms\" for lease.duration:")
                 .hasMessageContaining("5000 ms");
         assertThatThrownBy(() ->
                         LeaseArithmetic.check(Duration.ofMillis(9999), Duration.ofSeconds(1), Duration.ofSeconds(3)))
@@ -113,7 +113,7 @@ class ValuesTest {
                 .hasMessageContaining("at most 1 h");
         assertThatThrownBy(() ->
                         LeaseArithmetic.check(Duration.ofSeconds(6), Duration.ofSeconds(1), Duration.ofMillis(99)))
-                .hasMessageContaining("\"99 ms\" for renewal_interval");
+                .hasMessageContaining("\"99 ms\" for lease.renewal_interval");
         assertThatThrownBy(() -> new ClusterSettings(
                         Duration.ofSeconds(6), Duration.ofSeconds(1), Duration.ofSeconds(1), Durability.ASYNC, 1, -1))
                 .hasMessageContaining("max_lag_on_failover");

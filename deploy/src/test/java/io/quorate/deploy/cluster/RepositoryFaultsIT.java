@@ -113,10 +113,10 @@ class RepositoryFaultsIT {
         assertThat(cluster.run("clusterctl", "backup", "verify").stderr()).contains(index);
         String verifier =
                 cluster.dataNamesExcept(primary()).stream().sorted().findFirst().orElseThrow();
-        awaitProblem("did not pass its proof");
+        awaitProblem("the newest backup failed verification");
         cluster.stop(verifier);
         awaitProblem("has not reported its status for");
-        awaitProblem("did not pass its proof");
+        awaitProblem("the newest backup failed verification");
 
         Files.move(mountPoint, folder.resolve("lost"));
         Files.move(ServerAccount.newDirectory(folder), mountPoint);

@@ -121,7 +121,7 @@ class RestoreIT {
                             .json()
                             .path("problems")
                             .toString())
-                    .contains("the WAL archive takes nothing", "fix the error of archive_command");
+                    .contains("WAL archiving fails", "fix the error of archive_command");
             assertThat(cluster.run("clusterctl", "check", "--nagios", "archive").stdout())
                     .contains("WARNING", "the archive is ", " behind; ");
             String before = backups.sql("SELECT now()");

@@ -36,11 +36,12 @@ final class Schema {
     static final Setting<Address> LISTEN_API =
             Setting.derived("listen.api", Format.ADDRESS, "api of this node's entry in peers");
     static final Setting<Address> LISTEN_HTTP = Setting.optional("listen.http", Format.ADDRESS, "none, no HTTP");
-    static final Setting<Address> LISTEN_ROLE = Setting.optional("listen.role", Format.ADDRESS, "none, no such port");
+    static final Setting<Address> LISTEN_ROLE =
+            Setting.optional("listen.role", Format.ADDRESS, "none, the port is not opened");
     static final Setting<String> TRANSPORT = Setting.optional(
             "transport",
             Format.TRANSPORT,
-            "TLS where secrets_directory has an authority, else plaintext on loopback only");
+            "TLS if secrets_directory contains a certificate authority, otherwise plaintext on loopback only");
 
     static final Setting<Path> POSTGRES_DATA =
             Setting.optional("postgres.data", Format.PATH, "none, required unless kind is witness");

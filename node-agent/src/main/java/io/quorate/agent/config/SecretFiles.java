@@ -37,7 +37,8 @@ public final class SecretFiles {
     private static List<String> failure(Path file) {
         if (!Files.exists(file)) {
             return List.of("password file \"" + file
-                    + "\" does not exist: create it once with 'quorate-agent secrets --directory " + file.getParent()
+                    + "\" does not exist: copy it from another node. For a new cluster, create it once with"
+                    + " 'quorate-agent secrets --directory " + file.getParent()
                     + "', and copy the files to every node");
         }
         if (!Files.isReadable(file)) {

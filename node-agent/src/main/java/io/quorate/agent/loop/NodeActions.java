@@ -115,11 +115,9 @@ final class NodeActions {
             case RENEW -> renew(view);
             case RENEW_TO_RESUME -> renewToResume(view);
             case RELEASE -> release(view, decision.sentence());
-            case INITIALISE ->
-                asHolder(view, OperationCode.INITDB.named("initialising"), () -> server.initialise(INITIALISE));
+            case INITIALISE -> asHolder(view, OperationCode.INITDB.operation(), () -> server.initialise(INITIALISE));
             case START_FENCED -> start(view);
-            case RESTORE_FENCE ->
-                run(OperationCode.RESTORE_FENCE.named("restoring the fence"), true, () -> server.restoreFence(SHORT));
+            case RESTORE_FENCE -> run(OperationCode.RESTORE_FENCE.operation(), true, () -> server.restoreFence(SHORT));
             case CUT_RECEIVER -> stopReceiver(view);
             case PROMOTE -> promote(view);
             case KEEP_SYNC -> reconcileSync(view, standbys.step());
@@ -129,10 +127,7 @@ final class NodeActions {
             case RELOAD -> reload();
             case RESTART -> restart(view);
             case ADMIT_CLIENTS ->
-                run(
-                        OperationCode.ACCEPT_CONNECTIONS.named("admitting clients"),
-                        true,
-                        () -> server.admitClients(SHORT));
+                run(OperationCode.ACCEPT_CONNECTIONS.operation(), true, () -> server.admitClients(SHORT));
             case REFUSE_CLIENTS -> refuseClients();
             case KEEP_SLOTS -> reconcileSlots(view);
             case FOLLOW -> standby.follow(view);
@@ -235,7 +230,7 @@ final class NodeActions {
     private boolean stopReceiver(NodeView view) {
         Epoch after = view.state().lastEpoch();
         boolean hasNoHolder = view.state().lease().isEmpty();
-        Operation name = OperationCode.STOP_WAL_RECEIVER.named("cutting the receiver");
+        Operation name = OperationCode.STOP_WAL_RECEIVER.operation();
         memory.operationStarted(name, false);
         // While no node holds the lease, promise the next epoch, so that no WAL from an earlier epoch is received any
         // more.
@@ -273,7 +268,7 @@ final class NodeActions {
     }
 
     private boolean reconcileSync(NodeView view, SyncStep step) {
-        Operation name = OperationCode.CHANGE_SYNCHRONOUS_STANDBYS.named("changing the standbys that count");
+        Operation name = OperationCode.CHANGE_SYNCHRONOUS_STANDBYS.operation();
         memory.operationStarted(name, true);
         SyncOperation operation = new SyncOperation(parts, proposals, view, step, sync.unsettled());
         operations.run(operation::run, (result, observation) -> {
@@ -331,7 +326,7 @@ final class NodeActions {
     private boolean refuseClients() {
         SuspicionSteps steps = parts.server().suspicionSteps().orElseThrow();
         return run(
-                OperationCode.REJECT_CONNECTIONS.named("keeping clients out"),
+                OperationCode.REJECT_CONNECTIONS.operation(),
                 true,
                 () -> steps.refuseClients(SHORT),
                 result -> sync.invalidate());
@@ -367,7 +362,7 @@ final class NodeActions {
                 .filter(node -> !node.equals(parts.self()))
                 .collect(Collectors.toSet());
         return run(
-                OperationCode.MAINTAIN_SLOTS.named("keeping slots"),
+                OperationCode.MAINTAIN_SLOTS.operation(),
                 true,
                 () -> parts.server().reconcileSlots(standbys, SHORT));
     }

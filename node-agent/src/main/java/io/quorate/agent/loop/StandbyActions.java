@@ -127,7 +127,7 @@ final class StandbyActions {
                 .isPresent()) {
             RejoinSteps steps = server.rejoinSteps().orElseThrow();
             return runner.run(
-                    OperationCode.DISCARD_INCOMPLETE_RECORD.named("discarding an incomplete WAL record"),
+                    OperationCode.DISCARD_INCOMPLETE_RECORD.operation(),
                     false,
                     () -> steps.discardIncompleteRecord(upstream, STOP),
                     result -> {});
@@ -137,10 +137,7 @@ final class StandbyActions {
         }
         boolean isPointed = !view.server().receiver().isStopped();
         return runner.run(
-                OperationCode.CHECK_UPSTREAM.named("asking the primary"),
-                true,
-                () -> queryAndRefresh(upstream, isPointed),
-                result -> {
+                OperationCode.CHECK_UPSTREAM.operation(), true, () -> queryAndRefresh(upstream, isPointed), result -> {
                     if (result instanceof ActionResult.Done<UpstreamAnswer> done) {
                         recordAnswer(upstream, done.value());
                     }

@@ -95,7 +95,7 @@ final class StopActions {
         ClusterView cluster = new ClusterView(view.state(), statuses.get(), SeenStatus.FRESH);
         Consumer<Operation> phase = current -> wake.post(() -> memory.describeOperation(current));
         StopOperation stop = new StopOperation(parts, proposals, view, cluster, stopRequest, phase, onStopped);
-        return runner.run(OperationCode.STOP.named("stopping the node"), false, stop::run, result -> {
+        return runner.run(OperationCode.STOP.operation(), false, stop::run, result -> {
             if (result instanceof ActionResult.Done<Void>) {
                 parts.clock().end();
                 boolean unused = parts.guard().markNoLease();
@@ -108,13 +108,12 @@ final class StopActions {
     boolean detach(NodeView view) {
         ClusterRelease release = view.state().release().orElseThrow();
         memory.markRestartInPlace();
-        return runner.run(
-                OperationCode.DETACH.named("giving the data back"), false, () -> detach.run(release), result -> {
-                    if (result instanceof ActionResult.Done<Boolean> done && done.value()) {
-                        parts.clock().end();
-                        boolean unused = parts.guard().markNoLease();
-                    }
-                });
+        return runner.run(OperationCode.DETACH.operation(), false, () -> detach.run(release), result -> {
+            if (result instanceof ActionResult.Done<Boolean> done && done.value()) {
+                parts.clock().end();
+                boolean unused = parts.guard().markNoLease();
+            }
+        });
     }
 
     private void complete(StopOperation.Request stopRequest) {

@@ -115,11 +115,11 @@ class ConfigProblemsTest {
     @Test
     void an_unsafe_lease_is_refused_with_the_arithmetic() {
         assertThat(text.with("lease: {duration: 3s}").problem())
-                .isEqualTo("FILE:10: lease.duration: unsafe lease timing: invalid value \"3000 ms\" for lease:"
-                        + " expected at least 5000 ms with lease_margin 1000 ms and renewal_interval 1000 ms"
+                .isEqualTo("FILE:10: lease.duration: unsafe lease timing: invalid value \"3000 ms\" for lease.duration:"
+                        + " expected at least 5000 ms with lease.margin 1000 ms and lease.renewal_interval 1000 ms"
                         + " (to leave time for a Raft election after a missed renewal)");
         assertThat(new ConfigText(directory).with("lease: {margin: 100ms}").problem())
-                .contains("FILE:10: lease.margin: unsafe lease timing: invalid value \"100 ms\" for lease_margin");
+                .contains("FILE:10: lease.margin: unsafe lease timing: invalid value \"100 ms\" for lease.margin");
     }
 
     @Test

@@ -147,9 +147,9 @@ class StartChecksTest {
         assertThat(failures())
                 .singleElement()
                 .asString()
-                .contains(
-                        "replication.password\" does not exist: create it once with 'quorate-agent secrets --directory "
-                                + root.resolve("state/secrets"));
+                .contains("replication.password\" does not exist: copy it from another node."
+                        + " For a new cluster, create it once with 'quorate-agent secrets --directory "
+                        + root.resolve("state/secrets"));
     }
 
     @Test

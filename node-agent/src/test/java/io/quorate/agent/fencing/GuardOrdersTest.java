@@ -105,7 +105,7 @@ class GuardOrdersTest {
     }
 
     @Test
-    void a_process_that_reuses_the_last_postmasters_pid_is_left_alone() throws IOException {
+    void a_process_that_reuses_the_pid_of_the_last_postmaster_is_left_alone() throws IOException {
         scene.startIdleGuard();
         long other = scene.server.startElsewhere(directory);
         scene.remember(other, 1);

@@ -105,7 +105,7 @@ class PollingRateTest {
 
     @Test
     void does_not_poll_fast_during_an_operation() {
-        memory.operationStarted(OperationCode.STOP_WAL_RECEIVER.named("cutting the receiver"), false);
+        memory.operationStarted(OperationCode.STOP_WAL_RECEIVER.operation(), false);
 
         assertThat(isDue(ClusterStates.expired(), ServerProcess.IN_RECOVERY, true))
                 .isFalse();

@@ -174,8 +174,8 @@ final class MemberProblems {
                 .map(lag -> Finding.of(
                         member.id(),
                         ProblemCode.REPLICATION_LAG,
-                        "the replication lag is " + lag + " bytes, but an automatic failover may lose at most "
-                                + allowed + " bytes"));
+                        "the replication lag is " + lag + " bytes, which exceeds max_lag_on_failover (" + allowed
+                                + " bytes)"));
     }
 
     private static Stream<Finding> replayIsPaused(ClusterView view, Member member, NodeStatus status) {

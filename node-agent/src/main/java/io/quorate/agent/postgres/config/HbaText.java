@@ -40,7 +40,7 @@ public final class HbaText {
     public static final String PER_NODE_RULES_MARKER = "host all all 255.255.255.255/32 reject";
 
     private static final String NO_USER_LINES_YET =
-            "# The other nodes have lines of their own here. Nobody gets in until this node has them, too.\n";
+            "# The other nodes have node-specific rules here. Clients are rejected until this node also has them.\n";
 
     /** The text used instead of {@link #DEFAULT_USER_LINES} when the cluster-wide rules contain {@link #REJECT_ALL_RULES}. */
     private static final String CLOSED_USER_LINES =
@@ -91,7 +91,7 @@ public final class HbaText {
      * off. The connecting node requires TLS whenever it is known to be available, and no password is ever sent.
      */
     static String closed() {
-        return "# Written by Quorate, and not kept.\n"
+        return "# Written by Quorate. Changes are overwritten.\n"
                 + "local all all peer map=" + MAP + "\n"
                 + "local replication all peer map=" + MAP + "\n"
                 + "host all " + ServerSessions.AGENT_ROLE + " all reject\n"
@@ -111,7 +111,7 @@ public final class HbaText {
                 shared.contains(PER_NODE_RULES_MARKER + "\n") && userLines.equals(DEFAULT_USER_LINES);
         String effectiveUserLines = shared.containsAll(CLOSED) || isUneditedDefault ? "" : userLines;
         return closed()
-                + (sharedLines.isEmpty() ? "" : "# The same on all nodes.\n" + sharedLines)
+                + (sharedLines.isEmpty() ? "" : "# Cluster-wide rules.\n" + sharedLines)
                 + BEFORE_USER_LINES
                 + effectiveUserLines
                 + (effectiveUserLines.isEmpty() || effectiveUserLines.endsWith("\n") ? "" : "\n");
@@ -140,7 +140,7 @@ public final class HbaText {
      * @param sharedLines the cluster-wide mappings
      */
     static String ident(List<String> osUsers, String superuser, String sharedLines) {
-        StringBuilder text = new StringBuilder("# Written by Quorate, and not kept.\n");
+        StringBuilder text = new StringBuilder("# Written by Quorate. Changes are overwritten.\n");
         Stream.of(superuser, ServerSessions.AGENT_ROLE)
                 .distinct()
                 .forEach(role -> osUsers.forEach(user -> text.append(MAP + " \"")

@@ -45,9 +45,9 @@ final class ManagedConfig {
     String text(int majorVersion, ServerFiles candidate) {
         StringBuilder text = new StringBuilder(1024);
         text.append(HEADER_PREFIX)
-                .append(", and not kept: your own settings belong into\n# ")
+                .append(". Changes are overwritten. Put your own settings in\n# ")
                 .append(settings.userConfig())
-                .append("\n\n# Defaults: the user's file may change these.\n");
+                .append("\n\n# Defaults that your own settings can override.\n");
         text.append(setting("wal_level", "replica"))
                 .append(setting("max_wal_senders", DEFAULT_SENDERS))
                 .append(setting("max_replication_slots", DEFAULT_SLOTS))
@@ -58,11 +58,11 @@ final class ManagedConfig {
         text.append('\n')
                 .append(include("include_if_exists", settings.userConfig()))
                 .append(include("include_if_exists", files.floors()))
-                .append("\n# The same on all nodes: 'clusterctl settings' changes these.\n")
+                .append("\n# Cluster-wide parameters. Change them with 'clusterctl settings'.\n")
                 .append(include("include_if_exists", candidate.settings()))
-                .append("\n# In the place of settings for TLS with which the server does not start.\n")
+                .append("\n# Replacements for TLS parameters that would prevent the server from starting.\n")
                 .append(include("include_if_exists", candidate.tlsOverrides()))
-                .append("\n# Quorate's: changed here, and only here.\n");
+                .append("\n# Parameters reserved by Quorate.\n");
         appendPathsAndAddresses(text);
         appendRecovery(text, majorVersion);
         appendIncludes(text);
@@ -118,7 +118,7 @@ final class ManagedConfig {
     }
 
     private void appendIncludes(StringBuilder text) {
-        text.append("\n# What changes from start to start, and while the server runs.\n");
+        text.append("\n# Parameters that the agent changes at each start and while the server runs.\n");
         for (var file : List.of(
                 files.minimums(),
                 files.upstream(),

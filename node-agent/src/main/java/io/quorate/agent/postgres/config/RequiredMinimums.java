@@ -40,7 +40,7 @@ public final class RequiredMinimums {
 
     /** Removes all overrides, so that the configured values apply. This is the normal case. */
     public void reset() throws IOException {
-        context.writer().write(context.files().minimums(), "# Nothing has to be raised.\n");
+        context.writer().write(context.files().minimums(), "# No parameter has to be raised.\n");
         context.problems().report("minimums", List.of());
     }
 

@@ -326,7 +326,7 @@ public final class DataDirectoryOwnership {
             origin =
                     "has no Quorate fence: it was detached by an earlier Quorate version, or was placed there manually";
             hint =
-                    "to continue with this data on all nodes, as after a restore, create the cluster again from it (see 'backup' in the manual); otherwise ";
+                    "to continue with this data on all nodes, as after a restore, create the cluster again from it (see remove.md in the manual); otherwise ";
         } else {
             origin = "existed before Quorate was set up";
             hint = mayAdopt && isServerRunning

@@ -39,7 +39,7 @@ public final class ServerSessions {
      */
     private static final String TEMPLATE = "template1";
 
-    private static final String REPLICATION_TOPIC = "entrance for replication";
+    private static final String REPLICATION_TOPIC = "replication connection";
 
     private final NodeId node;
     private final ServerFiles files;

@@ -123,7 +123,7 @@ class DivergentWalIT {
         Path binaries = binariesWithout("postgres");
         reportVersion(binaries, "13.1");
 
-        ActionResult resumed = a.restartAgent(LARGE_QUOTA, binaries)
+        ActionResult<?> resumed = a.restartAgent(LARGE_QUOTA, binaries)
                 .rejoinSteps()
                 .orElseThrow()
                 .resumeRewind(b.asUpstream(), LIMIT);

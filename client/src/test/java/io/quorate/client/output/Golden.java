@@ -1,4 +1,4 @@
-package io.quorate.client.render;
+package io.quorate.client.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

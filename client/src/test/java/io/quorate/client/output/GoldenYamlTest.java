@@ -1,4 +1,4 @@
-package io.quorate.client.render;
+package io.quorate.client.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MappingIterator;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
-import io.quorate.client.output.YamlText;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,11 +1,9 @@
-package io.quorate.client.render;
+package io.quorate.client.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.client.Statuses;
-import io.quorate.client.output.LineWidth;
-import io.quorate.client.output.Style;
 import io.quorate.client.status.StatusJson;
 import io.quorate.client.status.StatusTable;
 import io.quorate.proto.v1.ClusterRelease;

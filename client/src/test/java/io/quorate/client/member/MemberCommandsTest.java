@@ -1,4 +1,4 @@
-package io.quorate.client.cli.member;
+package io.quorate.client.member;
 
 import static io.quorate.client.FakeClusterService.failing;
 import static io.quorate.client.FakeClusterService.with;

@@ -1,4 +1,4 @@
-package io.quorate.client.cli.primary;
+package io.quorate.client.primary;
 
 import static io.quorate.client.FakeClusterService.failing;
 import static io.quorate.client.FakeClusterService.with;

@@ -1,4 +1,4 @@
-package io.quorate.client.render;
+package io.quorate.client.output;
 
 import io.quorate.client.AgentVersion;
 import io.quorate.client.Decisions;
@@ -17,8 +17,6 @@ import io.quorate.client.check.Limits;
 import io.quorate.client.check.PluginLine;
 import io.quorate.client.cli.VersionText;
 import io.quorate.client.model.AwaitedState;
-import io.quorate.client.output.ProgressLine;
-import io.quorate.client.output.Style;
 import io.quorate.client.primary.PauseText;
 import io.quorate.client.primary.SwitchoverText;
 import io.quorate.client.recovery.RecoveryText;

@@ -1,4 +1,4 @@
-package io.quorate.client.cli.question;
+package io.quorate.client.status;
 
 import static io.quorate.client.FakeClusterService.failing;
 import static io.quorate.client.FakeClusterService.with;

@@ -1,4 +1,4 @@
-package io.quorate.client.cli.settings;
+package io.quorate.client.settings;
 
 import static io.quorate.client.FakeClusterService.failing;
 import static io.quorate.client.FakeClusterService.with;

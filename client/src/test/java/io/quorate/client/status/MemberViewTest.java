@@ -1,4 +1,4 @@
-package io.quorate.client.view;
+package io.quorate.client.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
