@@ -112,6 +112,9 @@
                     </tokenfilter>
                   </filterchain>
                 </copy>
+                <!-- Debian installs man pages compressed. CommandReferenceTest generates their source. -->
+                <gzip src="src/main/man/clusterctl.1" destfile="${project.build.directory}/clusterctl.1.gz" />
+                <gzip src="src/main/man/quorate-agent.1" destfile="${project.build.directory}/quorate-agent.1.gz" />
               </target>
             </configuration>
           </execution>
@@ -195,6 +198,11 @@
                   <src>src/main/deb/copyright</src>
                   <dst>/usr/share/doc/clusterctl/copyright</dst>
                 </data>
+                <data>
+                  <type>file</type>
+                  <src>${project.build.directory}/clusterctl.1.gz</src>
+                  <dst>/usr/share/man/man1/clusterctl.1.gz</dst>
+                </data>
               </dataSet>
             </configuration>
           </execution>
@@ -263,6 +271,11 @@
                   <type>file</type>
                   <src>src/main/deb/copyright</src>
                   <dst>/usr/share/doc/quorate-agent/copyright</dst>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>${project.build.directory}/quorate-agent.1.gz</src>
+                  <dst>/usr/share/man/man1/quorate-agent.1.gz</dst>
                 </data>
               </dataSet>
             </configuration>

@@ -49,6 +49,7 @@ state_directory: /var/lib/quorate/state
 # All voters of the cluster, including this node. The list must be the same on every node, and have an odd number of
 # entries. It is used to create the cluster; afterwards the topology in the Raft log applies.
 peers:
+  # The name of the node.
   # Unit: name. Default: none, required.
   - name: node-a
     # The address at which other agents connect to this node's Raft server.
@@ -69,8 +70,10 @@ peers:
 
 # The addresses on which this agent listens, if they differ from those in peers, as with containers or NAT.
 listen:
+  # The address on which the Raft server listens.
   # Unit: host:port. Default: raft of this node's entry in peers.
   #raft: 0.0.0.0:7400
+  # The address on which the API for other agents and clusterctl listens.
   # Unit: host:port. Default: api of this node's entry in peers.
   #api: 0.0.0.0:7401
   # The HTTP port serves Patroni-compatible health checks for load balancers, the status as JSON, and /metrics for
@@ -110,7 +113,8 @@ postgres:
   # Unit: absolute path. Default: found in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin (the version of the data directory, else the newest).
   #binaries: /usr/lib/postgresql/15/bin
 
-  # The address on which PostgreSQL listens, in addition to a private Unix socket.
+  # The address on which PostgreSQL listens, in addition to a private Unix socket. By default PostgreSQL does not listen
+  # on localhost; use the host 0.0.0.0 to listen on all IPv4 addresses.
   # Unit: host:port. Default: postgres of this node's entry in peers.
   #listen: 0.0.0.0:5432
 
@@ -127,11 +131,13 @@ postgres:
   # Unit: name. Default: postgres.
   superuser: postgres
 
-  # The role that is created for applications, with the password from the file application.password.
+  # The role that is created for applications, with the password from the file application.password. The health checks
+  # test whether it can connect and write. Changing the setting later does not rename the role.
   # Unit: name. Default: app.
   application_role: app
 
-  # The database that is created for applications. The application role owns it.
+  # The database that is created for applications. The application role owns it. Changing the setting later does not
+  # rename the database.
   # Unit: name. Default: app.
   application_database: app
 
@@ -193,7 +199,7 @@ durability: quorum
 acknowledgements: 1
 
 # With durability async, the most WAL that an automatic failover may lose, as far as the cluster knows. A standby that
-# is further behind is not promoted.
+# is further behind is not promoted. With any durability, a switchover to a standby that is further behind is refused.
 # Unit: size (kB, MB, GB, TB). Default: 16MB.
 max_lag_on_failover: 16MB
 
@@ -225,6 +231,7 @@ raft:
   # lease requires that an election ends within 3 s, so max is at most 1200ms.
   # Unit: duration (ms, s, min, h). Default: 700ms.
   election_timeout_min: 700ms
+  # The upper end of that random time. It must be greater than election_timeout_min.
   # Unit: duration (ms, s, min, h). Default: 1200ms.
   election_timeout_max: 1200ms
   # With less free space on the volume of raft_directory a primary switches over to a standby that has enough. The agent also

@@ -3,6 +3,7 @@ package io.quorate.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -71,6 +73,19 @@ class PackagesIT {
                         "-rw-r--r-- 0/0 ./usr/share/doc/clusterctl/copyright")
                 .anyMatch(line -> line.endsWith(" ./usr/bin/clusterctl -> /usr/lib/quorate/bin/clusterctl"))
                 .anyMatch(line -> line.contains(" ./usr/share/bash-completion/completions/clusterctl -> "));
+    }
+
+    @Test
+    void each_package_has_the_man_page_of_its_program() throws IOException {
+        assertManPage(agent, "quorate-agent.1");
+        assertManPage(client, "clusterctl.1");
+    }
+
+    private static void assertManPage(DebianPackage one, String name) throws IOException {
+        Path installed = one.data().resolve("usr/share/man/man1/" + name + ".gz");
+        try (InputStream page = new GZIPInputStream(Files.newInputStream(installed))) {
+            assertThat(TARGET.resolveSibling("src/main/man").resolve(name)).hasBinaryContent(page.readAllBytes());
+        }
     }
 
     /** A file that is added to the tar archive but not to the packages would be missing only on Debian. */

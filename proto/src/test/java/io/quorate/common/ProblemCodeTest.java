@@ -2,32 +2,10 @@ package io.quorate.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ProblemCodeTest {
-    @Test
-    void the_manual_lists_every_code_with_its_severity_and_summary() throws IOException {
-        Stream<String> problems = Stream.of(ProblemCode.values())
-                .map(code -> row(code.id(), code.harm().severity() + " | " + code.summary()));
-        Stream<String> operations = Stream.of(OperationCode.values()).map(code -> row(code.id(), code.summary()));
-        Stream<String> events = Stream.of(EventCode.values()).map(code -> row(code.id(), code.summary()));
-
-        assertThat(Files.readAllLines(Path.of("../deploy/docs/problem-codes.md")))
-                .filteredOn(line -> line.startsWith("| `"))
-                .isEqualTo(Stream.of(problems, operations, events)
-                        .flatMap(rows -> rows)
-                        .toList());
-    }
-
-    private static String row(String id, String rest) {
-        return "| `" + id + "` | " + rest + " |";
-    }
-
     @Test
     void a_hint_has_a_command_for_every_clusterctl_call_that_it_mentions() {
         for (ProblemCode code : ProblemCode.values()) {

@@ -3,9 +3,6 @@ package io.quorate.client.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.invocation.ExitCode;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -98,15 +95,6 @@ class UsageTest {
         assertThat(result.out()).contains("Usage: clusterctl", "--endpoints", "--timeout", "--output");
         for (ExitCode code : ExitCode.values()) {
             assertThat(result.out()).containsPattern("(?m)^ +" + code.number() + " ");
-        }
-    }
-
-    @Test
-    void the_manual_lists_every_exit_code() throws IOException {
-        String page = Files.readString(Path.of("../deploy/docs/clusterctl.md"));
-
-        for (ExitCode code : ExitCode.values()) {
-            assertThat(page).contains("| " + code.number() + " | ");
         }
     }
 

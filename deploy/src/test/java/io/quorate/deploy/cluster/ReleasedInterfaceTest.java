@@ -5,19 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
-import io.quorate.agent.cli.AgentCli;
-import io.quorate.agent.cli.AgentLauncher;
-import io.quorate.agent.cli.DataDirectoryOperations;
-import io.quorate.client.cli.ClusterctlMain;
 import io.quorate.deploy.cluster.ReleasedInterface.Kind;
+import io.quorate.deploy.manual.CommandModels;
 import io.quorate.proto.v1.FoundCluster;
 import io.quorate.proto.v1.GetStatusRequest;
 import io.quorate.proto.v1.Member;
 import io.quorate.proto.v1.PoolReport;
 import io.quorate.proto.v1.ProbeRequest;
-import java.io.PrintWriter;
-import java.io.Writer;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -84,24 +78,14 @@ class ReleasedInterfaceTest {
 
     /** Returns the commands of both programs by the words that invoke them. Aliases and hidden commands are included. */
     static Map<String, CommandSpec> commands() {
-        PrintWriter discarded = new PrintWriter(Writer.nullWriter());
-        AgentCli agent = new AgentCli(
-                unused(AgentLauncher.class), unused(DataDirectoryOperations.class), Map.of(), discarded, discarded);
         Map<String, CommandSpec> commands = new HashMap<>();
-        collect("quorate-agent", agent.commandModel(), commands);
-        collect("clusterctl", ClusterctlMain.commandModel(), commands);
+        collect("quorate-agent", CommandModels.of("quorate-agent"), commands);
+        collect("clusterctl", CommandModels.of("clusterctl"), commands);
         return commands;
     }
 
     private static void collect(String words, CommandSpec command, Map<String, CommandSpec> commands) {
         commands.put(words, command);
         command.subcommands().forEach((name, sub) -> collect(words + " " + name, sub.getCommandSpec(), commands));
-    }
-
-    private static <T> T unused(Class<T> type) {
-        return type.cast(
-                Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, values) -> {
-                    throw new AssertionError("building the command model must not call " + method);
-                }));
     }
 }

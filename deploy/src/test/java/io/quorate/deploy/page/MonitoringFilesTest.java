@@ -37,7 +37,7 @@ class MonitoringFilesTest {
 
     @Test
     void rules_and_panels_query_only_existing_metrics() throws IOException {
-        String manual = Files.readString(MonitoringFiles.DEPLOY.resolve("docs/monitoring.md"));
+        String manual = Files.readString(MonitoringFiles.DEPLOY.resolve("docs/reference/metrics.md"));
         List<String> queries = new ArrayList<>(MonitoringFiles.queries());
         MonitoringFiles.rules().forEach(rule -> queries.add(rule.path("expr").asText()));
 

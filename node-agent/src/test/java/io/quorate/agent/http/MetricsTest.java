@@ -16,9 +16,6 @@ import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -26,8 +23,6 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class MetricsTest {
-    private static final Path MANUAL = Path.of("../deploy/docs/monitoring.md");
-
     @Test
     void a_primary_exports_its_metrics() {
         NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.primary()
@@ -113,7 +108,7 @@ class MetricsTest {
     }
 
     @Test
-    void backups_and_the_archive_have_metrics_that_the_manual_names() throws IOException {
+    void backups_and_the_archive_have_metrics() {
         BackupReport report = new BackupReport(
                 true,
                 Optional.of(Duration.ofHours(1)),
@@ -126,7 +121,6 @@ class MetricsTest {
                 .reports(NodeSnapshotBuilder.primaryStatus()
                         .archived(new WalPosition(new Timeline(2), new Lsn(NodeSnapshotBuilder.END - 4096)))
                         .remarks(new Remarks(Optional.empty(), List.of(), List.of(), false, report)));
-        String manual = Files.readString(MANUAL);
 
         assertThat(linesOf(snapshot, "quorate_"))
                 .contains(
@@ -134,29 +128,10 @@ class MetricsTest {
                         "quorate_backup_age_seconds 3600.0",
                         "quorate_backup_proof_age_seconds 25200.0",
                         "quorate_alarm_proof_failed 1.0",
-                        "quorate_alarm_archive_stuck 0.0")
-                .allSatisfy(line -> assertThat(manual).contains(line.substring(0, line.indexOf(' '))));
+                        "quorate_alarm_archive_stuck 0.0");
     }
 
-    @Test
-    void the_manual_names_every_path_and_every_metric() throws IOException {
-        String manual = Files.readString(MANUAL);
-
-        assertThat(linesOf(
-                        NodeSnapshotBuilder.primary()
-                                .reports(NodeSnapshotBuilder.primaryStatus().leaseReport(report())),
-                        "quorate_"))
-                .allSatisfy(line -> assertThat(manual).contains(line.substring(0, line.indexOf(' '))));
-        assertThat(manual).contains("quorate_lag_bytes");
-        for (HealthCheck check : HealthChecks.ALL) {
-            assertThat(check.paths()).allSatisfy(path -> assertThat(manual).contains("`" + path + "`"));
-        }
-        for (Document document : Document.ALL) {
-            assertThat(manual).contains("`" + document.path() + "`");
-        }
-    }
-
-    private static LeaseReport report() {
+    static LeaseReport report() {
         return new LeaseReport(
                 Duration.ofSeconds(1),
                 Duration.ofMillis(500),

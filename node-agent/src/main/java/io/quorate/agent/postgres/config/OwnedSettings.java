@@ -4,6 +4,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Lists the parameters that Quorate manages. A value for one of them in another file is overridden, or removed if it
@@ -64,6 +65,11 @@ public final class OwnedSettings {
      */
     public static boolean includes(String name) {
         return reason(name).isPresent();
+    }
+
+    /** Returns the names of the managed parameters, except those with the prefix {@code quorate.}. */
+    static Set<String> names() {
+        return NAMES.values().stream().flatMap(Set::stream).collect(Collectors.toUnmodifiableSet());
     }
 
     /** Returns a clause that explains why Quorate manages the parameter, or empty if it does not. */

@@ -1,0 +1,107 @@
+package io.quorate.agent.config;
+
+import static io.quorate.consensus.manual.ReferencePage.code;
+import static io.quorate.consensus.manual.ReferencePage.prose;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.consensus.manual.ReferencePage;
+import io.quorate.consensus.model.ClusterSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** Generates the reference of the agent's settings from {@link Schema} and the comments of the example file. */
+class ConfigurationReferenceTest {
+    private static final Path EXAMPLE = Path.of("src/main/example/quorate-agent.example.yaml");
+    private static final Pattern KEY = Pattern.compile("( *)(?:- |#)?([a-z_]+):.*");
+    private static final String PEER = Schema.PEERS + ".";
+
+    /** The settings that the Raft log records when the cluster is created. */
+    private static final List<Setting<?>> CLUSTER_SETTINGS = List.of(
+            Schema.LEASE_DURATION,
+            Schema.LEASE_MARGIN,
+            Schema.LEASE_RENEWAL_INTERVAL,
+            Schema.DURABILITY,
+            Schema.ACKNOWLEDGEMENTS,
+            Schema.MAX_LAG_ON_FAILOVER,
+            Schema.EAGER_FAILOVER);
+
+    private static final List<Setting<?>> IDENTITY = List.of(Schema.CLUSTER, Schema.NODE, Schema.KIND);
+
+    @Test
+    void every_setting_that_the_raft_log_records_is_marked_as_fixed() {
+        assertThat(CLUSTER_SETTINGS).hasSameSizeAs(ClusterSettings.class.getRecordComponents());
+    }
+
+    @Test
+    void the_reference_describes_every_setting() throws IOException {
+        Map<String, Setting<?>> settings = new LinkedHashMap<>();
+        Schema.NODE_SETTINGS.forEach(setting -> settings.put(setting.path(), setting));
+        PeerSettings.ALL.forEach(setting -> settings.put(PEER + setting.path(), setting));
+        Map<String, String> comments = comments();
+        assertThat(comments).containsKeys(settings.keySet().toArray(String[]::new));
+
+        List<String> entries = new ArrayList<>();
+        comments.forEach((path, comment) -> {
+            assertThat(comment).as("the comment on %s in %s", path, EXAMPLE).isNotEmpty();
+            entries.add((path.contains(".") ? "#### " : "### ") + code(path) + "\n\n" + prose(comment));
+            Setting<?> setting = settings.get(path);
+            if (setting != null) {
+                entries.add(properties(path, setting));
+            }
+        });
+        ReferencePage.named("configuration.md")
+                .section("settings", String.join("\n\n", entries))
+                .check();
+    }
+
+    private static String properties(String path, Setting<?> setting) {
+        String type = setting.format().expected().replaceFirst(", such as .*", "");
+        String value = setting.presence() == Setting.Presence.DEFAULTED
+                ? code(setting.defaultText())
+                : prose(setting.defaultText());
+        return "- Type: " + prose(type) + "\n- Default: " + value + "\n- Change: " + change(path, setting)
+                + (SharedSettings.isShared(path) ? "\n- Copied to new nodes by `quorate-agent join`" : "");
+    }
+
+    private static String change(String path, Setting<?> setting) {
+        if (setting.equals(PeerSettings.PRIORITY)) {
+            return "with `clusterctl member set`";
+        } else if (path.startsWith(PEER)) {
+            return "by removing and adding the member";
+        } else if (CLUSTER_SETTINGS.contains(setting)) {
+            return "**not possible after the cluster is created**";
+        }
+        return IDENTITY.contains(setting) ? "**not possible after the node's first start**" : "restart the agent";
+    }
+
+    /** Returns the comment above each key of the example file, without the line that states the unit and default. */
+    private static Map<String, String> comments() throws IOException {
+        Map<String, String> comments = new LinkedHashMap<>();
+        List<String> comment = new ArrayList<>();
+        String section = "";
+        for (String line : Files.readAllLines(EXAMPLE)) {
+            Matcher key = KEY.matcher(line);
+            if (key.matches()) {
+                String name = Objects.requireNonNull(key.group(2));
+                boolean isNested = line.startsWith(" ");
+                section = isNested ? section : name;
+                comments.put(isNested ? section + "." + name : name, String.join(" ", comment));
+                comment.clear();
+            } else if (line.isBlank()) {
+                comment.clear();
+            } else if (line.matches(" *# (?!Unit: ).*")) {
+                comment.add(line.strip().substring(2));
+            }
+        }
+        return comments;
+    }
+}
