@@ -592,7 +592,7 @@
         <excluded.integration-tests>nothing</excluded.integration-tests>
       </properties>
     </profile>
-    <!-- Runs only the endurance tests, with many rounds each. See deploy/docs/real-nodes.md. -->
+    <!-- Runs only the endurance tests, with many rounds each. See deploy/docs/development/real-nodes.md. -->
     <profile>
       <id>endurance</id>
       <properties>

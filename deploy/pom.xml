@@ -294,7 +294,7 @@
   </build>
 
   <profiles>
-    <!-- Takes hours instead of minutes, and resumes after an interruption. See docs/real-nodes.md. -->
+    <!-- Takes hours instead of minutes, and resumes after an interruption. See docs/development/real-nodes.md. -->
     <profile>
       <id>endurance</id>
       <build>
