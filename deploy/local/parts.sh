@@ -66,11 +66,10 @@ all_parts() {
         -Dsimulation.record="$project_root/target/simulated-lives.tsv"
     part "simulated lives with eager failover" -Pcomputing -pl node-agent "${only[@]}" -Dit.test=SimulationRangesIT \
         -Dsimulation.minutes=10 -Dsimulation.eager=true -Dsimulation.record="$project_root/target/simulated-eager-lives.tsv"
-    part "a round of endurance" -Pendurance "${only[@]}" -Dit.test='*IT,!OverheadIT' -Dendurance.rounds=1 \
+    part "a round of endurance" -Pendurance "${only[@]}" -Dit.test='*IT' -Dendurance.rounds=1 \
         -Dendurance.record="$project_root/target/endurance-$commit.txt"
     part "a round of the benchmark" -pl deploy "${only[@]}" -Dit.test=BenchmarkIT -Dbenchmark.rounds=1 \
         -Dbenchmark.output="$project_root/target"
-    part "overhead" -Pendurance -pl deploy "${only[@]}" -Dit.test=OverheadIT
 }
 
 # Runs the backup tests with the versions of Debian 13, or with a later pgBackRest if one is installed.

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests which parts {@code verify --all} runs. Maven, git and their inputs are stubs. */
 class VerifyPartsTest {
     /** The number of parts if there is one large model configuration. */
-    private static final int PARTS = 26;
+    private static final int PARTS = 25;
 
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
@@ -88,7 +88,7 @@ class VerifyPartsTest {
     void a_part_that_fails_keeps_no_other_from_running_and_is_repeated_alone() throws IOException {
         CommandRun failed = runAll("echo 1 >fails");
         assertThat(failed.exitCode()).isEqualTo(1);
-        assertThat(failed.output()).contains("FAILED         simulated lives", "passed         overhead");
+        assertThat(failed.output()).contains("FAILED         simulated lives", "passed         a round of the benchmark");
         ran();
 
         assertThat(runAll("rm fails").exitCode()).isZero();
@@ -97,9 +97,9 @@ class VerifyPartsTest {
 
     @Test
     void chosen_parts_run_alone_and_count_for_the_whole() throws IOException {
-        CommandRun chosen = runAll("chosen_parts=('PostgreSQL 17' overhead)");
+        CommandRun chosen = runAll("chosen_parts=('PostgreSQL 17' benchmark)");
         assertThat(chosen.exitCode()).isZero();
-        assertThat(chosen.output()).contains("not chosen     every change", "passed         overhead");
+        assertThat(chosen.output()).contains("not chosen     every change", "passed         a round of the benchmark");
         assertThat(ran()).hasSize(4);
 
         assertThat(runAll("").exitCode()).isZero();
@@ -120,7 +120,7 @@ class VerifyPartsTest {
 
     @Test
     void an_unknown_part_name_is_refused_before_any_part_runs() throws IOException {
-        CommandRun run = runAll("chosen_parts=(overhead '*')");
+        CommandRun run = runAll("chosen_parts=(benchmark '*')");
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.output())
                 .contains(

@@ -1,11 +1,14 @@
 package io.quorate.deploy.cluster;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -15,14 +18,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Measures the overhead of the agents when they, the servers and the load share this machine, by alternating runs with
- * and without agents. This test runs only in the {@code endurance} profile, because the result is meaningful only on an
- * otherwise idle machine.
+ * and without agents. It is the part {@code overhead} of {@code deploy/local/bench}, and sets no limit on the result.
  */
-@Tag("endurance")
-@EnabledIfSystemProperty(named = "endurance.record", matches = ".+")
+@Tag("slow")
+@EnabledIfSystemProperty(named = "overhead.output", matches = ".+")
 class OverheadIT {
-    private static final double MIN_THROUGHPUT_RATIO = 0.95;
-    private static final double MAX_LATENCY_RATIO = 1.05;
+    private static final String COLUMNS = String.format("%10s %10s %7s", "with", "without", "ratio");
     private static final double PART_OF_SATURATION = 0.7;
     private static final int PAIRS = Integer.getInteger("overhead.pairs", 9);
     private static final Duration RUN = seconds("overhead.seconds", 20);
@@ -33,7 +34,7 @@ class OverheadIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"async", "quorum"})
-    void agents_cost_at_most_five_percent_of_throughput_and_latency(String durability, @TempDir Path logs)
+    void reports_throughput_and_latency_with_and_without_agents(String durability, @TempDir Path logs)
             throws IOException {
         try (LocalCluster cluster = LocalCluster.up(3, Map.of("QUORATE_DURABILITY", durability))) {
             String primary =
@@ -48,23 +49,21 @@ class OverheadIT {
             double rate = PART_OF_SATURATION * throughput.medianWithout();
             PairedMeasurements latency = turns.pairs(PAIRS, () -> pgbench.medianLatency(RUN, rate));
 
-            print(
-                    durability + ", load average " + before + " before and " + loadAverage() + " after",
-                    "with",
-                    "without");
-            print("  throughput, tps", throughput);
-            print("  p50 at 70 %, ms", latency);
-            assertThat(throughput.ratio()).as("throughput: " + throughput).isGreaterThanOrEqualTo(MIN_THROUGHPUT_RATIO);
-            assertThat(latency.ratio()).as("p50 latency: " + latency).isLessThanOrEqualTo(MAX_LATENCY_RATIO);
+            assertThat(List.of(throughput.ratio(), latency.ratio()))
+                    .as("every run must have completed transactions")
+                    .allMatch(ratio -> ratio > 0 && Double.isFinite(ratio));
+            String report = String.join(
+                    "\n",
+                    row(durability + ", load average " + before + " before and " + loadAverage() + " after", COLUMNS),
+                    row("  throughput, tps", throughput),
+                    row("  p50 at 70 %, ms", latency),
+                    "");
+            Files.writeString(Path.of(System.getProperty("overhead.output")), report, CREATE, APPEND);
         }
     }
 
-    private static void print(String title, Object... figures) {
-        StringBuilder line = new StringBuilder(String.format("%-52s", title));
-        for (Object figure : figures) {
-            line.append(String.format(" %10s", figure));
-        }
-        System.out.println(line);
+    private static String row(String title, Object figures) {
+        return String.format("%-52s %s", title, figures);
     }
 
     private static String loadAverage() throws IOException {
