@@ -6,7 +6,7 @@
 
   <groupId>io.quorate</groupId>
   <artifactId>quorate</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
   <packaging>pom</packaging>
   <name>Quorate</name>
   <description>Keeps one PostgreSQL cluster writable on exactly one node.</description>
@@ -317,6 +317,43 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-antrun-plugin</artifactId>
           <version>${antrun-plugin.version}</version>
+          <executions>
+            <!--
+              Sets quorate.version, the version of the programs, the archive and the packages. It is the project's version with the
+              number of commits as its last part, so a later commit always has a higher version. Without the complete Git history
+              it is the project's version. -Dquorate.version=VERSION overrides it.
+            -->
+            <execution>
+              <id>version</id>
+              <phase>initialize</phase>
+              <goals>
+                <goal>run</goal>
+              </goals>
+              <configuration>
+                <exportAntProperties>true</exportAntProperties>
+                <target>
+                  <exec executable="git" dir="${basedir}/.." failifexecutionfails="false" outputproperty="git.shallow" errorproperty="git.error">
+                    <arg line="--git-dir=.git rev-parse --is-shallow-repository" />
+                  </exec>
+                  <exec executable="git" dir="${basedir}/.." failifexecutionfails="false" outputproperty="git.commits" errorproperty="git.error">
+                    <arg line="--git-dir=.git rev-list --count HEAD" />
+                  </exec>
+                  <loadresource property="quorate.series">
+                    <string value="${project.version}" />
+                    <filterchain>
+                      <replaceregex pattern="[.][0-9]+$" replace="" />
+                    </filterchain>
+                  </loadresource>
+                  <condition property="quorate.version" value="${quorate.series}.${git.commits}" else="${project.version}">
+                    <and>
+                      <equals arg1="${git.shallow}" arg2="false" />
+                      <matches string="${git.commits}" pattern="^[0-9]+$" />
+                    </and>
+                  </condition>
+                </target>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -445,7 +482,8 @@
             <argLine>${quorate.test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
-              <quorate.version>${project.version}</quorate.version>
+              <quorate.version>${quorate.version}</quorate.version>
+              <quorate.library.version>${project.version}</quorate.library.version>
               <quorate.fork>$${surefire.forkNumber}</quorate.fork>
             </systemPropertyVariables>
             <environmentVariables>

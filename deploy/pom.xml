@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.quorate</groupId>
     <artifactId>quorate</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
 
   <artifactId>deploy</artifactId>
@@ -78,6 +78,14 @@
             </goals>
             <configuration>
               <target>
+                <!-- Removes the output of earlier commits, so that a pattern such as clusterctl_*_all.deb matches one file. -->
+                <delete quiet="true">
+                  <fileset
+                    dir="${project.build.directory}"
+                    includes="quorate-*.tar.gz,*_all.deb"
+                    excludes="quorate-${quorate.version}.tar.gz,*_${quorate.version}_all.deb"
+                  />
+                </delete>
                 <delete dir="${project.build.directory}/documents" />
                 <copy todir="${project.build.directory}/documents" encoding="UTF-8">
                   <fileset dir=".." includes="**/*.md" excludes="**/target/**,**/src/**" />
@@ -131,7 +139,7 @@
               <descriptors>
                 <descriptor>src/main/assembly/distribution.xml</descriptor>
               </descriptors>
-              <finalName>quorate-${project.version}</finalName>
+              <finalName>quorate-${quorate.version}</finalName>
               <appendAssemblyId>false</appendAssemblyId>
               <attach>false</attach>
               <tarLongFileMode>posix</tarLongFileMode>
@@ -156,12 +164,12 @@
             </goals>
             <configuration>
               <name>clusterctl</name>
-              <deb>${project.build.directory}/clusterctl_${project.version}_all.deb</deb>
+              <deb>${project.build.directory}/clusterctl_${quorate.version}_all.deb</deb>
               <controlDir>${basedir}/src/main/deb/clusterctl</controlDir>
               <dataSet>
                 <data>
                   <type>archive</type>
-                  <src>${project.build.directory}/quorate-${project.version}.tar.gz</src>
+                  <src>${project.build.directory}/quorate-${quorate.version}.tar.gz</src>
                   <includes>*/bin/clusterctl,*/lib/client/**,*/libexec/class-record.sh,*/libexec/find-java.sh,*/libexec/record-classes,*/share/bash-completion/**</includes>
                   <mapper>
                     <type>perm</type>
@@ -206,12 +214,12 @@
             </goals>
             <configuration>
               <name>quorate-agent</name>
-              <deb>${project.build.directory}/quorate-agent_${project.version}_all.deb</deb>
+              <deb>${project.build.directory}/quorate-agent_${quorate.version}_all.deb</deb>
               <controlDir>${basedir}/src/main/deb/quorate-agent</controlDir>
               <dataSet>
                 <data>
                   <type>archive</type>
-                  <src>${project.build.directory}/quorate-${project.version}.tar.gz</src>
+                  <src>${project.build.directory}/quorate-${quorate.version}.tar.gz</src>
                   <includes>*/bin/quorate-agent,*/lib/**,*/libexec/guard.sh,*/libexec/record-agent,*/libexec/stop-unit,*/conf/**,*/share/monitoring/**</includes>
                   <excludes>*/lib/client/**</excludes>
                   <mapper>
@@ -226,7 +234,7 @@
                 </data>
                 <data>
                   <type>archive</type>
-                  <src>${project.build.directory}/quorate-${project.version}.tar.gz</src>
+                  <src>${project.build.directory}/quorate-${quorate.version}.tar.gz</src>
                   <includes>*/share/doc/**</includes>
                   <mapper>
                     <type>perm</type>

@@ -2,22 +2,25 @@
 
 # Prints the archive. QUORATE_LOCAL_ARCHIVE names another one, or the directory of an unpacked one, which is then taken as it is.
 distribution_archive() {
-    local archive version
+    local archive
     if [[ -n ${QUORATE_LOCAL_ARCHIVE:-} ]]; then
         [[ -f $QUORATE_LOCAL_ARCHIVE && -r $QUORATE_LOCAL_ARCHIVE ]] || is_distribution "$QUORATE_LOCAL_ARCHIVE" ||
             refuse QUORATE_LOCAL_ARCHIVE "$QUORATE_LOCAL_ARCHIVE" "a readable quorate-VERSION.tar.gz, or the directory of an unpacked archive"
         printf '%s\n' "$QUORATE_LOCAL_ARCHIVE"
         return
     fi
-    version=$(sed -n 's:.*<version>\(.*\)</version>.*:\1:p' "$project_root/pom.xml" | head -n 1)
-    archive=$project_root/deploy/target/quorate-$version.tar.gz
+    archive=$(built_archive)
     if [[ ! -e $archive || -n $(first_newer_source "$archive") ]]; then
         build_distribution >&2
+        archive=$(built_archive)
         # What has not changed is not packed again.
         touch "$archive"
     fi
     printf '%s\n' "$archive"
 }
+
+# Each build removes the archives of other versions. Prints a path that does not exist if nothing was built yet.
+built_archive() { printf '%s\n' "$project_root"/deploy/target/quorate-*.tar.gz | sort --version-sort | tail -n 1; }
 
 is_distribution() { [[ -x $1/bin/quorate-agent && -x $1/bin/clusterctl ]]; }
 

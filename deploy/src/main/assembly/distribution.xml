@@ -5,7 +5,7 @@
   <formats>
     <format>tar.gz</format>
   </formats>
-  <baseDirectory>quorate-${project.version}</baseDirectory>
+  <baseDirectory>quorate-${quorate.version}</baseDirectory>
   <fileSets>
     <fileSet>
       <directory>src/main/bin</directory>

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -61,7 +62,7 @@ class DistributionIT {
         try (var jars = Files.list(home.resolve("lib").resolve(program))) {
             List<String> names =
                     jars.map(jar -> String.valueOf(jar.getFileName())).toList();
-            String version = System.getProperty("quorate.version");
+            String version = System.getProperty("quorate.library.version");
             assertThat(names)
                     .contains(own + "-" + version + ".jar", "proto-" + version + ".jar")
                     .doesNotContain(foreign + "-" + version + ".jar")
@@ -84,6 +85,22 @@ class DistributionIT {
         CommandRun run = CommandRun.of(environment(), List.of(launcher, "--version"));
         assertThat(run.exitCode()).as(run.output()).isZero();
         assertThat(run.output()).contains(System.getProperty("quorate.version"));
+    }
+
+    @Test
+    void the_version_ends_with_the_number_of_commits_if_the_history_is_complete() {
+        String library = System.getProperty("quorate.library.version");
+        String expected = git("rev-parse", "--is-shallow-repository").equals("false")
+                ? library.replaceFirst("[0-9]+$", git("rev-list", "--count", "HEAD"))
+                : library;
+
+        assertThat(System.getProperty("quorate.version")).isEqualTo(expected);
+    }
+
+    private static String git(String... arguments) {
+        List<String> command = new ArrayList<>(List.of("git", "--git-dir=" + PROJECT.resolve(".git")));
+        command.addAll(List.of(arguments));
+        return CommandRun.of(Map.of(), command).output().strip();
     }
 
     @Test

@@ -14,12 +14,15 @@ import java.util.Map;
 final class ReleasedPrograms {
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
 
+    /** Both released commits have the version 0.1.0. */
+    private static final String ARCHIVE = "deploy/target/quorate-0.1.0.tar.gz";
+
     private ReleasedPrograms() {}
 
     /** Builds the distribution in the given directory and returns the path of its archive. */
     static Path build(String commit, Path folder) throws IOException {
         Path sources = Files.createDirectories(folder.resolve(commit));
-        Path archive = sources.resolve("deploy/target/quorate-" + System.getProperty("quorate.version") + ".tar.gz");
+        Path archive = sources.resolve(ARCHIVE);
         if (Files.exists(archive)) {
             return archive;
         }
