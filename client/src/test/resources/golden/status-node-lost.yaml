@@ -72,7 +72,7 @@ release: null
 backups: null
 problems:
 - node: "n3"
-  what: "not reachable, last heard of 12.3 s ago"
+  what: "the node is unreachable, last report 12.3 s ago"
   remedy: "check the host and the network, and start the agent; the node rejoins automatically"
   code: "node_unreachable"
   severity: "warning"

@@ -88,7 +88,8 @@ class VerifyPartsTest {
     void a_part_that_fails_keeps_no_other_from_running_and_is_repeated_alone() throws IOException {
         CommandRun failed = runAll("echo 1 >fails");
         assertThat(failed.exitCode()).isEqualTo(1);
-        assertThat(failed.output()).contains("FAILED         simulated lives", "passed         a round of the benchmark");
+        assertThat(failed.output())
+                .contains("FAILED         simulated lives", "passed         a round of the benchmark");
         ran();
 
         assertThat(runAll("rm fails").exitCode()).isZero();

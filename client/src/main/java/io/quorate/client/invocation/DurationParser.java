@@ -9,7 +9,7 @@ import java.util.Optional;
  * without a unit means seconds.
  */
 final class DurationParser {
-    static final String EXPECTED = "a duration from 100ms to 60m, in seconds or with the unit ms, s or m";
+    static final String EXPECTED = "a duration from 100ms to 1h, in seconds or with the unit ms, s, min or h";
 
     private static final Duration MIN = Duration.ofMillis(100);
     private static final Duration MAX = Duration.ofHours(1);

@@ -40,10 +40,9 @@ public final class FollowCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
+    /** The value is never read, because PgBouncer is the only supported pool. Picocli still requires the option. */
     @Option(names = "--pgbouncer", required = true, description = "Control a PgBouncer pool.")
-    @SuppressWarnings(
-            "UnusedVariable") // PgBouncer is the only supported pool, so the value is not read; picocli enforces the
-    // option.
+    @SuppressWarnings("UnusedVariable")
     private boolean isPgBouncer;
 
     @Option(

@@ -17,9 +17,10 @@ public final class UpgradeText {
     private static final String STATISTICS =
             "- Rebuild the planner statistics: vacuumdb --all --analyze-in-stages --missing-stats-only (omit the last option before version 18).\n";
 
-    private static final String AFTERWARDS =
-            "To return to the old data and lose everything written from now on, run: clusterctl upgrade-server --back\n"
-                    + "The old data is retained next to the new data on each node until you remove it.\n";
+    private static final String AFTERWARDS = """
+            To return to the old data and lose everything written from now on, run: clusterctl upgrade-server --back
+            The old data is retained next to the new data on each node until you remove it.
+            """;
 
     private final String operation;
     private final boolean isBack;

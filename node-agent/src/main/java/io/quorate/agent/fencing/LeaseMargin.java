@@ -34,9 +34,8 @@ public final class LeaseMargin {
 
     private record CachedReport(
             ClusterSettings settings, GuardStopTime stopTime, List<Duration> roundTrips, LeaseReport report) {
-        @SuppressWarnings(
-                "ReferenceEquality") // The compared values are immutable, and comparing their contents would cost as
-        // much as the cache saves.
+        // The compared values are immutable, and comparing their contents would cost as much as the cache saves.
+        @SuppressWarnings("ReferenceEquality")
         boolean matches(ClusterSettings otherSettings, GuardStopTime otherTime, List<Duration> otherTrips) {
             return roundTrips == otherTrips && stopTime.equals(otherTime) && settings.equals(otherSettings);
         }

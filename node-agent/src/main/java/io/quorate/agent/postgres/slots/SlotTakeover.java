@@ -83,7 +83,8 @@ public final class SlotTakeover implements AutoCloseable {
                     taken.add(slot.name());
                 }
             }
-            // A primary that is promoted again in its own epoch still has all the WAL that it sent.
+            // Advance the WAL position, because a logical consumer may be ahead of this server and would miss new
+            // commits. A primary that is promoted again in its own epoch still has all the WAL that it sent.
             if (!taken.isEmpty() && !previousEpoch.equals(epoch)) {
                 new SkippedWal(session).skip(SKIP_BYTES);
             }

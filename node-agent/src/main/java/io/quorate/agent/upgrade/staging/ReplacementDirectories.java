@@ -128,8 +128,8 @@ public final class ReplacementDirectories {
         } else if (Files.exists(old.data())
                 && DataDirectoryProbe.isEmpty(context.files().data())) {
             if (mayBeAccepted(mayBeRecorded)) {
-                throw new OperationFailed("the Raft log may still record this node's new data as the cluster's data;"
-                        + " this node must release its lease first");
+                throw new OperationFailed("cannot return to the previous data directory yet: the switch to the upgraded or"
+                        + " restored data may still be committed to the Raft log, so this node must release its lease first");
             }
             // The new data may have filled the volume, and the remaining steps need disk space.
             cleanUp(this::discardNew);
