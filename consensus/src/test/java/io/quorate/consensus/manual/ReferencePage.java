@@ -27,7 +27,9 @@ public final class ReferencePage {
             + "|\"([^\"]+)\""
             + "|(?<![\\w/-])(?:--[a-z][a-z-]*"
             + "|~?/[\\w.*/-]*[\\w*]"
-            + "|[A-Za-z][\\w.]*_[\\w.]*\\w(?:\\(\\))?"
+            + "|\\$?[A-Za-z][\\w.]*_[\\w.]*\\w(?:\\(\\)|=\\w+)?"
+            + "|(?:pg)?_(?!\\w)"
+            + "|[\\w.]+\\.(?:conf|password)\\b"
             + "|(?:postgres|lease|raft|listen)\\.[a-z]+)");
 
     private final Path file;

@@ -67,7 +67,7 @@ class ConfigurationReferenceTest {
         String type = setting.format().expected().replaceFirst(", such as .*", "");
         String value = setting.presence() == Setting.Presence.DEFAULTED
                 ? code(setting.defaultText())
-                : prose(setting.defaultText());
+                : prose(setting.defaultText().replaceFirst("^(\\S+)(?= below | of this node)", "'$1'"));
         return "- Type: " + prose(type) + "\n- Default: " + value + "\n- Change: " + change(path, setting)
                 + (SharedSettings.isShared(path) ? "\n- Copied to new nodes by `quorate-agent join`" : "");
     }
