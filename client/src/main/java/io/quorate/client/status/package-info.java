@@ -1,4 +1,7 @@
-/** The read-only commands that show the status, the lease, the history and the event log. */
+/**
+ * The read-only commands that show the status, the lease, the history and the event log, print a connection string, or
+ * wait for a state of the cluster.
+ */
 @NullMarked
 package io.quorate.client.status;
 

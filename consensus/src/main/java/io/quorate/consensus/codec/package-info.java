@@ -1,6 +1,6 @@
 /**
  * Converts between the model records and protobuf, for Raft log commands, snapshots and messages between agents. No
- * other package does this conversion.
+ * other package of this module uses protobuf.
  *
  * <p>Unknown content always causes a {@link io.quorate.consensus.codec.CodecException}. It is never replaced by a
  * default value.

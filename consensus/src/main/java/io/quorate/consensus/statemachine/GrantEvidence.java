@@ -70,8 +70,8 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
      *
      * <p>The grantee must not be behind any promising node or the final WAL position of the last primary
      * (BEHIND_EVIDENCE). If there is no final position, the promises must cover every acknowledged write
-     * (TOO_FEW_PROMISES, {@link Promises#holdEverything}). With {@link Durability#ASYNC}, the grantee must instead lack
-     * at most {@code maxLagOnFailoverBytes} of the WAL that the last primary is known to have written
+     * (TOO_FEW_PROMISES, {@link Promises#coverAllAcknowledgedWrites}). With {@link Durability#ASYNC}, the grantee must
+     * instead lack at most {@code maxLagOnFailoverBytes} of the WAL that the last primary is known to have written
      * (BEHIND_EVIDENCE).
      */
     @Override

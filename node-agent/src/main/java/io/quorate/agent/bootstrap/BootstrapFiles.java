@@ -19,7 +19,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Reads and writes two files in the state directory: {@code bootstrapRecord} exists while the node tries to bootstrap or join,
+ * Reads and writes two files in the state directory: {@code founding} exists while the node tries to bootstrap or join,
  * and {@code initialised} exists permanently afterwards. Both exist together only briefly. A file that cannot be parsed
  * causes an IOException and is never treated as missing.
  */

@@ -1,6 +1,7 @@
 /**
  * Communication between agents: forwarding proposals to the Raft leader's agent, broadcasting each node's status, and
- * the probe before a cluster is bootstrapped.
+ * the probe before a cluster is bootstrapped. It also coordinates the migration to TLS and the upgrade of the storage
+ * format.
  *
  * <p>This package makes no decisions. A command that was submitted without a response is reported as unknown and never
  * sent again. Start reading at {@link io.quorate.agent.peer.ProposalRouter} and

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 /**
  * Handles the parameters that must be at least as high on a standby as on its primary (PostgreSQL manual, section
  * 27.4.3). With a lower value PostgreSQL does not start in recovery, so the agent raises the value for that start and
- * reports it. {@link LoweredPromotion} describes how the values are lowered.
+ * reports it. {@code LoweredPromotion} describes how the values are lowered.
  */
 public final class RequiredMinimums {
     /** Maps each parameter to the label under which pg_controldata prints the primary's value. */

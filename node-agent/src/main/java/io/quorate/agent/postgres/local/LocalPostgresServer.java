@@ -179,9 +179,8 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         return attempt("start", deadline, limit -> {
             own.acquire();
             killLeftoverProgramsOnce(limit);
-            boolean mayBeRecorded =
-                    isHolder; // Read this before the system identifier, because belongTo writes them in the opposite
-            // order.
+            // Read this before the system identifier, because updateClusterState writes them in the opposite order.
+            boolean mayBeRecorded = isHolder;
             ReplacementDirectories.settleAll(context, own.clusterSystem(), mayBeRecorded);
             FinalArchiveMark.record(context);
             return new ServerStart(context).run(limit);
