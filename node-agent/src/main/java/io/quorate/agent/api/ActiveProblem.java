@@ -12,7 +12,7 @@ import java.util.Map;
 /**
  * One series of the metric {@code quorate_problem}.
  *
- * @param scope {@code node} or {@code cluster}
+ * @param scope either "node" or "cluster"
  */
 public record ActiveProblem(String scope, String code, String severity) {
     /** Returns each active code of the answering node and of the cluster once, with its highest severity. */

@@ -179,7 +179,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         return attempt("start", deadline, limit -> {
             own.acquire();
             killLeftoverProgramsOnce(limit);
-            // Read this before the system identifier, because belongTo writes them in the opposite order.
+            // Read this before the system identifier, because updateClusterState writes them in the opposite order.
             boolean mayBeRecorded = isHolder;
             ReplacementDirectories.settleAll(context, own.clusterSystem(), mayBeRecorded);
             FinalArchiveMark.record(context);
