@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /** One step of a transaction over append-only lists. */
 public sealed interface Step {
-    /** Returns the key of the list. */
+    /** Returns the key of the append-only list that this step reads or appends to. */
     long key();
 
     /** Appends an element that has never been used in this list. */

@@ -66,15 +66,9 @@ final class BackupRepository implements AutoCloseable {
         assertThat(run.exitCode()).as(() -> run.output() + cluster.describe()).isZero();
     }
 
-    /** Takes a full backup as soon as no other backup is running on the primary. */
+    /** Takes a full backup. The primary queues it behind a backup that is already running. */
     ProgramRun tryBackUp() {
-        AtomicReference<ProgramRun> last = new AtomicReference<>(new ProgramRun(-1, "", ""));
-        cluster.awaitThat("no other backup is in progress", LONG, () -> {
-            ProgramRun run = cluster.run("clusterctl", "backup", "now", "--type=full");
-            last.set(run);
-            return !run.output().contains("is already in progress");
-        });
-        return Optional.ofNullable(last.get()).orElseThrow();
+        return cluster.run("clusterctl", "backup", "now", "--type=full");
     }
 
     /** Returns the ID of the process that copies the files of a backup. */

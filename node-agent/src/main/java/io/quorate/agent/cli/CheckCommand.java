@@ -19,7 +19,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "check",
         description =
-                "Validate the configuration, and print every setting in effect with its source. Passwords are not settings and are not printed.",
+                "Validate the configuration, and print every setting with its source. An existing cluster keeps the durability and lease settings with which it was created, whatever this prints. Passwords are not printed.",
         mixinStandardHelpOptions = true,
         footer = {"  quorate-agent check", "  quorate-agent check --machine"})
 final class CheckCommand implements Callable<Integer> {

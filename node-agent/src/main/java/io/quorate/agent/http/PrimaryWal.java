@@ -48,7 +48,7 @@ final class PrimaryWal {
         return snapshot.state().lease().flatMap(Lease::position);
     }
 
-    /** Returns the last position of the previous primary, until the next one has been promoted. */
+    /** Returns the last known WAL position of the previous primary, until the next one has been promoted. */
     private static Optional<WalPosition> last(NodeSnapshot snapshot) {
         return snapshot.state()
                 .vacancy()

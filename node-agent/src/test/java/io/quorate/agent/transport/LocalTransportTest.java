@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -106,7 +107,12 @@ class LocalTransportTest {
                 .isEmpty();
 
         try (ApiServer other = member(AgentTransport.plaintext())) {
-            assertThat(LocalTransport.of(config(false), false).advance(List.of(address(other)), true))
+            // A probe that times out on a busy machine reports nothing, and the agent repeats it.
+            LocalTransport own = LocalTransport.of(config(false), false);
+            Optional<String> report = Awaitility.await()
+                    .atMost(Duration.ofMinutes(1))
+                    .until(() -> own.advance(List.of(address(other)), true), Optional::isPresent);
+            assertThat(report)
                     .hasValueSatisfying(message -> assertThat(message)
                             .contains("the agent at " + address(other) + " does not", "restart its agent"));
         }

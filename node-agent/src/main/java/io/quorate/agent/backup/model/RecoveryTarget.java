@@ -60,7 +60,7 @@ public sealed interface RecoveryTarget {
     }
 
     private static Transaction transaction(String value) {
-        // PostgreSQL would read a leading zero as octal. The IDs 0 to 2 are reserved in every epoch.
+        // PostgreSQL would read a leading zero as octal. The IDs 0 to 2 are reserved after every wraparound.
         if (!value.matches("[1-9][0-9]{0,17}") || Integer.compareUnsigned((int) Long.parseLong(value), 3) < 0) {
             throw new IllegalArgumentException("invalid transaction ID \"" + value
                     + "\": expected a decimal number of at least 3, as pg_current_xact_id() returns it");

@@ -29,7 +29,11 @@ public final class OwnedSettings {
                     "unix_socket_permissions"),
             "acknowledged writes might not survive a crash; to speed up a bulk load, set synchronous_commit=off in its"
                     + " sessions",
-            Set.of("data_sync_retry", "fsync", "full_page_writes", "restart_after_crash", "wal_log_hints"),
+            Set.of("data_sync_retry", "fsync", "full_page_writes"),
+            "the agent decides between a restart and a failover after a crash; see primary_crash.action",
+            Set.of("restart_after_crash"),
+            "pg_rewind needs it to rejoin a former primary",
+            Set.of("wal_log_hints"),
             "the agents choose the synchronous standbys; set synchronous_commit=local in a session whose commits need not wait",
             Set.of("synchronous_standby_names"),
             "the agents control replication and recovery; use 'clusterctl switchover' to move the primary",

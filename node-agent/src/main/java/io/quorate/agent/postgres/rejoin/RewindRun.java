@@ -302,8 +302,9 @@ public final class RewindRun {
     }
 
     /**
-     * Completes the WAL that pg_rewind reads, and saves it. A checkpoint after the fork has recycled the last common checkpoint on this node, and
-     * an interrupted run may have truncated segments; the source's replication slot holds both.
+     * Fetches missing WAL segments from the source, and then saves the WAL that pg_rewind reads. A checkpoint after the
+     * fork may have recycled the local segment with the last common checkpoint, and an interrupted run may have
+     * truncated segments. The source's replication slot retains all of them.
      *
      * @param state empty if no fork is known, in which case pg_rewind is expected to find nothing to do
      */

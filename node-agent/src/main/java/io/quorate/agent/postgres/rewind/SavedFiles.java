@@ -83,7 +83,10 @@ public final class SavedFiles {
         }
     }
 
-    /** Makes the data directory a valid target for pg_rewind again, after a run that PostgreSQL has not been started on. Idempotent. */
+    /**
+     * Undoes an interrupted pg_rewind, so that it can run again. PostgreSQL must not have been started since. This
+     * method is idempotent.
+     */
     public void undo() throws IOException, OperationFailed {
         Path directory = existingDirectory()
                 .orElseThrow(() -> new CloneRequired("cannot resume the rewind: its saved files have been removed"));
