@@ -58,7 +58,7 @@ class SlowDiskIT {
             assertThat(switchover.output()).containsPattern("checkpoint in progress for \\d+ s: [89]\\d\\d MB written");
             assertThat(switchover.output())
                     .contains(primary + " released the lease")
-                    .doesNotContain("expire");
+                    .doesNotContain("expire", "failed to renew");
             ClusterStatus after = cluster.awaitHealthy(HEALTHY);
             assertThat(after.epoch()).isEqualTo(epoch + 1);
             assertThat(longestPause(load.acknowledgements().all(), epoch)).isLessThan(LONGEST_PAUSE);
