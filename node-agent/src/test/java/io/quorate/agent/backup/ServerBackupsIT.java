@@ -154,7 +154,7 @@ class ServerBackupsIT {
         assertThat(backups(a).lastVerification()).isEmpty();
         assertThat(b.failed(restoreOnB("latest"))).contains("the archive has a gap", last);
         Files.writeString(first, "damaged");
-        assertThat(b.failed(restoreOnB("latest"))).containsPattern("could not read [0-9A-F]{24} from the archive");
+        assertThat(b.failed(restoreOnB("latest"))).containsPattern("[0-9A-F]{24} cannot be read from the archive");
 
         Files.move(moved, first, StandardCopyOption.REPLACE_EXISTING);
         String label = backups(a).list(plan, LIMIT).all().get(0).label();

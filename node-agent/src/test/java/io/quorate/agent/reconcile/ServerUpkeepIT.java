@@ -411,7 +411,7 @@ class ServerUpkeepIT {
         assertThat(a.server().problems())
                 .singleElement()
                 .asString()
-                .startsWith("ALTER DATABASE appdb SET synchronous_commit = 'local' holds: ")
+                .startsWith("ALTER DATABASE appdb SET synchronous_commit = 'local' is in effect: ")
                 .endsWith("ALTER DATABASE appdb RESET synchronous_commit");
         assertThat(a.queryAsApplication("SHOW synchronous_commit")).containsExactly("local");
     }
@@ -427,7 +427,7 @@ class ServerUpkeepIT {
                 .singleElement()
                 .asString()
                 .startsWith(
-                        "ALTER ROLE ALL SET default_transaction_read_only = 'tru' holds: such sessions cannot write")
+                        "ALTER ROLE ALL SET default_transaction_read_only = 'tru' is in effect: the affected sessions cannot write")
                 .endsWith("ALTER ROLE ALL RESET default_transaction_read_only");
     }
 
@@ -440,7 +440,7 @@ class ServerUpkeepIT {
         a.execute("ALTER ROLE batch SET local_preload_libraries = ''");
         b.execute("ALTER SYSTEM SET shared_preload_libraries = 'pg_stat_statements', 'no_such_cron'");
         b.execute("SELECT pg_reload_conf()");
-        String role = "ALTER ROLE app SET session_preload_libraries = 'no_such_audit' holds";
+        String role = "ALTER ROLE app SET session_preload_libraries = 'no_such_audit' is in effect";
         servers.await(
                 () -> b.query(
                                         "SELECT rolname FROM pg_db_role_setting JOIN pg_roles r ON r.oid = setrole WHERE rolname IN ('app', 'batch')")

@@ -98,8 +98,9 @@ final class UpgradeProgramCheck {
         if (isPgBackRest) {
             BackupPlanValidation.programProblem(context, target, deadline)
                     .ifPresent(problem -> found.obstacle("archiving and backups would stop after the upgrade, because "
-                            + problem + ". Install a pgBackRest version that supports the new PostgreSQL version on every"
- + " node and on the repository host"));
+                            + problem
+                            + ". Install a pgBackRest version that supports the new PostgreSQL version on every"
+                            + " node and on the repository host"));
         }
         if (isArchiving && !isManaged) {
             found.warning(
