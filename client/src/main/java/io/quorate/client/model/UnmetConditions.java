@@ -60,7 +60,7 @@ public final class UnmetConditions {
     private Stream<String> healthy() {
         Stream<String> otherPrimaries = members.stream()
                 .filter(member -> member.role() == MemberRole.PRIMARY && !isPrimary(member))
-                .map(member -> member.name() + " also reports that it is the primary");
+                .map(member -> member.name() + " reports the primary role, which is not confirmed");
         return Stream.of(
                         writes(),
                         describeStates(member -> !member.isHealthy()),

@@ -67,7 +67,7 @@ class UnmetConditionsTest {
                 unmet(
                         "healthy",
                         Statuses.healthy().setMembers(1, Statuses.primary("n2")),
-                        "n2 also reports that it is the primary"));
+                        "n2 reports the primary role, which is not confirmed"));
     }
 
     /** A user who waits for a healthy cluster expects it to survive the loss of the primary. */

@@ -111,7 +111,7 @@ final class SwitchoverCalls implements AutoCloseable {
                         .build()));
         caller.onNext(SwitchoverProgress.newBuilder()
                 .setPhase("finished")
-                .setDetail("dry run: " + ready.to() + " would become primary; nothing was changed")
+                .setDetail(ready.to() + " would become primary")
                 .setFinished(true)
                 .setSucceeded(true)
                 .setPrimary(view.primary().map(NodeId::name).orElse(""))
