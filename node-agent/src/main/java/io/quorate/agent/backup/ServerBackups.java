@@ -27,6 +27,7 @@ import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
+import io.quorate.agent.postgres.progress.Checkpoints;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
@@ -272,6 +273,8 @@ public final class ServerBackups {
                 return Optional.empty();
             }
             requireBackupPossible(deadline);
+            // pgBackRest refuses to back up a server whose pg_control still names the previous timeline.
+            Checkpoints.awaitFirstAfterPromotion(context, deadline, watcher::phase);
             PgBackRest tool = new PgBackRest(context, plan);
             boolean isFromStandby = tool.backUp(
                     before.info().needsFullBackup() ? StoredBackup.FULL : due.get(), watcher::phase, deadline);

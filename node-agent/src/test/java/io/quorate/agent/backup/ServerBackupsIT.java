@@ -8,8 +8,10 @@ import io.quorate.agent.backup.model.KnownBackups.Verification;
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.backup.restore.FreshRestore;
+import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
+import io.quorate.agent.os.StandInServer;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.archive.ServerArchive;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
@@ -127,6 +129,44 @@ class ServerBackupsIT {
                 () -> Files.exists(a.dataFile("pg_wal/archive_status/" + segment + ".done")),
                 () -> segment + " is archived");
         return segment;
+    }
+
+    @Tag("slow")
+    @Test
+    void a_backup_waits_for_the_first_checkpoint_after_a_promotion() throws Exception {
+        a.done(a.server().stopFast(LIMIT));
+        a.done(a.server().startFenced(LIMIT));
+        long checkpointer =
+                Long.parseLong(a.query("SELECT pid::text FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+                        .get(0));
+        StandInServer.signal("-STOP", checkpointer);
+        List<String> phases = new ArrayList<>();
+        try {
+            for (String name : List.of("standby.signal", "recovery.signal")) {
+                Files.deleteIfExists(a.dataFile(name));
+            }
+            FileOwner.of(a.settings().data()).assignTo(Files.createFile(a.dataFile("standby.signal")));
+            assertThat(a.query("SELECT pg_promote()::text")).containsExactly("true");
+
+            Optional<String> made = backups(a)
+                    .runBackup(
+                            plan,
+                            Set.of(),
+                            Optional.of("full"),
+                            phase -> {
+                                if (phases.isEmpty()) {
+                                    StandInServer.signal("-CONT", checkpointer);
+                                    a.execute("CHECKPOINT");
+                                }
+                                phases.add(phase);
+                            },
+                            LIMIT);
+
+            assertThat(made.orElseThrow()).startsWith("created backup");
+            assertThat(phases).first().isEqualTo("waiting for the first checkpoint after the promotion");
+        } finally {
+            StandInServer.signal("-CONT", checkpointer);
+        }
     }
 
     private Path inRepository(String segment) throws IOException {

@@ -7,10 +7,12 @@ import io.quorate.agent.postgres.repair.PreloadedLibraries;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * Writes out the dirty buffers of a server that clients are using. An immediate checkpoint can saturate the disk, so that WAL flushes and the
@@ -30,6 +32,12 @@ public final class Checkpoints {
     private static final String DIRTY_BYTES = "SELECT CASE WHEN pg_is_in_recovery() THEN 0 ELSE least("
             + "pg_current_wal_insert_lsn() - redo_lsn, pg_size_bytes(current_setting('shared_buffers')))::bigint END"
             + " FROM pg_control_checkpoint()";
+
+    private static final String IS_ON_CURRENT_TIMELINE = "SELECT upper(lpad(to_hex(timeline_id), 8, '0'))"
+            + " = left(pg_walfile_name(pg_current_wal_insert_lsn()), 8) FROM pg_control_checkpoint()";
+
+    private static final Duration POLL = Duration.ofMillis(500);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(30);
 
     private final ServerContext context;
     private final AtomicLong stops = new AtomicLong();
@@ -100,6 +108,41 @@ public final class Checkpoints {
                 limit = dirty * REQUIRED_REDUCTION;
                 dirty = Long.parseLong(session.text(DIRTY_BYTES));
             }
+        }
+    }
+
+    /** Returns true if a primary has completed a checkpoint since its promotion, so that pg_control names its timeline. */
+    public static boolean existsOnCurrentTimeline(ServerSession primary) throws SQLException {
+        return primary.isTrue(IS_ON_CURRENT_TIMELINE);
+    }
+
+    /**
+     * Waits for the primary's first checkpoint after its promotion, for as long as the checkpointer makes progress. It
+     * requests no checkpoint, because an immediate one could saturate the disk.
+     *
+     * @param progress receives a message if the checkpoint has not completed yet
+     */
+    public static void awaitFirstAfterPromotion(ServerContext context, Deadline stall, Consumer<String> progress)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        if (isFirstComplete(context)) {
+            return;
+        }
+        String awaited = "the first checkpoint after the promotion";
+        progress.accept("waiting for " + awaited);
+        try (ServerWork work = ServerWork.of(context, "checkpoint")) {
+            Deadline deadline = work.extend(stall);
+            while (!isFirstComplete(context)) {
+                if (deadline.hasPassed()) {
+                    throw new OperationFailed(awaited + " has not finished " + deadline.describe());
+                }
+                Thread.sleep(POLL.toMillis());
+            }
+        }
+    }
+
+    private static boolean isFirstComplete(ServerContext context) throws SQLException {
+        try (ServerSession session = context.sessions().open(Deadline.in(QUERY_TIMEOUT))) {
+            return existsOnCurrentTimeline(session);
         }
     }
 

@@ -13,6 +13,7 @@ import io.quorate.agent.postgres.datadir.Problems.ProgressNote;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import io.quorate.agent.postgres.lifecycle.DataUnusable;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
+import io.quorate.agent.postgres.progress.Checkpoints;
 import io.quorate.agent.postgres.rewind.CloneRequired;
 import io.quorate.agent.postgres.rewind.CommonCheckpoint;
 import io.quorate.agent.postgres.rewind.Fork;
@@ -51,9 +52,6 @@ public final class RewindRun {
             + " (SELECT size FROM pg_stat_file('PG_VERSION', true))::text,"
             + " length(pg_read_binary_file('PG_VERSION'))::text,"
             + " length(pg_read_binary_file('PG_VERSION', 0, 1, true))::text";
-
-    private static final String HAS_CHECKPOINT = "SELECT upper(lpad(to_hex(timeline_id), 8, '0'))"
-            + " = left(pg_walfile_name(pg_current_wal_insert_lsn()), 8) FROM pg_control_checkpoint()";
 
     private final ServerContext context;
     private final Upstream upstream;
@@ -197,7 +195,7 @@ public final class RewindRun {
         List<Optional<String>> unused = source().run(session -> session.row(PRIVILEGE_CHECK));
         Deadline deadline = Deadline.in(stallLimit);
         String awaited = "the first checkpoint of " + upstream.node() + " after its promotion";
-        while (!source().run(session -> session.isTrue(HAS_CHECKPOINT))) {
+        while (!source().run(Checkpoints::existsOnCurrentTimeline)) {
             if (deadline.hasPassed()) {
                 throw new OperationNotStarted(awaited + " has not finished yet");
             }
