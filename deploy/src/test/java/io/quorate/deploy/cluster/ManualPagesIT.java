@@ -123,7 +123,7 @@ class ManualPagesIT {
         private static final Pattern HOST = Pattern.compile("\\bdb(\\d)\\b");
         private static final String JOIN = "quorate-agent join ";
 
-        /** The refusals after which members.md tells the reader to repeat the command. */
+        /** The refusals for which members.md recommends repeating the command. */
         private static final Pattern TRY_AGAIN = Pattern.compile("is still reachable|is a synchronous standby");
 
         private final FreshHosts hosts;
