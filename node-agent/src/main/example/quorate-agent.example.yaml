@@ -65,6 +65,12 @@ peers:
     # is never promoted.
     # Unit: whole number, 0 to 100. Default: 50.
     priority: 50
+    # With false, the node is never a synchronous standby, like a node with Patroni's tag nosync.
+    # Unit: true or false. Default: true.
+    sync: true
+    # The default of the setting load_balance on that node. "quorate-agent join" copies it to the node.
+    # Unit: true or false. Default: true.
+    load_balance: true
   - {name: node-b, raft: "127.0.0.2:7400", api: "127.0.0.2:7401", postgres: "127.0.0.2:5432"}
   - {name: node-c, raft: "127.0.0.3:7400", api: "127.0.0.3:7401", postgres: "127.0.0.3:5432"}
 
@@ -84,6 +90,11 @@ listen:
   # A plain TCP port for scripts that use nc. It answers "MASTER", "STANDBY" or "OFFLINE", without authentication.
   # Unit: host:port. Default: none, the port is not opened.
   #role: 0.0.0.0:8009
+
+# With false, this node fails the health checks that select standbys, such as /replica, so that load balancers send it
+# no read-only traffic. It passes the checks for a primary as usual. This is the equivalent of Patroni's noloadbalance.
+# Unit: true or false. Default: load_balance of this node's entry in peers.
+#load_balance: false
 
 # A program that the agent runs when this node's role changes. Failover does not wait for it, so do not use it for
 # fencing.

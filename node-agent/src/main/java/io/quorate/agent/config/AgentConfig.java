@@ -12,7 +12,9 @@ import io.quorate.consensus.model.NodeId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The validated configuration of one agent, as read by {@link ConfigFile}.
@@ -26,6 +28,9 @@ import java.util.Optional;
  * @param guardStopTimeFloor the minimum time that this node's guard is assumed to need to kill PostgreSQL, even if the
  *     measured time is shorter
  * @param statusInterval how often this node sends its status to the other agents
+ * @param notLoadBalanced the nodes with {@code load_balance: false}, whose health checks for standbys fail
+ * @param specified the settings that the file or the environment gives a value other than the default, by path and
+ *     formatted as in the file
  * @param isPlaintext true if the file specifies {@code transport: plaintext}, which disables TLS even if the secrets
  *     include a certificate authority
  */
@@ -42,10 +47,14 @@ public record AgentConfig(
         Duration guardStopTimeFloor,
         RaftSettings raft,
         Duration statusInterval,
+        Set<NodeId> notLoadBalanced,
+        Map<String, String> specified,
         boolean isPlaintext) {
 
     public AgentConfig {
         members = List.copyOf(members);
+        notLoadBalanced = Set.copyOf(notLoadBalanced);
+        specified = Map.copyOf(specified);
     }
 
     /** Returns this node's entry in the initial member list. */
@@ -82,6 +91,8 @@ public record AgentConfig(
                 guardStopTimeFloor,
                 raft,
                 statusInterval,
+                notLoadBalanced,
+                specified,
                 isPlaintext);
     }
 

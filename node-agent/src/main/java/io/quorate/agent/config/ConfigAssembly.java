@@ -9,10 +9,13 @@ import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.MemberKind;
+import io.quorate.consensus.model.NodeId;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Builds a validated configuration from the parsed setting values. It derives the defaults that depend on other
@@ -47,7 +50,7 @@ final class ConfigAssembly {
 
     LoadedConfig assemble() throws ConfigException {
         deriveDirectories();
-        peerRules.own().ifPresent(this::deriveAddresses);
+        peerRules.own().ifPresent(this::deriveFromOwnEntry);
         peerRules.check();
         long dataPeers = peers.stream()
                 .filter(peer -> peer.find(PeerSettings.POSTGRES).isPresent())
@@ -75,7 +78,8 @@ final class ConfigAssembly {
                 .ifPresent(found -> values.derive(Schema.POSTGRES_BINARIES, found));
     }
 
-    private void deriveAddresses(SettingValues own) {
+    private void deriveFromOwnEntry(SettingValues own) {
+        own.find(PeerSettings.LOAD_BALANCE).ifPresent(is -> values.derive(Schema.LOAD_BALANCE, is));
         own.find(PeerSettings.RAFT).ifPresent(address -> values.derive(Schema.LISTEN_RAFT, address));
         own.find(PeerSettings.API).ifPresent(address -> values.derive(Schema.LISTEN_API, address));
         if (!isWitness()) {
@@ -117,7 +121,19 @@ final class ConfigAssembly {
                         values.get(Schema.RAFT_ELECTION_TIMEOUT_MAX),
                         values.get(Schema.RAFT_MIN_FREE_SPACE)),
                 values.get(Schema.STATUS_INTERVAL),
+                notLoadBalanced(),
+                values.specified(),
                 values.find(Schema.TRANSPORT).isPresent());
+    }
+
+    private Set<NodeId> notLoadBalanced() {
+        NodeId self = values.get(Schema.NODE);
+        return peers.stream()
+                .filter(peer -> !(peer.get(PeerSettings.NAME).equals(self)
+                        ? values.get(Schema.LOAD_BALANCE)
+                        : peer.get(PeerSettings.LOAD_BALANCE)))
+                .map(peer -> peer.get(PeerSettings.NAME))
+                .collect(Collectors.toSet());
     }
 
     private CrashPolicy crashPolicy() {

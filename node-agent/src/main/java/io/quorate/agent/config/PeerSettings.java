@@ -8,15 +8,20 @@ import java.util.Optional;
 
 /** Defines the settings of one entry in the peer list, and converts an entry to an initial cluster member. */
 final class PeerSettings {
-    static final Setting<NodeId> NAME = Setting.required("name", Format.NODE);
-    static final Setting<Address> RAFT = Setting.required("raft", Format.ADDRESS);
-    static final Setting<Address> API = Setting.required("api", Format.ADDRESS);
+    static final Setting<NodeId> NAME = Setting.required("name", Scope.SHARED, Format.NODE);
+    static final Setting<Address> RAFT = Setting.required("raft", Scope.SHARED, Format.ADDRESS);
+    static final Setting<Address> API = Setting.required("api", Scope.SHARED, Format.ADDRESS);
     static final Setting<Address> POSTGRES =
-            Setting.optional("postgres", Format.ADDRESS, "none, which makes it a witness");
+            Setting.optional("postgres", Scope.SHARED, Format.ADDRESS, "none, which makes it a witness");
     static final Setting<Integer> PRIORITY = Setting.defaulted(
-            "priority", Format.integer(0, Member.MAX_PRIORITY), Integer.toString(Member.DEFAULT_PRIORITY));
+            "priority",
+            Scope.SHARED,
+            Format.integer(0, Member.MAX_PRIORITY),
+            Integer.toString(Member.DEFAULT_PRIORITY));
+    static final Setting<Boolean> SYNC = Setting.defaulted("sync", Scope.SHARED, Format.SWITCH, "true");
+    static final Setting<Boolean> LOAD_BALANCE = Setting.defaulted("load_balance", Scope.SHARED, Format.SWITCH, "true");
 
-    static final List<Setting<?>> ALL = List.of(NAME, RAFT, API, POSTGRES, PRIORITY);
+    static final List<Setting<?>> ALL = List.of(NAME, RAFT, API, POSTGRES, PRIORITY, SYNC, LOAD_BALANCE);
 
     private PeerSettings() {}
 
@@ -29,6 +34,8 @@ final class PeerSettings {
                 peer.get(API).toString(),
                 postgres.map(Address::toString).orElse(""),
                 peer.get(PRIORITY),
-                Member.FIRST_INCARNATION);
+                Member.FIRST_INCARNATION,
+                peer.get(SYNC),
+                false);
     }
 }

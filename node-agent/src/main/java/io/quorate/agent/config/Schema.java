@@ -19,70 +19,83 @@ import java.util.stream.Stream;
  * the two agree.
  */
 final class Schema {
-    static final Setting<String> CLUSTER = Setting.required("cluster", Format.NAME);
-    static final Setting<NodeId> NODE = Setting.required("node", Format.NODE);
-    static final Setting<MemberKind> KIND = Setting.defaulted("kind", Format.KIND, "data");
+    static final Setting<String> CLUSTER = Setting.required("cluster", Scope.NODE, Format.NAME);
+    static final Setting<NodeId> NODE = Setting.required("node", Scope.NODE, Format.NODE);
+    static final Setting<MemberKind> KIND = Setting.defaulted("kind", Scope.NODE, Format.KIND, "data");
 
-    static final Setting<Path> STATE_DIRECTORY = Setting.required("state_directory", Format.PATH);
+    static final Setting<Path> STATE_DIRECTORY = Setting.required("state_directory", Scope.NODE, Format.PATH);
     static final Setting<Path> RAFT_DIRECTORY =
-            Setting.derived("raft_directory", Format.PATH, "raft below state_directory");
+            Setting.derived("raft_directory", Scope.NODE, Format.PATH, "raft below state_directory");
     static final Setting<Path> SECRETS_DIRECTORY =
-            Setting.derived("secrets_directory", Format.PATH, "secrets below state_directory");
+            Setting.derived("secrets_directory", Scope.NODE, Format.PATH, "secrets below state_directory");
     static final Setting<Path> LEASE_DIRECTORY =
-            Setting.derived("lease_directory", Format.PATH, "lease below state_directory");
+            Setting.derived("lease_directory", Scope.NODE, Format.PATH, "lease below state_directory");
 
     static final Setting<Address> LISTEN_RAFT =
-            Setting.derived("listen.raft", Format.ADDRESS, "raft of this node's entry in peers");
+            Setting.derived("listen.raft", Scope.LISTENER, Format.ADDRESS, "raft of this node's entry in peers");
     static final Setting<Address> LISTEN_API =
-            Setting.derived("listen.api", Format.ADDRESS, "api of this node's entry in peers");
-    static final Setting<Address> LISTEN_HTTP = Setting.optional("listen.http", Format.ADDRESS, "none, no HTTP");
+            Setting.derived("listen.api", Scope.LISTENER, Format.ADDRESS, "api of this node's entry in peers");
+    static final Setting<Address> LISTEN_HTTP =
+            Setting.optional("listen.http", Scope.LISTENER, Format.ADDRESS, "none, no HTTP");
     static final Setting<Address> LISTEN_ROLE =
-            Setting.optional("listen.role", Format.ADDRESS, "none, the port is not opened");
+            Setting.optional("listen.role", Scope.LISTENER, Format.ADDRESS, "none, the port is not opened");
+    static final Setting<Boolean> LOAD_BALANCE =
+            Setting.derived("load_balance", Scope.NODE, Format.SWITCH, "load_balance of this node's entry in peers");
     static final Setting<String> TRANSPORT = Setting.optional(
             "transport",
+            Scope.NODE,
             Format.TRANSPORT,
             "TLS if secrets_directory contains a certificate authority, otherwise plaintext on loopback only");
 
     static final Setting<Path> POSTGRES_DATA =
-            Setting.optional("postgres.data", Format.PATH, "none, required unless kind is witness");
+            Setting.optional("postgres.data", Scope.NODE, Format.PATH, "none, required unless kind is witness");
     static final Setting<Path> POSTGRES_BINARIES = Setting.derived(
             "postgres.binaries",
+            Scope.PROGRAM,
             Format.PATH,
             "found in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin (the version of the data directory, else the newest)");
-    static final Setting<Address> POSTGRES_LISTEN =
-            Setting.derived("postgres.listen", Format.ADDRESS, "postgres of this node's entry in peers");
+    static final Setting<Address> POSTGRES_LISTEN = Setting.derived(
+            "postgres.listen", Scope.LISTENER, Format.ADDRESS, "postgres of this node's entry in peers");
     static final Setting<Path> POSTGRES_CONFIG =
-            Setting.derived("postgres.config", Format.PATH, "postgresql.user.conf below state_directory");
+            Setting.derived("postgres.config", Scope.FILE, Format.PATH, "postgresql.user.conf below state_directory");
     static final Setting<Path> POSTGRES_HBA =
-            Setting.derived("postgres.hba", Format.PATH, "pg_hba.user.conf below state_directory");
+            Setting.derived("postgres.hba", Scope.FILE, Format.PATH, "pg_hba.user.conf below state_directory");
     static final Setting<String> POSTGRES_SUPERUSER =
-            Setting.defaulted("postgres.superuser", Format.IDENTIFIER, "postgres");
+            Setting.defaulted("postgres.superuser", Scope.SHARED, Format.IDENTIFIER, "postgres");
     static final Setting<String> POSTGRES_APPLICATION_ROLE =
-            Setting.defaulted("postgres.application_role", Format.IDENTIFIER, "app");
+            Setting.defaulted("postgres.application_role", Scope.SHARED, Format.IDENTIFIER, "app");
     static final Setting<String> POSTGRES_APPLICATION_DATABASE =
-            Setting.defaulted("postgres.application_database", Format.IDENTIFIER, "app");
-    static final Setting<Boolean> POSTGRES_ADOPT = Setting.defaulted("postgres.adopt", Format.SWITCH, "false");
+            Setting.defaulted("postgres.application_database", Scope.SHARED, Format.IDENTIFIER, "app");
+    static final Setting<Boolean> POSTGRES_ADOPT =
+            Setting.defaulted("postgres.adopt", Scope.NODE, Format.SWITCH, "false");
     static final Setting<Long> POSTGRES_DIVERGENT_WAL_QUOTA =
-            Setting.defaulted("postgres.divergent_wal_quota", Format.size(64L << 20), "16GB");
+            Setting.defaulted("postgres.divergent_wal_quota", Scope.SHARED, Format.size(64L << 20), "16GB");
 
     static final Setting<Duration> POSTGRES_UNRESPONSIVE_TIMEOUT = Setting.defaulted(
             "postgres.unresponsive_timeout",
+            Scope.SHARED,
             Format.duration(ResponseTimeouts.MIN_UNRESPONSIVE, Duration.ofHours(1)),
             "5s");
     static final Setting<Duration> POSTGRES_OVERLOAD_TIMEOUT = Setting.defaulted(
-            "postgres.overload_timeout", Format.duration(Duration.ofSeconds(10), Duration.ofHours(24)), "5min");
+            "postgres.overload_timeout",
+            Scope.SHARED,
+            Format.duration(Duration.ofSeconds(10), Duration.ofHours(24)),
+            "5min");
 
     static final Setting<Path> HOOKS_ON_ROLE_CHANGE =
-            Setting.optional("hooks.on_role_change", Format.PATH, "none, no program is called");
-    static final Setting<Duration> HOOKS_TIMEOUT =
-            Setting.defaulted("hooks.timeout", Format.duration(Duration.ofMillis(100), Duration.ofMinutes(10)), "10s");
+            Setting.optional("hooks.on_role_change", Scope.PROGRAM, Format.PATH, "none, no program is called");
+    static final Setting<Duration> HOOKS_TIMEOUT = Setting.defaulted(
+            "hooks.timeout", Scope.SHARED, Format.duration(Duration.ofMillis(100), Duration.ofMinutes(10)), "10s");
 
-    static final Setting<Duration> LEASE_DURATION =
-            Setting.defaulted("lease.duration", Format.duration(Duration.ofSeconds(1), Duration.ofHours(1)), "6s");
-    static final Setting<Duration> LEASE_MARGIN =
-            Setting.defaulted("lease.margin", Format.duration(Duration.ofMillis(1), Duration.ofMinutes(10)), "1s");
+    static final Setting<Duration> LEASE_DURATION = Setting.defaulted(
+            "lease.duration", Scope.SHARED, Format.duration(Duration.ofSeconds(1), Duration.ofHours(1)), "6s");
+    static final Setting<Duration> LEASE_MARGIN = Setting.defaulted(
+            "lease.margin", Scope.SHARED, Format.duration(Duration.ofMillis(1), Duration.ofMinutes(10)), "1s");
     static final Setting<Duration> LEASE_RENEWAL_INTERVAL = Setting.defaulted(
-            "lease.renewal_interval", Format.duration(Duration.ofMillis(100), Duration.ofMinutes(10)), "1s");
+            "lease.renewal_interval",
+            Scope.SHARED,
+            Format.duration(Duration.ofMillis(100), Duration.ofMinutes(10)),
+            "1s");
 
     /**
      * This is the only lease setting that is local to a node, because it depends on the machine's speed. The other
@@ -90,21 +103,31 @@ final class Schema {
      */
     static final Setting<Duration> LEASE_GUARD_STOP_TIME_FLOOR = Setting.defaulted(
             "lease.guard_stop_time_floor",
+            Scope.NODE,
             Format.duration(LeaseArithmetic.GUARD_STOP_TIME, Duration.ofMinutes(1)),
             "500ms");
 
-    static final Setting<Durability> DURABILITY = Setting.defaulted("durability", Format.DURABILITY, "quorum");
-    static final Setting<Integer> ACKNOWLEDGEMENTS =
-            Setting.defaulted("acknowledgements", Format.integer(1, ClusterSettings.MAX_ACKNOWLEDGEMENTS), "1");
-    static final Setting<Long> MAX_LAG_ON_FAILOVER = Setting.defaulted("max_lag_on_failover", Format.size(0), "16MB");
-    static final Setting<Boolean> EAGER_FAILOVER = Setting.defaulted("eager_failover", Format.SWITCH, "false");
+    static final Setting<Durability> DURABILITY =
+            Setting.defaulted("durability", Scope.SHARED, Format.DURABILITY, "quorum");
+    static final Setting<Integer> ACKNOWLEDGEMENTS = Setting.defaulted(
+            "acknowledgements", Scope.SHARED, Format.integer(1, ClusterSettings.MAX_ACKNOWLEDGEMENTS), "1");
+    static final Setting<Long> MAX_LAG_ON_FAILOVER =
+            Setting.defaulted("max_lag_on_failover", Scope.SHARED, Format.size(0), "16MB");
+    static final Setting<Boolean> EAGER_FAILOVER =
+            Setting.defaulted("eager_failover", Scope.SHARED, Format.SWITCH, "false");
 
     static final Setting<CrashPolicy.Action> PRIMARY_CRASH_ACTION =
-            Setting.defaulted("primary_crash.action", Format.CRASH_ACTION, "auto");
+            Setting.defaulted("primary_crash.action", Scope.SHARED, Format.CRASH_ACTION, "auto");
     static final Setting<Duration> PRIMARY_CRASH_RESTART_TIMEOUT = Setting.defaulted(
-            "primary_crash.restart_timeout", Format.duration(Duration.ofSeconds(1), Duration.ofHours(24)), "1min");
+            "primary_crash.restart_timeout",
+            Scope.SHARED,
+            Format.duration(Duration.ofSeconds(1), Duration.ofHours(24)),
+            "1min");
     static final Setting<Duration> PRIMARY_CRASH_MIN_FAILOVER_INTERVAL = Setting.defaulted(
-            "primary_crash.min_failover_interval", Format.duration(Duration.ZERO, Duration.ofHours(24)), "2min");
+            "primary_crash.min_failover_interval",
+            Scope.SHARED,
+            Format.duration(Duration.ZERO, Duration.ofHours(24)),
+            "2min");
 
     /**
      * The upper limit for the election timeouts. Followers detect a failed leader after up to twice the timeout, and
@@ -113,13 +136,19 @@ final class Schema {
     static final Duration MAX_ELECTION_TIMEOUT = Duration.ofMillis(1200);
 
     static final Setting<Duration> RAFT_ELECTION_TIMEOUT_MIN = Setting.defaulted(
-            "raft.election_timeout_min", Format.duration(Duration.ofMillis(150), MAX_ELECTION_TIMEOUT), "700ms");
+            "raft.election_timeout_min",
+            Scope.SHARED,
+            Format.duration(Duration.ofMillis(150), MAX_ELECTION_TIMEOUT),
+            "700ms");
     static final Setting<Duration> RAFT_ELECTION_TIMEOUT_MAX = Setting.defaulted(
-            "raft.election_timeout_max", Format.duration(Duration.ofMillis(200), MAX_ELECTION_TIMEOUT), "1200ms");
+            "raft.election_timeout_max",
+            Scope.SHARED,
+            Format.duration(Duration.ofMillis(200), MAX_ELECTION_TIMEOUT),
+            "1200ms");
     static final Setting<Long> RAFT_MIN_FREE_SPACE =
-            Setting.defaulted("raft.min_free_space", Format.size(16L << 20), "64MB");
+            Setting.defaulted("raft.min_free_space", Scope.SHARED, Format.size(16L << 20), "64MB");
     static final Setting<Duration> STATUS_INTERVAL = Setting.defaulted(
-            "status_interval", Format.duration(Duration.ofMillis(100), Duration.ofSeconds(2)), "500ms");
+            "status_interval", Scope.SHARED, Format.duration(Duration.ofMillis(100), Duration.ofSeconds(2)), "500ms");
 
     /** The key of the peer list. Each entry has the settings defined in {@link PeerSettings}. */
     static final String PEERS = "peers";
@@ -136,6 +165,7 @@ final class Schema {
             LISTEN_API,
             LISTEN_HTTP,
             LISTEN_ROLE,
+            LOAD_BALANCE,
             TRANSPORT,
             POSTGRES_DATA,
             POSTGRES_BINARIES,

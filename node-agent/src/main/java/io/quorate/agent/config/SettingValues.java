@@ -97,6 +97,17 @@ final class SettingValues {
         return value != null && !value.location().equals(DEFAULT);
     }
 
+    /** Returns the specified values by path, formatted as in the file. A value that equals the default is omitted. */
+    Map<String, String> specified() {
+        Map<String, String> texts = new LinkedHashMap<>();
+        values.forEach((setting, value) -> {
+            if (isSpecified(setting) && !setting.isDefault(value.content())) {
+                texts.put(setting.path(), EffectiveValue.text(value.content()));
+            }
+        });
+        return texts;
+    }
+
     /** Returns true if the setting was not specified at all. An invalid value does not count as missing. */
     boolean isMissing(Setting<?> setting) {
         return !values.containsKey(setting) && !invalid.contains(setting);

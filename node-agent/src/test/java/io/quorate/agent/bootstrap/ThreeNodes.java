@@ -320,6 +320,8 @@ final class ThreeNodes {
                 LeaseArithmetic.GUARD_STOP_TIME,
                 new RaftSettings(Duration.ofMillis(500), Duration.ofMillis(900), 0),
                 Duration.ofMillis(500),
+                Set.of(),
+                Map.of(),
                 true);
     }
 

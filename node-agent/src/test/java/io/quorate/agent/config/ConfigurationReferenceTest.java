@@ -69,12 +69,23 @@ class ConfigurationReferenceTest {
                 ? code(setting.defaultText())
                 : prose(setting.defaultText().replaceFirst("^(\\S+)(?= below | of this node)", "'$1'"));
         return "- Type: " + prose(type) + "\n- Default: " + value + "\n- Change: " + change(path, setting)
-                + (SharedSettings.isShared(path) ? "\n- Copied to new nodes by `quorate-agent join`" : "");
+                + (path.startsWith(PEER) ? "" : "\n- Copied by `quorate-agent join`: " + copying(setting));
+    }
+
+    private static String copying(Setting<?> setting) {
+        return switch (setting.scope()) {
+            case NODE -> "no";
+            case SHARED -> "yes";
+            case LISTENER -> "yes, adapted to the new host";
+            case FILE, PROGRAM -> "the path only";
+        };
     }
 
     private static String change(String path, Setting<?> setting) {
-        if (setting.equals(PeerSettings.PRIORITY)) {
+        if (setting.equals(PeerSettings.PRIORITY) || setting.equals(PeerSettings.SYNC)) {
             return "with `clusterctl member set`";
+        } else if (setting.equals(PeerSettings.LOAD_BALANCE)) {
+            return "edit the file of that node, and restart its agent";
         } else if (path.startsWith(PEER)) {
             return "by removing and adding the member";
         } else if (CLUSTER_SETTINGS.contains(setting)) {

@@ -29,7 +29,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -180,6 +182,8 @@ class LocalTransportTest {
                 LeaseArithmetic.GUARD_STOP_TIME,
                 new RaftSettings(Duration.ofMillis(500), Duration.ofMillis(900), 0),
                 Duration.ofMillis(500),
+                Set.of(),
+                Map.of(),
                 isPlaintext);
     }
 
