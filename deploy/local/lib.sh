@@ -139,6 +139,17 @@ apt_get() {
     rm -f "$log"
 }
 
+# Prints the address of the Debian mirror that apt uses, and fails if there is none.
+debian_mirror() {
+    [[ $(configured_debian_mirrors) ]] || apt_refresh
+    configured_debian_mirrors | sed -n 1p | grep .
+}
+
+configured_debian_mirrors() {
+    # shellcheck disable=SC2016 # apt-get expands the format.
+    apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' 'Label: Debian'
+}
+
 is_in_archive() { apt-cache show "$1" >/dev/null 2>&1; }
 
 install_jdk() {
@@ -210,12 +221,13 @@ ensure() {
             iproute2) have ip || missing+=(iproute2) packages+=(iproute2) ;;
             e2fsprogs) have mkfs.ext4 || missing+=(e2fsprogs) packages+=(e2fsprogs) ;;
             xfsprogs) have xfs_io || missing+=(xfsprogs) packages+=(xfsprogs) ;;
+            systemd-container) have systemd-nspawn || missing+=(systemd-container) packages+=(systemd-container) ;;
             debootstrap) have debootstrap || missing+=(debootstrap) packages+=(debootstrap) ;;
             haproxy | pgbouncer | prometheus | curl | docker-compose | pgbackrest | shellcheck) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
             chromium) { have chromium && have chromedriver; } || missing+=(chromium) packages+=(chromium chromium-driver) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, docker, docker-compose, haproxy, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, shellcheck" ;;
+            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, shellcheck" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then
@@ -228,7 +240,7 @@ ensure() {
     fi
     for tool in "${missing[@]}"; do
         case $tool in
-            maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | curl | docker-compose | libfaketime | pgbackrest | shellcheck) apt_install "$tool" ;;
+            maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | pgbackrest | shellcheck) apt_install "$tool" ;;
             *) "install_$tool" ;;
         esac
     done

@@ -35,13 +35,14 @@ all_parts() {
     part "slow tests without real nodes" "${slow[@]}" -Dfailsafe.failIfNoSpecifiedTests=false -Dit.test='*IT,!io/quorate/deploy/**/*'
     for initials in "${initials_of_slow_tests[@]}"; do
         part "slow tests on real nodes, $initials" "${slow[@]}" -pl deploy "${only[@]}" \
-            -Dit.test="%regex[io/quorate/deploy/(.*/)?[$initials][^/]*IT[.]class],!PageCostIT"
+            -Dit.test="%regex[io/quorate/deploy/(.*/)?[$initials][^/]*IT[.]class],!PageCostIT,!*SystemdIT"
     done
     # It measures milliseconds, which a second cluster beside it would take.
     part "the cost of the page" -pl deploy "${only[@]}" -Dit.test=PageCostIT
     if ((${#container_tests[@]} > 0)); then
         part "slow tests in containers" "${container_tests[@]}" -pl chaos-tests "${only[@]}" \
             '-Dchaos.groups=chaos-smoke & slow' -DexcludedGroups=nothing
+        part "Debian 13 hosts under systemd" -pl deploy "${only[@]}" -Dit.test='*SystemdIT'
     fi
     for version in "${postgresql_versions[@]}"; do
         left_out=''

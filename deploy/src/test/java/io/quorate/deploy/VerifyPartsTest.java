@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests which parts {@code verify --all} runs. Maven, git and their inputs are stubs. */
 class VerifyPartsTest {
     /** The number of parts if there is one large model configuration. */
-    private static final int PARTS = 25;
+    private static final int PARTS = 26;
 
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
@@ -55,6 +55,7 @@ class VerifyPartsTest {
         assertThat(ran.get(0)).isEqualTo("-B -ntp -Pchaos-smoke -o verify");
         assertThat(ran).anyMatch(line -> line.contains("-Dmodel.config=Large.cfg"));
         assertThat(ran).anyMatch(line -> line.contains(" -Dit.test=PageCostIT "));
+        assertThat(ran).anyMatch(line -> line.contains(" -Dit.test=*SystemdIT "));
         assertThat(ran).anyMatch(line -> line.contains("-pl node-agent") && line.contains("-Dpostgres.version=18"));
 
         CommandRun again = runAll("");
@@ -134,7 +135,7 @@ class VerifyPartsTest {
     void a_slow_test_on_real_nodes_is_in_one_part_whatever_its_name() throws IOException {
         runAll("chosen_parts=('slow tests on real nodes')");
         List<String> patterns = ran().stream()
-                .map(line -> line.replaceFirst(".*%regex\\[(\\S+)],!PageCostIT .*", "$1"))
+                .map(line -> line.replaceFirst(".*%regex\\[(\\S+)],!PageCostIT,.*", "$1"))
                 .toList();
         for (char initial = 'A'; initial <= 'Z'; initial++) {
             String test = "io/quorate/deploy/cluster/" + initial + "nyOtherIT.class";
