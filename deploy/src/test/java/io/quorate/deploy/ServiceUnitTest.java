@@ -19,6 +19,13 @@ class ServiceUnitTest {
         return Files.readAllLines(FILES.resolve("quorate-agent.service"));
     }
 
+    /** systemd logs a warning at every start for a variable that is referenced but not set. */
+    @Test
+    void the_options_of_the_pgbouncer_service_have_a_default() throws IOException {
+        assertThat(Files.readAllLines(FILES.resolve("quorate-pgbouncer.service")))
+                .contains("Environment=FOLLOW_OPTIONS=");
+    }
+
     @Test
     void the_lease_directory_is_made_at_boot_and_nothing_removes_it() throws IOException {
         assertThat(unit()).noneMatch(line -> line.startsWith("RuntimeDirectory"));
