@@ -4,10 +4,12 @@ import io.quorate.agent.config.Address;
 import io.quorate.agent.config.NodeFile;
 import io.quorate.consensus.model.Member;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -78,11 +80,20 @@ final class PathOptions {
                 base.resolve("state"),
                 base.resolve("raft"),
                 (secrets == null ? beside.resolve("secrets") : secrets).toAbsolutePath(),
-                // A node with a custom directory may be one of several on this machine, and nodes must not share a
-                // lease directory.
-                directory == null && Files.isWritable(run) ? Optional.of(run.resolve("lease")) : Optional.empty(),
+                Files.isWritable(run) ? Optional.of(run.resolve(leaseName(base))) : Optional.empty(),
                 (data == null ? base.resolve("data") : data).toAbsolutePath(),
                 host == null ? ownHost(Address.parse(self.apiAddress())) : Optional.of(host));
+    }
+
+    /**
+     * Returns the name of the lease directory in the runtime directory. A node with a custom base directory may be one
+     * of several on this machine, and nodes must not share a lease directory, so the name is derived from that path.
+     */
+    private static String leaseName(Path base) {
+        Path normal = base.normalize();
+        return normal.equals(Path.of(DIRECTORY))
+                ? "lease"
+                : "lease-" + UUID.nameUUIDFromBytes(normal.toString().getBytes(StandardCharsets.UTF_8));
     }
 
     /**

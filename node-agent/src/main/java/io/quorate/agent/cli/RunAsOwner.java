@@ -49,6 +49,19 @@ final class RunAsOwner {
     }
 
     /**
+     * Works like {@link #run(List, String, PrintWriter)} whether or not an agent has ever run here.
+     *
+     * @param file the agent configuration file
+     */
+    Optional<Integer> runOnAnyNode(Path file, List<String> arguments, PrintWriter err)
+            throws IOException, InterruptedException {
+        Optional<Path> owned = isRoot(SELF) ? findAgentOwnedPath() : Optional.empty();
+        return owned.isPresent() && !isRoot(owned.get())
+                ? run(owned.get(), arguments, err)
+                : runNew(file, arguments, err);
+    }
+
+    /**
      * Works like {@link #run(List, String, PrintWriter)} for a node that is still being set up. The agent's user is
      * taken from the owner of the configuration directory, which the system packages create.
      *

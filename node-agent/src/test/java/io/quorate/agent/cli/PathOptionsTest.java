@@ -9,6 +9,7 @@ import io.quorate.consensus.model.NodeId;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -35,8 +36,19 @@ class PathOptionsTest {
     }
 
     @Test
-    void node_with_a_custom_directory_does_not_use_the_shared_runtime_directory() {
-        assertThat(text(MemberKind.DATA, run, "--directory", "/srv/second")).doesNotContain("lease_directory");
+    void nodes_with_custom_directories_have_separate_lease_directories_in_the_runtime_directory() {
+        assertThat(Stream.of("/var/lib/quorate/", "/srv/a/node", "/srv/b/node")
+                        .flatMap(base ->
+                                text(MemberKind.DATA, run, "--directory", base).lines())
+                        .filter(line -> line.startsWith("lease_directory: " + run.resolve("lease"))))
+                .hasSize(3)
+                .doesNotHaveDuplicates()
+                .startsWith("lease_directory: " + run.resolve("lease"));
+    }
+
+    @Test
+    void the_file_gives_the_path_of_the_example_file() {
+        assertThat(text(MemberKind.DATA, run)).containsPattern("# /.*/conf/quorate-agent.example.yaml\n");
     }
 
     private static String text(MemberKind kind, Path run, String... options) {
