@@ -82,6 +82,11 @@ public enum Fact {
             Scope.HOLDER,
             "PostgreSQL was stopped and will restart on this node, because of a requested restart or a cancelled switchover",
             (view, sync) -> view.memory().restartInPlace()),
+    /**
+     * This agent has stopped the primary of the current, established epoch for a restart in place, and nothing else has
+     * happened to the server since. Whether the shutdown was clean is checked immediately before the start.
+     */
+    MAY_KEEP_TIMELINE(Scope.HOLDER_DOWN, "", (view, sync) -> FactEvaluation.mayKeepTimeline(view)),
     /** Another node holds the lease, and the Raft log records its promotion in the current epoch. */
     PRIMARY_RECORDED(Scope.BESIDE_HOLDER, "", (view, sync) -> FactEvaluation.isPrimaryRecorded(view)),
     /** The recorded primary also reports in its own status that it is primary. */
@@ -192,6 +197,7 @@ public enum Fact {
         CRASHED_PRIMARY((standing, server) -> false),
         EVERYBODY((standing, server) -> true),
         HOLDER((standing, server) -> standing.isMine()),
+        HOLDER_DOWN((standing, server) -> standing.isMine() && server == Server.DOWN),
         PRIMARY((standing, server) -> standing.isMine() && server == Server.PRIMARY),
         MAY_WRITE((standing, server) -> standing.isMine() || standing == Standing.NOT_TOLD_SAFE),
         OTHER_NODES((standing, server) -> !standing.isMine()),

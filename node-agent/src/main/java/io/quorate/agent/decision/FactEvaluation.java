@@ -19,6 +19,8 @@ import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.SyncReplication;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
 import java.util.Optional;
 
 /** Evaluates the facts that need more than a simple field access. */
@@ -65,6 +67,17 @@ final class FactEvaluation {
                         .position()
                         .filter(position -> !position.timeline().equals(primary.timeline()))
                         .isEmpty();
+    }
+
+    /**
+     * Returns true if the stopped server may continue its timeline. Timelines are unique, so a position on the recorded
+     * timeline also shows that the server was primary in the current epoch.
+     */
+    static boolean mayKeepTimeline(NodeView view) {
+        Optional<Timeline> served = view.memory().servedPosition().map(WalPosition::timeline);
+        return view.memory().restartInPlace()
+                && served.isPresent()
+                && served.equals(RestartTimeline.of(view.state(), view.self()));
     }
 
     static boolean hasElectionPosition(NodeView view) {

@@ -10,7 +10,7 @@ import java.util.Set;
  *
  * @param bits one bit for each {@link Fact}, by ordinal
  */
-public record FactSet(int bits) {
+public record FactSet(long bits) {
     public static final FactSet NONE = new FactSet(0);
 
     static FactSet of(Fact... facts) {
@@ -30,8 +30,8 @@ public record FactSet(int bits) {
     }
 
     @SuppressWarnings("EnumOrdinal") // Using the ordinal is safe, because the bits are never stored or sent.
-    private static int bit(Fact fact) {
-        return 1 << fact.ordinal();
+    private static long bit(Fact fact) {
+        return 1L << fact.ordinal();
     }
 
     @Override

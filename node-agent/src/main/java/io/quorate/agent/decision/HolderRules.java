@@ -18,6 +18,14 @@ final class HolderRules {
                             && facts.hasNoUsableData()
                             && facts.identity() == Identity.NONE_RECORDED,
                     NodeAction.INITIALISE),
+            new NodeRule(
+                    "N38",
+                    "this agent has stopped the primary for a restart in place: start it on the same timeline, which keeps its unlogged tables",
+                    facts -> facts.standing() == Standing.MINE_SAFE
+                            && facts.server() == Server.DOWN
+                            && facts.guard() == Guard.ARMED
+                            && facts.is(Fact.MAY_KEEP_TIMELINE),
+                    NodeAction.START_AS_PRIMARY),
             CrashRules.RESTART_BY_PREFERENCE,
             CrashRules.RESTART_TO_KEEP_STANDBY,
             CrashRules.RESTART_AFTER_FAILOVER,

@@ -15,6 +15,8 @@ public enum NodeAction {
     RELEASE(false),
     INITIALISE(true),
     START_FENCED(true),
+    /** Starts a primary that was stopped for a restart without recovery, so that it keeps its timeline. */
+    START_AS_PRIMARY(true),
     RESTORE_FENCE(true),
     CUT_RECEIVER(true),
     PROMOTE(true),

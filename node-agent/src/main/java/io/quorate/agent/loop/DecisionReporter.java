@@ -64,6 +64,7 @@ final class DecisionReporter {
                     RELEASE,
                     INITIALISE,
                     START_FENCED,
+                    START_AS_PRIMARY,
                     RESTORE_FENCE,
                     PROMOTE,
                     HAND_OVER,

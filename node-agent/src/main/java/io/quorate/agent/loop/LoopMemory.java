@@ -26,6 +26,7 @@ import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.LongSupplier;
 
 /** The state that the control loop keeps between iterations. Confined to the loop thread. */
@@ -69,6 +70,10 @@ final class LoopMemory {
     /** How long a failed operation is reported. Any operation that is still needed is retried long before this. */
     private static final Duration FAILURE_REPORT_TIME = CLONE_FAILURE_REPORT_TIME;
 
+    /** The operations that stop a primary cleanly, after which it may be started again on the same timeline. */
+    private static final Set<OperationCode> PLANNED_STOPS =
+            Set.of(OperationCode.RESTART, OperationCode.SWITCHOVER, OperationCode.DETACH);
+
     private final Stopwatch silence;
     private final OrphanTracker orphans;
     private final Stopwatch starting;
@@ -100,6 +105,7 @@ final class LoopMemory {
     private int failedRewinds;
     private int lostRewindSources;
     private boolean restartInPlace;
+    private Optional<WalPosition> servedPosition = Optional.empty();
     private long failedSwitchover;
     private ServerRequest request = ServerRequest.NONE;
     private int failedStarts;
@@ -135,6 +141,7 @@ final class LoopMemory {
                 rewindTried,
                 hasInterruptedRewind && !rewindTried,
                 restartInPlace,
+                servedPosition,
                 crashes.at(uptime.elapsed()),
                 failedSwitchover,
                 handOver.reason(),
@@ -151,9 +158,12 @@ final class LoopMemory {
                 detectorResult);
     }
 
-    /** Updates the crash history with a decision of the node's rules. */
+    /** Records a decision of the node's rules, which affects how the server is started after it has stopped. */
     void decided(NodeView view, NodeFacts facts, NodeAction action) {
         crashes = CrashRules.record(view, facts, action);
+        if (action == NodeAction.END_AT_ONCE || !facts.standing().mayWrite()) {
+            requirePromotion();
+        }
     }
 
     void recordDetectorResult(DetectorResult now) {
@@ -175,6 +185,7 @@ final class LoopMemory {
         starting.track(isStarting && operation.isEmpty());
         boolean isStandby = observation.process() == ServerProcess.IN_RECOVERY;
         if (isStandby || observation.process() == ServerProcess.PRIMARY) {
+            servedPosition = isStandby ? Optional.empty() : observation.position();
             failedStarts = 0;
             unusable.stop();
         }
@@ -255,6 +266,9 @@ final class LoopMemory {
             cut = Optional.empty();
             upstreamAnswer = Optional.empty();
             orphans.reset();
+        }
+        if (!isNonDisruptive && !PLANNED_STOPS.contains(name.code())) {
+            requirePromotion();
         }
     }
 
@@ -403,6 +417,11 @@ final class LoopMemory {
      */
     void markRestartInPlace() {
         restartInPlace = true;
+    }
+
+    /** Records that the server must not continue its timeline once it is down, so that its next start is fenced. */
+    void requirePromotion() {
+        servedPosition = Optional.empty();
     }
 
     void setRequest(ServerRequest next) {

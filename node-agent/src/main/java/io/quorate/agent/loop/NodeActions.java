@@ -12,6 +12,7 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.agent.postgres.RestartSteps;
 import io.quorate.agent.postgres.ServerError;
 import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.common.EventCode;
@@ -28,6 +29,7 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.SyncSet;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.Map;
@@ -117,6 +119,7 @@ final class NodeActions {
             case RELEASE -> release(view, decision.sentence());
             case INITIALISE -> asHolder(view, OperationCode.INITDB.operation(), () -> server.initialise(INITIALISE));
             case START_FENCED -> start(view);
+            case START_AS_PRIMARY -> startAsPrimary(view);
             case RESTORE_FENCE -> run(OperationCode.RESTORE_FENCE.operation(), true, () -> server.restoreFence(SHORT));
             case CUT_RECEIVER -> stopReceiver(view);
             case PROMOTE -> promote(view);
@@ -225,6 +228,41 @@ final class NodeActions {
             return asHolder(view, STARTING, starting);
         }
         return run(STARTING, false, starting, memory::started);
+    }
+
+    /** Starts the server on its timeline. If that fails, the rule table starts it fenced and promotes it. */
+    private boolean startAsPrimary(NodeView view) {
+        Optional<RestartSteps> steps = parts.server().restartSteps();
+        if (steps.isEmpty()) {
+            return start(view);
+        }
+        Epoch epoch = view.state().lastEpoch();
+        WalPosition served = view.memory().servedPosition().orElseThrow();
+        SyncSet set = sync.forPromotion(view.state(), view.others());
+        return asHolder(
+                view, STARTING, new StartAsPrimaryOperation(parts, steps.get(), epoch, served, set)::run, end -> {
+                    if (end instanceof StartAsPrimaryOperation.Outcome.Started started && started.isSetInEffect()) {
+                        sync.promoted(set, view.others());
+                    }
+                    noteRestart(epoch, served.timeline(), end);
+                });
+    }
+
+    private void noteRestart(Epoch epoch, Timeline timeline, StartAsPrimaryOperation.Outcome end) {
+        if (end instanceof StartAsPrimaryOperation.Outcome.NeedsPromotion failed) {
+            String what = "could not restart PostgreSQL on timeline " + timeline
+                    + ", so it will be promoted to a new timeline and its unlogged tables will be emptied";
+            LOG.atWarn()
+                    .addKeyValue("node", parts.self())
+                    .addKeyValue("reason", failed.reason())
+                    .log(what);
+            parts.journal()
+                    .note(Note.of(
+                            epoch, EventCode.TIMELINE_NOT_KEPT, what + ": " + ServerError.brief(failed.reason())));
+        } else {
+            String what = "restarted PostgreSQL on timeline " + timeline + "; its unlogged tables are kept";
+            parts.journal().note(Note.of(epoch, EventCode.TIMELINE_KEPT, what));
+        }
     }
 
     private boolean stopReceiver(NodeView view) {
@@ -342,8 +380,8 @@ final class NodeActions {
     }
 
     /**
-     * Stops the server for a restart. The rule table then starts it like any stopped server, and promotes it if this
-     * node holds the lease.
+     * Stops the server for a restart. The rule table then starts a primary on its timeline, or else like any stopped
+     * server.
      */
     private boolean restart(NodeView view) {
         if (view.server().process().isPrimary()) {

@@ -8,13 +8,11 @@ import io.quorate.consensus.command.ClusterCommand.RecordSystemIdentifier;
 import io.quorate.consensus.command.ClusterCommand.ReportPromoted;
 import io.quorate.consensus.command.ClusterCommand.ReserveTimeline;
 import io.quorate.consensus.log.ProposalOutcome;
-import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
-import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.ReservedTimeline;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
@@ -50,6 +48,7 @@ final class PromoteOperation {
     private final NodeView view;
     private final SyncSet set;
     private final Epoch epoch;
+    private final LeaseCheck lease;
 
     /**
      * Creates the operation.
@@ -62,6 +61,7 @@ final class PromoteOperation {
         this.view = view;
         this.set = set;
         this.epoch = view.state().lastEpoch();
+        this.lease = new LeaseCheck(parts, epoch);
     }
 
     ActionResult<Promoted> run() {
@@ -83,8 +83,7 @@ final class PromoteOperation {
             return ActionResult.failed("could not reserve a timeline number in epoch " + epoch);
         }
         reserveWal();
-        ActionResult<Promoted> result =
-                parts.server().promote(reserved.get(), epoch, set, this::isLeaseSafe, PROMOTION);
+        ActionResult<Promoted> result = parts.server().promote(reserved.get(), epoch, set, lease::isSafe, PROMOTION);
         return result instanceof ActionResult.Done<Promoted> done ? afterPromotion(done.value()) : result;
     }
 
@@ -97,7 +96,7 @@ final class PromoteOperation {
                 .anyMatch(earlier -> earlier.epoch().equals(epoch));
         Optional<RejoinSteps> steps = parts.server().rejoinSteps();
         return isRestartInPlace && !standbys().isEmpty() && steps.isPresent()
-                ? steps.get().requireSafeTimelineSwitch(this::isLeaseSafe, PROMOTION)
+                ? steps.get().requireSafeTimelineSwitch(lease::isSafe, PROMOTION)
                 : ActionResult.done();
     }
 
@@ -123,26 +122,6 @@ final class PromoteOperation {
     private boolean isIncarnationKnown() {
         Optional<Incarnation> chosen = view.state().lease().flatMap(Lease::incarnation);
         return chosen.isEmpty() || view.server().incarnation().isPresent();
-    }
-
-    /**
-     * Returns true if the lease is safe in the same epoch, with enough time for the promotion call. This is checked
-     * immediately before the call to PostgreSQL.
-     */
-    private boolean isLeaseSafe() {
-        return parts.clock().isSafeIn(epoch) || isHeldInPause();
-    }
-
-    /**
-     * Returns true if the cluster was paused during this operation. The lease then has no deadline and cannot be taken
-     * away.
-     */
-    private boolean isHeldInPause() {
-        ClusterState now = parts.log().applied().state();
-        return now.pause().kind() == PauseState.Kind.PAUSED
-                && now.lease()
-                        .filter(lease -> lease.isHeldBy(parts.self(), epoch))
-                        .isPresent();
     }
 
     private Optional<Timeline> reserve() {

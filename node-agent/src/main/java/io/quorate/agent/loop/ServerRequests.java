@@ -5,6 +5,7 @@ import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.agent.postgres.RestartSteps;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.common.Operation;
@@ -55,7 +56,7 @@ final class ServerRequests {
     private Optional<Lsn> replayed = Optional.empty();
     private boolean isComingBack;
     private boolean isToBeCloned;
-    private Runnable whileDown = () -> {};
+    private Optional<Runnable> whileDown = Optional.empty();
     private Epoch epoch = Epoch.NONE;
 
     ServerRequests(LoopMemory memory, LongSupplier nanoTime) {
@@ -78,7 +79,7 @@ final class ServerRequests {
     void submitRestart(Runnable meanwhile, CompletableFuture<ActionResult<List<PendingRestart>>> future) {
         boolean isFree = pendingResult.isEmpty();
         submit(ServerRequest.RESTART, future);
-        whileDown = isFree ? meanwhile : whileDown;
+        whileDown = isFree ? Optional.of(meanwhile) : whileDown;
     }
 
     /** Records that the rule table has started the request. */
@@ -87,14 +88,22 @@ final class ServerRequests {
         waiting.stop();
     }
 
-    /** Returns the operation that stops the server for a restart. It must run on the operation thread. */
+    /**
+     * Returns the operation that stops the server for a restart. It must run on the operation thread. A task that runs
+     * while the server is down may replace the data, so a promotion always follows it.
+     */
     Supplier<ActionResult<Void>> stopping(PostgresServer server) {
-        Runnable meanwhile = whileDown;
-        whileDown = () -> {};
+        Optional<Runnable> meanwhile = whileDown;
+        whileDown = Optional.empty();
+        if (meanwhile.isPresent()) {
+            memory.requirePromotion();
+        }
+        Optional<RestartSteps> steps = server.restartSteps()
+                .filter(any -> memory.view().servedPosition().isPresent());
         return () -> {
-            ActionResult<Void> stopped = stop(server);
+            ActionResult<Void> stopped = stop(server, steps);
             if (stopped instanceof ActionResult.Done<Void>) {
-                meanwhile.run();
+                meanwhile.ifPresent(Runnable::run);
             }
             return stopped;
         };
@@ -104,11 +113,12 @@ final class ServerRequests {
      * Runs a checkpoint and stops the server. A server that does not shut down cleanly is killed, because it will be
      * restarted anyway.
      */
-    private static ActionResult<Void> stop(PostgresServer server) {
+    private static ActionResult<Void> stop(PostgresServer server, Optional<RestartSteps> steps) {
         if (server.checkpoint(CHECKPOINT) instanceof ActionResult.Failed<Void> failed) {
             return failed;
         }
-        return server.stopFast(STOP) instanceof ActionResult.Failed<WalPosition> failed && !server.kill(KILL_TIMEOUT)
+        ActionResult<WalPosition> stop = steps.isPresent() ? steps.get().stopForRestart(STOP) : server.stopFast(STOP);
+        return stop instanceof ActionResult.Failed<WalPosition> failed && !server.kill(KILL_TIMEOUT)
                 ? ActionResult.failed(failed.reason())
                 : ActionResult.done();
     }
@@ -228,7 +238,7 @@ final class ServerRequests {
 
     void complete(ActionResult<List<PendingRestart>> result) {
         markStarted();
-        whileDown = () -> {};
+        whileDown = Optional.empty();
         isComingBack = false;
         returning.stop();
         pendingResult.ifPresent(future -> future.complete(result));

@@ -2,6 +2,7 @@ package io.quorate.agent.observation;
 
 import io.quorate.common.Operation;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -17,6 +18,8 @@ import java.util.Optional;
  * @param canResumeRewind whether an interrupted rewind can be resumed and has not been abandoned
  * @param restartInPlace whether the server restarts on this node, because of a restart request or a switchover that was
  *     cancelled after the shutdown
+ * @param servedPosition the last WAL position that the server reported as primary; empty if anything but a planned stop
+ *     has happened to the server since, or if the lease has been unsafe
  * @param crashes the events that decide whether a crashed primary is restarted in place
  * @param failedSwitchover the ID of the last switchover that this node cancelled, or 0
  * @param postponedHandOver why a switchover is currently postponed while clients keep writing; empty if it is not
@@ -44,6 +47,7 @@ public record NodeMemory(
         boolean rewindTried,
         boolean canResumeRewind,
         boolean restartInPlace,
+        Optional<WalPosition> servedPosition,
         CrashHistory crashes,
         long failedSwitchover,
         Optional<String> postponedHandOver,

@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * The PostgreSQL server of this node. It always starts in recovery behind the standing fence, without an upstream, and
- * refusing clients.
+ * The PostgreSQL server of this node. It starts in recovery behind the standing fence, without an upstream, and
+ * refusing clients. The only other start is that of {@link RestartSteps}.
  *
  * <p>Operations block, are called one at a time from the agent's operation thread, and finish within the given deadline
  * or fail with a timeout message. For a start, a promotion, a checkpoint and a stop, the deadline limits only the time
@@ -44,6 +44,11 @@ public interface PostgresServer {
 
     /** Returns the operations that avoid a clone or a rewind, or empty if this node has no server. */
     default Optional<RejoinSteps> rejoinSteps() {
+        return Optional.empty();
+    }
+
+    /** Returns the operations that restart a primary on its timeline, or empty if this node has no server. */
+    default Optional<RestartSteps> restartSteps() {
         return Optional.empty();
     }
 

@@ -43,6 +43,16 @@ class NodeRulesExhaustiveTest {
     }
 
     @Test
+    void a_server_starts_without_recovery_only_after_a_planned_stop_under_a_safe_lease_with_an_armed_guard() {
+        everywhere((facts, action) -> action != NodeAction.START_AS_PRIMARY
+                || (facts.is(Fact.MAY_KEEP_TIMELINE)
+                        && facts.server() == Server.DOWN
+                        && facts.standing() == Standing.MINE_SAFE
+                        && facts.guard() == Guard.ARMED
+                        && !facts.cannotBePrimary()));
+    }
+
+    @Test
     void no_long_operation_starts_during_another_one_or_during_backoff() {
         everywhere((facts, action) -> !action.isLong() || facts.work() == Work.IDLE);
     }

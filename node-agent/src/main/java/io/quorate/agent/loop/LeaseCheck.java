@@ -1,0 +1,26 @@
+package io.quorate.agent.loop;
+
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.PauseState;
+
+/** The last check of the lease, which an operation makes immediately before the server becomes writable. */
+record LeaseCheck(NodeParts parts, Epoch epoch) {
+
+    /** Returns true if the lease is safe in the epoch in which the operation began. */
+    boolean isSafe() {
+        return parts.clock().isSafeIn(epoch) || isHeldInPause();
+    }
+
+    /**
+     * Returns true if the cluster was paused during the operation. The lease then has no deadline and cannot be taken
+     * away.
+     */
+    private boolean isHeldInPause() {
+        ClusterState now = parts.log().applied().state();
+        return now.pause().kind() == PauseState.Kind.PAUSED
+                && now.lease()
+                        .filter(lease -> lease.isHeldBy(parts.self(), epoch))
+                        .isPresent();
+    }
+}
