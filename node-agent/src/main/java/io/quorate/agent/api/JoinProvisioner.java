@@ -12,6 +12,7 @@ import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.transport.CallerGate;
 import io.quorate.common.LegacyText;
 import io.quorate.consensus.codec.MemberCodec;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.Equipment;
@@ -24,6 +25,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Issues join tokens and provides the secrets and settings that a joining node needs. The secrets are read from this
@@ -34,6 +36,7 @@ public final class JoinProvisioner {
     private final NodeId node;
     private final Path secrets;
     private final Map<String, String> settings;
+    private final Set<NodeId> notLoadBalanced;
     private final String recoveryOrder;
     private final InstantSource clock;
 
@@ -48,7 +51,8 @@ public final class JoinProvisioner {
                 config.cluster(),
                 config.node(),
                 config.directories().secrets(),
-                SharedSettings.of(config),
+                config.specified(),
+                config.notLoadBalanced(),
                 recoveryOrder,
                 InstantSource.system());
     }
@@ -58,12 +62,14 @@ public final class JoinProvisioner {
             NodeId node,
             Path secrets,
             Map<String, String> settings,
+            Set<NodeId> notLoadBalanced,
             String recoveryOrder,
             InstantSource clock) {
         this.cluster = cluster;
         this.node = node;
         this.secrets = secrets;
         this.settings = Map.copyOf(settings);
+        this.notLoadBalanced = Set.copyOf(notLoadBalanced);
         this.recoveryOrder = recoveryOrder;
         this.clock = clock;
     }
@@ -96,13 +102,13 @@ public final class JoinProvisioner {
     }
 
     /**
-     * Returns the cluster's secrets and shared settings, without the member list. Call this method only for a caller
+     * Returns the cluster's secrets and this node's settings, without the member list. Call this method only for a caller
      * that has presented a {@linkplain #currentJoinToken join token}.
      *
      * @throws io.grpc.StatusRuntimeException if a secret is missing on this node
      */
     public Equipment.Builder secrets() {
-        Equipment.Builder equipment = Equipment.newBuilder().setCluster(cluster).putAllSettings(settings);
+        Equipment.Builder equipment = settings();
         List<String> names = new ArrayList<>(SecretFiles.NAMES);
         names.addAll(List.of(CertificateAuthority.CERTIFICATES, CertificateAuthority.KEY));
         for (String name : names) {
@@ -114,6 +120,24 @@ public final class JoinProvisioner {
             }
         }
         return equipment;
+    }
+
+    /** Returns this node's settings, without the secrets and the member list. */
+    Equipment.Builder settings() {
+        return Equipment.newBuilder()
+                .setCluster(cluster)
+                .setNode(node.name())
+                .putAllSettings(settings)
+                .addAllNotLoadBalanced(
+                        notLoadBalanced.stream().map(NodeId::name).sorted().toList());
+    }
+
+    /** Adds the members of a running cluster, and the values that it uses for the settings that cannot be changed. */
+    static Equipment withState(Equipment.Builder equipment, ClusterState state) {
+        Map<String, String> active = SharedSettings.withRecorded(equipment.getSettingsMap(), state.settings());
+        return withMembers(
+                equipment.clearSettings().putAllSettings(active),
+                state.members().values());
     }
 
     private RuntimeException lacking(String what) {

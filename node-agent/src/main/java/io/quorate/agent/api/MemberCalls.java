@@ -39,7 +39,7 @@ import java.util.function.Function;
 
 /**
  * Handles the API calls with which operators change the cluster membership and with which an added node joins. Only the
- * coordinator accepts these calls. The methods never block.
+ * coordinator accepts these calls, apart from the request for a node's settings. The methods never block.
  */
 final class MemberCalls {
     private final ApiIdentity identity;
@@ -155,6 +155,9 @@ final class MemberCalls {
      * because it may have been replaced.
      */
     CompletableFuture<JoinReply> join(JoinRequest request) {
+        if (request.getSettingsOnly()) {
+            return CompletableFuture.completedFuture(ownSettings());
+        }
         commands.requireCoordinator();
         Optional<JoinToken> joinToken = JoinProvisioner.currentJoinToken();
         if (joinToken.isEmpty() && !request.getCluster().equals(identity.cluster())) {
@@ -170,12 +173,25 @@ final class MemberCalls {
                     .setMember(MemberCodec.toProto(member))
                     .setRecoveryOrder(joinProvisioner.recoveryOrder());
             if (secrets.isPresent()) {
-                reply.setEquipment(JoinProvisioner.withMembers(
-                        secrets.get(), state.members().values()));
+                reply.setEquipment(JoinProvisioner.withState(secrets.get(), state));
                 commands.recordRequest("sent the cluster's secrets to joining node " + node, node + " (invited)");
             }
             return reply.build();
         });
+    }
+
+    /** Returns this node's settings to a host whose join token is valid in the state that this node has applied. */
+    private JoinReply ownSettings() {
+        JoinToken token = JoinProvisioner.currentJoinToken()
+                .orElseThrow(
+                        () -> Refusals.refused("the settings of a node are sent only to a host with a join token"));
+        ClusterState state = views.now().state();
+        Member member = joining(state, token.node().name());
+        requireCurrentIncarnation(token, MemberIncarnation.of(member, state));
+        return JoinReply.newBuilder()
+                .setMember(MemberCodec.toProto(member))
+                .setEquipment(JoinProvisioner.withState(joinProvisioner.settings(), state))
+                .build();
     }
 
     /**

@@ -11,6 +11,7 @@ import io.quorate.agent.pki.JoinToken;
 import io.quorate.agent.transport.AgentTransport;
 import io.quorate.agent.transport.JoinTokenTransport;
 import io.quorate.proto.v1.ClusterServiceGrpc;
+import io.quorate.proto.v1.Equipment;
 import io.quorate.proto.v1.JoinReply;
 import io.quorate.proto.v1.JoinRequest;
 import java.net.ConnectException;
@@ -78,7 +79,34 @@ public final class JoinClient {
         JoinRequest request =
                 JoinRequest.newBuilder().setNode(token.node().name()).build();
         JoinClient question = new JoinClient(request, List.of(member), new JoinTokenTransport(token)::dial);
-        return JoinOffer.of(question.request(), member);
+        JoinOffer offer = JoinOffer.of(question.request(), member);
+        return offer.lacksPostgresSettings() ? withSettingsOfDataNode(offer, token, request) : offer;
+    }
+
+    /**
+     * Replaces a witness's settings with those of the first data node that sends its own. If none does, the offer is
+     * returned unchanged, and still {@linkplain JoinOffer#lacksPostgresSettings lacks the PostgreSQL settings}.
+     */
+    private static JoinOffer withSettingsOfDataNode(JoinOffer offer, JoinToken token, JoinRequest request) {
+        JoinClient client = new JoinClient(
+                request.toBuilder().setSettingsOnly(true).build(), List.of(), new JoinTokenTransport(token)::dial);
+        return offer.members().stream()
+                .filter(member ->
+                        member.isData() && !member.id().equals(offer.self().id()))
+                .flatMap(member -> client.settingsOf(Address.parse(member.apiAddress())).stream())
+                .findFirst()
+                .map(offer::withSettingsOf)
+                .orElse(offer);
+    }
+
+    /** Returns empty if the agent is down or refuses, as an older version does unless it is the coordinator. */
+    private Optional<Equipment> settingsOf(Address address) {
+        try {
+            return Optional.of(request(address).getEquipment())
+                    .filter(sent -> !sent.getNode().isEmpty());
+        } catch (StatusRuntimeException e) {
+            return Optional.empty();
+        }
     }
 
     /**
@@ -108,7 +136,8 @@ public final class JoinClient {
                 .proxyDetector(target -> null)
                 .build();
         try {
-            long end = System.nanoTime() + (usesJoinToken() ? JOIN_TOKEN_RETRY_TIME : Duration.ZERO).toNanos();
+            boolean retries = usesJoinToken() && !request.getSettingsOnly();
+            long end = System.nanoTime() + (retries ? JOIN_TOKEN_RETRY_TIME : Duration.ZERO).toNanos();
             while (true) {
                 try {
                     return ClusterServiceGrpc.newBlockingStub(channel)

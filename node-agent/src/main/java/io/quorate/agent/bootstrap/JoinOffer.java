@@ -9,6 +9,7 @@ import io.quorate.agent.transport.TlsMigrationStage;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.Equipment;
 import io.quorate.proto.v1.JoinReply;
 import java.io.IOException;
@@ -17,6 +18,9 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The cluster's response to a machine that presented a join token, and the operation that stores it in the state
@@ -68,7 +72,39 @@ public final class JoinOffer {
         return members;
     }
 
-    /** Returns the settings for the agent configuration file. */
+    /** Returns the node whose settings this offer has, or empty if its agent is too old to send all of them. */
+    public Optional<Member> source() {
+        return members.stream()
+                .filter(member -> member.id().name().equals(equipment().getNode()))
+                .findFirst();
+    }
+
+    /** Returns true if this node runs PostgreSQL, but the settings are those of a witness. */
+    public boolean lacksPostgresSettings() {
+        return self.isData() && source().filter(member -> !member.isData()).isPresent();
+    }
+
+    /** Returns a copy of this offer with the settings of another node. */
+    JoinOffer withSettingsOf(Equipment other) {
+        JoinReply.Builder merged = reply.toBuilder();
+        merged.getEquipmentBuilder()
+                .setNode(other.getNode())
+                .clearSettings()
+                .putAllSettings(other.getSettingsMap())
+                .clearNotLoadBalanced()
+                .addAllNotLoadBalanced(other.getNotLoadBalancedList());
+        return new JoinOffer(merged.build(), host, self, members);
+    }
+
+    /** Returns the members that load balancers must not use as standbys. */
+    public Set<NodeId> notLoadBalanced() {
+        return members.stream()
+                .map(Member::id)
+                .filter(node -> equipment().getNotLoadBalancedList().contains(node.name()))
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns the settings of the {@linkplain #source source}, by path. */
     public Map<String, String> settings() {
         return equipment().getSettingsMap();
     }

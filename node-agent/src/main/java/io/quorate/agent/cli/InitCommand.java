@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -137,13 +138,16 @@ final class InitCommand implements Callable<Integer> {
         }
     }
 
-    private AgentExit checkAndInitialize(Path file, List<Member> members)
+    private AgentExit checkAndInitialize(Path file, List<Member> named)
             throws ConfigException, JoinRefusal, NewSecrets.RefusedException, IdentityException, IOException {
         PrintWriter err = spec.commandLine().getErr();
         Map<String, String> own = adopts ? Map.of("postgres.adopt", "true") : Map.of();
-        NodeFile wanted =
-                new NodeFile(cluster, members.get(0).id(), members, Map.of(), paths.at(file, members.get(0)), own);
+        NodeFile wanted = new NodeFile(cluster, named.get(0).id(), named, Map.of(), paths.at(file, named.get(0)), own);
         NodeFilePlan plan = NodeFilePlan.of(file, wanted, context.environment());
+        boolean hasPorts = Stream.of("--raft-port", "--api-port", "--postgres-port")
+                .anyMatch(spec.commandLine().getParseResult()::hasMatchedOption);
+        List<Member> members =
+                hasPorts ? named : named.stream().map(plan::withConfiguredPorts).toList();
         plan.requireMembers(members);
         plan.warnings().forEach(warning -> err.println("warning: " + warning));
         new FirstStart(plan.config()).check();

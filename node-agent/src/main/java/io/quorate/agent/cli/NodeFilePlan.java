@@ -1,5 +1,6 @@
 package io.quorate.agent.cli;
 
+import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
@@ -67,6 +68,20 @@ final class NodeFilePlan {
                         + " at the given addresses. Nothing was changed");
             }
         }
+    }
+
+    /**
+     * Returns the file's entry for the member if it has the same kind and host, and otherwise the member itself. The
+     * ports in an existing file may differ between nodes, which the command line cannot express.
+     */
+    Member withConfiguredPorts(Member member) {
+        return config().members().stream()
+                .filter(known -> known.id().equals(member.id()) && known.kind() == member.kind())
+                .filter(known -> Address.parse(known.apiAddress())
+                        .host()
+                        .equals(Address.parse(member.apiAddress()).host()))
+                .findFirst()
+                .orElse(member);
     }
 
     private static boolean isSame(Member one, Member other) {

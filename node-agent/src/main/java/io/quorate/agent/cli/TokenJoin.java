@@ -7,14 +7,17 @@ import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigException;
+import io.quorate.agent.config.JoiningHost;
 import io.quorate.agent.config.NodeFile;
 import io.quorate.agent.config.SecretFiles;
+import io.quorate.agent.config.SharedSettings;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.pki.JoinToken;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,12 +51,17 @@ final class TokenJoin {
             throws JoinRefusal, IdentityException, IOException, InterruptedException {
         JoinOffer offer = JoinClient.request(joinToken, member);
         try {
+            NodeFile.Locations locations = paths.at(file, offer.self());
+            SharedSettings shared = SharedSettings.select(
+                    offer.settings(), new JoiningHost(offer.self(), offer.source(), offer.members(), locations.host()));
             NodeFile wanted = new NodeFile(
                     offer.cluster(),
                     offer.self().id(),
                     offer.members(),
-                    offer.settings(),
-                    paths.at(file, offer.self()));
+                    shared.values(),
+                    locations,
+                    Map.of(),
+                    offer.notLoadBalanced());
             NodeFilePlan plan = NodeFilePlan.of(file, wanted, context.environment());
             AgentConfig node = plan.config();
             if (offer.isBootstrap()) {
@@ -74,6 +82,7 @@ final class TokenJoin {
             }
             offer.apply(node);
             out.println(plan.write());
+            report(offer, shared, node);
             out.println(node.node() + " is ready to join cluster " + node.cluster() + ": start its agent");
             return AgentExit.OK;
         } catch (ConfigException e) {
@@ -83,6 +92,30 @@ final class TokenJoin {
             err.println("cannot join: " + e.getMessage());
             return AgentExit.PRECONDITION;
         }
+    }
+
+    /** Prints which settings were copied, and warns about those that need the operator's attention. */
+    private void report(JoinOffer offer, SharedSettings shared, AgentConfig node) {
+        shared.report(node).forEach(out::println);
+        List<String> warnings = new ArrayList<>(shared.warnings(node));
+        String compare = ": compare " + file + " with the file of ";
+        if (offer.source().isEmpty()) {
+            warnings.add(
+                    "the cluster's agent is an older version, which does not send listen addresses, hooks or timeouts"
+                            + compare + "another node");
+        } else if (offer.lacksPostgresSettings()) {
+            warnings.add("only a witness sent its settings, so no postgres setting or hook was copied" + compare
+                    + "a data node");
+        }
+        if (offer.notLoadBalanced().contains(node.node())) {
+            if (node.notLoadBalanced().contains(node.node())) {
+                out.println(node.node() + " has load_balance: false, so it fails the health checks for standbys");
+            } else {
+                warnings.add(
+                        "peers has load_balance: false for " + node.node() + " on the other nodes, but not in " + file);
+            }
+        }
+        warnings.forEach(warning -> err.println("warning: " + warning));
     }
 
     private static String member(JoinOffer offer) {

@@ -4,10 +4,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /** Provides checks for directory paths that may not exist yet. */
 final class Paths {
+    private static final int WRITABLE_BY_ALL = 02;
+    private static final int STICKY = 01000;
 
     private Paths() {}
 
@@ -36,6 +39,23 @@ final class Paths {
         } catch (IOException e) {
             throw new UncheckedIOException("could not resolve the symbolic links in \"" + existing + "\"", e);
         }
+    }
+
+    /**
+     * Returns the path itself or a directory above it whose permissions let any user create or replace the path. In a
+     * directory with the sticky bit, such as /tmp, other users can only create entries.
+     */
+    static Optional<Path> findWritableByAll(Path path) throws IOException {
+        for (Path start : List.of(path, withLinksFollowed(path))) {
+            Path existing = nearest(start);
+            for (Path each = existing; each != null; each = each.getParent()) {
+                int mode = ((Number) Files.getAttribute(each, "unix:mode")).intValue();
+                if ((mode & WRITABLE_BY_ALL) != 0 && ((mode & STICKY) == 0 || each.equals(existing))) {
+                    return Optional.of(each);
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     private static Path nearest(Path path) {

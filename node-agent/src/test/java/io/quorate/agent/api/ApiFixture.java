@@ -32,6 +32,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -107,7 +108,8 @@ public final class ApiFixture implements AutoCloseable {
 
     /** Returns join handling without secrets, for tests that create no join token. */
     public static JoinProvisioner withoutSecrets(NodeId self) {
-        return new JoinProvisioner("orders", self, Path.of("/nonexistent"), Map.of(), "", InstantSource.system());
+        return new JoinProvisioner(
+                "orders", self, Path.of("/nonexistent"), Map.of(), Set.of(), "", InstantSource.system());
     }
 
     private CompletableFuture<ActionResult<List<PendingRestart>>> take(ServerRequest order) {

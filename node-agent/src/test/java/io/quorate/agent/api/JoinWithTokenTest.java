@@ -52,6 +52,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
@@ -82,7 +83,14 @@ class JoinWithTokenTest {
                 C,
                 StreamTiming.DEFAULT,
                 log -> ApiFixture.withoutRecovery(C, log),
-                new JoinProvisioner(CLUSTER, C, secrets, Map.of("durability", "strict"), "", InstantSource.system()),
+                new JoinProvisioner(
+                        CLUSTER,
+                        C,
+                        secrets,
+                        Map.of("durability", "strict", "listen.http", "0.0.0.0:8008"),
+                        Set.of(D.id()),
+                        "",
+                        InstantSource.system()),
                 AgentTransport.tls(identity(C.name()), C.name(), true, () -> false));
         agent.setCluster(healthy().with(D));
         agent.log.leading(C).answering(command -> new ProposalOutcome.Applied(9));
@@ -133,7 +141,11 @@ class JoinWithTokenTest {
                 .as("regardless of the requested node name")
                 .isEqualTo("node-d");
         assertThat(reply.getEquipment().getCluster()).isEqualTo(CLUSTER);
-        assertThat(reply.getEquipment().getSettingsMap()).containsEntry("durability", "strict");
+        assertThat(reply.getEquipment().getSettingsMap())
+                .as("the durability in the file has no effect in a running cluster")
+                .isEqualTo(Map.of("listen.http", "0.0.0.0:8008"));
+        assertThat(reply.getEquipment().getNode()).isEqualTo(C.name());
+        assertThat(reply.getEquipment().getNotLoadBalancedList()).containsExactly("node-d");
         assertThat(reply.getEquipment().getMembersCount()).isEqualTo(4);
         assertThat(reply.getEquipment().getSecretsMap())
                 .containsOnlyKeys("authority.pem", "authority.key", "replication.password", "application.password");
@@ -143,6 +155,24 @@ class JoinWithTokenTest {
 
         agent.log.addVoter(D);
         assertThatThrownBy(() -> join(joinToken("node-d"), "node-d")).hasMessageContaining("node-d has already joined");
+    }
+
+    @Test
+    void any_node_sends_its_settings_without_secrets_for_a_valid_join_token() throws Exception {
+        agent.log.leading(TestCluster.A);
+        JoinRequest request = JoinRequest.newBuilder().setSettingsOnly(true).build();
+        JoinToken outdated = joinToken("node-d", new MemberIncarnation(D.raftIncarnation() + 1, 0));
+
+        JoinReply reply =
+                call(new JoinTokenTransport(joinToken("node-d"))::dial).join(request);
+
+        assertThat(reply.getEquipment().getSettingsMap()).containsKey("listen.http");
+        assertThat(reply.getEquipment().getSecretsMap()).isEmpty();
+        assertThatThrownBy(() -> call(new JoinTokenTransport(outdated)::dial).join(request))
+                .hasMessageContaining("to get a new token");
+        AgentTransport node = AgentTransport.tls(identity("node-a"), "node-a", true, () -> false);
+        assertThatThrownBy(() -> call(node::dial).join(request))
+                .hasMessageContaining("only to a host with a join token");
     }
 
     @Test
@@ -249,7 +279,7 @@ class JoinWithTokenTest {
                 C,
                 StreamTiming.DEFAULT,
                 log -> ApiFixture.withoutRecovery(C, log),
-                new JoinProvisioner(CLUSTER, C, secrets, Map.of(), "", InstantSource.system()),
+                new JoinProvisioner(CLUSTER, C, secrets, Map.of(), Set.of(), "", InstantSource.system()),
                 AgentTransport.plaintext())) {
             plain.setCluster(healthy().with(D));
             plain.log.leading(C).answering(command -> new ProposalOutcome.Applied(9));

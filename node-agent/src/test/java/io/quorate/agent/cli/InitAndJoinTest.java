@@ -184,6 +184,49 @@ class InitAndJoinTest {
     }
 
     @Test
+    void join_copies_the_settings_and_the_tags_of_its_node_and_reports_them() throws Exception {
+        Path hook = root.resolve("hook");
+        Files.createDirectories(file("db1").getParent());
+        Files.writeString(file("db1"), """
+                cluster: demo
+                node: n1
+                state_directory: ROOT/db1/state
+                peers:
+                - {name: n1, raft: "127.0.0.1:RAFT", api: "127.0.0.1:API", postgres: "127.0.0.1:5432"}
+                - {name: n2, raft: "127.0.0.2:RAFT", api: "127.0.0.2:API", postgres: "127.0.0.2:5433", priority: 0, sync: false, load_balance: false}
+                listen: {http: "127.0.0.1:8008"}
+                hooks: {on_role_change: ROOT/hook}
+                postgres: {data: ROOT/db1/data, adopt: true, unresponsive_timeout: 15s}
+                """.replace("RAFT", Integer.toString(raft))
+                .replace("API", Integer.toString(api))
+                .replace("ROOT", root.toString()));
+        String[] line = joinCommand(run("db1", "init", "demo", "n1=127.0.0.1", "n2=127.0.0.2"));
+        Future<BootstrapResult> first = start("db1");
+        awaitListening();
+
+        Run joined = run("db2", line);
+
+        assertThat(joined.out())
+                .as(joined.all())
+                .contains(
+                        "settings copied from n1:\n",
+                        "  listen.http: 127.0.0.2:8008\n",
+                        "postgres.adopt, postgres.data, state_directory: specific to each node",
+                        "n2 has load_balance: false");
+        assertThat(joined.err())
+                .contains("warning: hooks.on_role_change: \"" + hook + "\" does not exist on this host");
+        AgentConfig second = ConfigFile.read(file("db2"), Map.of()).config();
+        assertThat(second.specified())
+                .containsEntry("postgres.unresponsive_timeout", "15s")
+                .doesNotContainKey("postgres.adopt");
+        assertThat(second.members())
+                .isEqualTo(ConfigFile.read(file("db1"), Map.of()).config().members());
+        assertThat(second.self().mayAcknowledge()).isFalse();
+        assertThat(second.notLoadBalanced()).containsExactly(second.node());
+        assertThat(first.isDone()).isFalse();
+    }
+
+    @Test
     void adopt_option_creates_a_cluster_from_existing_data() throws Exception {
         assertThat(run("db1", "init", "demo", "n1=127.0.0.1", "--data=/srv/main", "--adopt")
                         .exit())
