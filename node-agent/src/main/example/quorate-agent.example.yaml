@@ -142,8 +142,9 @@ postgres:
   # Unit: name. Default: postgres.
   superuser: postgres
 
-  # The role that is created for applications, with the password from the file application.password. The health checks
-  # test whether it can connect and write. Changing the setting later does not rename the role.
+  # The role that is created for applications, with the password from the file application.password. An existing role
+  # keeps its password and attributes. The health checks test whether the role can connect and write. Changing the setting
+  # later does not rename the role.
   # Unit: name. Default: app.
   application_role: app
 
@@ -152,11 +153,26 @@ postgres:
   # Unit: name. Default: app.
   application_database: app
 
+  # Whether the application role and database are created together with the cluster, unless they exist. Changing the
+  # setting later neither creates nor drops them.
+  # Unit: true or false. Default: true.
+  create_application: true
+
   # Whether the cluster may adopt a data directory that existed before this node's first start. If false, the agent does
   # not touch that directory or a server that runs in it. Run "quorate-agent adopt-check" first to see what adoption
   # changes.
   # Unit: true or false. Default: false.
   adopt: false
+
+  # Replication slots of the adopted server that become permanent slots although they seem to belong to former standbys.
+  # "quorate-agent adopt-check" shows what happens to each slot. The setting has no effect after the adoption.
+  # Unit: names separated by commas. Default: none.
+  #keep_slots: standby_remote
+
+  # Replication slots of the adopted server that are dropped, in addition to those that are recognized as slots of former
+  # standbys. The setting has no effect after the adoption.
+  # Unit: names separated by commas. Default: none.
+  #drop_slots: old_site,unused
 
   # The disk space for copies of divergent WAL, which the agent saves before a rewind discards it. The oldest copies are
   # deleted when the quota is exceeded. If one node's divergent WAL alone exceeds it, the node is cloned instead of

@@ -64,7 +64,7 @@ record CallResult(Endpoint endpoint, Status status, Metadata trailers, boolean s
      * Returns true if the status came from an agent and not from a proxy. A proxy can also return UNAVAILABLE, even for
      * a request that it has forwarded, but it does so as an HTTP error or with headers that no agent sends.
      */
-    private boolean isFromAgent() {
+    boolean isFromAgent() {
         String content = trailers.get(CONTENT);
         return trailers.keys().size() == 1 && content != null && content.startsWith("application/grpc");
     }

@@ -62,9 +62,8 @@ final class CoordinatorSearch {
             if (outcome.isPresent()) {
                 return outcome.get();
             }
-            obstacle = lastFailures.isEmpty()
-                    ? "no agent responded: " + found.describeUnresponsive()
-                    : "no coordinator is available: " + lastFailures;
+            obstacle =
+                    lastFailures.isEmpty() ? found.describeFailure() : "no coordinator is available: " + lastFailures;
             if (lastFailures.isEmpty() && !found.hasTimedOutEndpoint()) {
                 break;
             }

@@ -31,8 +31,12 @@ final class StatusSurvey {
         }
     }
 
-    /** A configured endpoint that did not respond, with the reason. */
-    record Unresponsive(Endpoint endpoint, String reason, boolean isLate) {
+    /**
+     * A configured endpoint that returned no status, with the reason.
+     *
+     * @param isFromAgent true if the agent itself gave the reason, as it does while the cluster is being created
+     */
+    record Unresponsive(Endpoint endpoint, String reason, boolean isLate, boolean isFromAgent) {
         @Override
         public String toString() {
             return endpoint + ": " + reason;
@@ -50,9 +54,11 @@ final class StatusSurvey {
             return silent.stream().anyMatch(Unresponsive::isLate);
         }
 
-        /** Returns the endpoints that did not respond, with their reasons, as one line. */
-        String describeUnresponsive() {
-            return silent.stream().map(Unresponsive::toString).collect(Collectors.joining("; "));
+        /** Returns one line that explains why there is no status, with the reason for each endpoint. */
+        String describeFailure() {
+            boolean hasResponse = silent.stream().anyMatch(Unresponsive::isFromAgent);
+            return (hasResponse ? "the cluster status is not available: " : "no agent responded: ")
+                    + silent.stream().map(Unresponsive::toString).collect(Collectors.joining("; "));
         }
     }
 
@@ -113,7 +119,8 @@ final class StatusSurvey {
                         .add(new Unresponsive(
                                 reply.endpoint(),
                                 reply.end().reason(),
-                                reply.end().isLate()));
+                                reply.end().isLate(),
+                                reply.end().isFromAgent()));
             }
         });
     }
@@ -121,7 +128,8 @@ final class StatusSurvey {
     private static void addSilent(Result result, List<Endpoint> outstanding, List<Endpoint> endpoints) {
         outstanding.stream()
                 .filter(endpoints::contains)
-                .forEach(endpoint -> result.silent().add(new Unresponsive(endpoint, CallResult.TIMED_OUT, true)));
+                .forEach(
+                        endpoint -> result.silent().add(new Unresponsive(endpoint, CallResult.TIMED_OUT, true, false)));
     }
 
     /**

@@ -56,11 +56,11 @@ class StatusChoiceTest {
     void a_silent_endpoint_is_a_problem_unless_the_cluster_misses_that_node_too() {
         ClusterStatus status = Statuses.degraded().build();
         StatusSurvey.Unresponsive missed =
-                new StatusSurvey.Unresponsive(Endpoint.parse("127.0.0.3:7001"), "Connection refused", false);
+                new StatusSurvey.Unresponsive(Endpoint.parse("127.0.0.3:7001"), "Connection refused", false, false);
         StatusSurvey.Unresponsive reachableForOthers = new StatusSurvey.Unresponsive(
-                Endpoint.parse("127.0.0.2:7001"), "timed out waiting for a response", true);
+                Endpoint.parse("127.0.0.2:7001"), "timed out waiting for a response", true, false);
         StatusSurvey.Unresponsive strange =
-                new StatusSurvey.Unresponsive(Endpoint.parse("typo:7001"), "unknown host", false);
+                new StatusSurvey.Unresponsive(Endpoint.parse("typo:7001"), "unknown host", false, false);
 
         ClusterStatus merged =
                 StatusChoice.withUnresponsiveEndpoints(status, List.of(missed, reachableForOthers, strange));

@@ -21,6 +21,7 @@ public enum EventCode {
     DISK_SWITCHOVER(false, "requested a switchover because the primary is out of disk space"),
     SETTINGS_ADOPTED(false, "made the settings of the adopted server cluster-wide"),
     SLOTS_ADOPTED(false, "made the replication slots of the adopted server permanent"),
+    SLOTS_DROPPED(false, "dropped the replication slots of the adopted server's former standbys"),
     SLOTS_NOT_ADOPTED(false, "could not adopt replication slots"),
     SLOT_DATA_LOST(false, "the consumer of a replication slot has missed changes"),
     WAL_ARCHIVE_CHECKED(false, "reported on WAL that a previous primary may not have archived"),

@@ -137,7 +137,18 @@ public enum ProblemCode {
     GUARD_NOT_READY(ProblemSeverity.NODE, "the guard is untested or too slow for the lease duration", Hints.AGENT_LOG),
     LEASE_RETURNED(ProblemSeverity.NODE, "the node has just returned the lease", Hints.AGENT_LOG),
     NOT_ELECTABLE(ProblemSeverity.NODE, "the node cannot be promoted", Hints.AGENT_LOG),
-    ADOPTION_BLOCKED(ProblemSeverity.NODE, "the existing data directory cannot be adopted", Hints.AGENT_LOG),
+    ADOPTION_BLOCKED(
+            ProblemSeverity.NODE,
+            "the existing data directory cannot be adopted",
+            Hint.of(
+                    "run 'quorate-agent adopt-check' on NODE, and correct what it refuses; leave a running server running",
+                    "quorate-agent adopt-check")),
+    ADOPTION_WAITING(
+            ProblemSeverity.NODE,
+            "the server to adopt is still running",
+            Hint.of(
+                    "leave it running until 'clusterctl wait --for ready-to-adopt' succeeds; then disable its service and stop it",
+                    "clusterctl wait --for ready-to-adopt")),
 
     // The server and its data directory
     POSTGRES_STOPPED(ProblemSeverity.NODE, "PostgreSQL is stopped", Hints.AGENT_LOG),

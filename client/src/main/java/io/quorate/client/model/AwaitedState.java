@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 public record AwaitedState(String text, Kind kind, Optional<String> subject) {
     /** Describes the values that {@link #parse} accepts, for error messages. */
     public static final String ALLOWED =
-            "healthy, primary, primary=NODE, epoch=N, streaming, streaming=NODE, running, paused or quorum";
+            "healthy, primary, primary=NODE, epoch=N, streaming, streaming=NODE, running, paused, quorum or ready-to-adopt";
 
     private static final String OPTIONAL_NODE = "(?:=([a-z][a-z0-9-]{0,29}))?";
 
@@ -36,7 +36,9 @@ public record AwaitedState(String text, Kind kind, Optional<String> subject) {
         RUNNING("running"),
         PAUSED("paused"),
         /** A majority of the voters responds. */
-        QUORUM("quorum");
+        QUORUM("quorum"),
+        /** All agents are running, and the server to adopt is the only obstacle to the first primary. */
+        READY_TO_ADOPT("ready-to-adopt");
 
         private final Pattern pattern;
 
@@ -68,6 +70,10 @@ public record AwaitedState(String text, Kind kind, Optional<String> subject) {
      * confirmed the member list.
      */
     public Optional<String> validationError(ClusterStatus status) {
+        if (kind == Kind.READY_TO_ADOPT && status.getSystemIdentifier() != 0) {
+            return Optional.of("cluster " + status.getCluster()
+                    + " already has its data, so there is no server to adopt: do not stop PostgreSQL");
+        }
         boolean namesNode = subject.isPresent() && kind != Kind.EPOCH;
         if (!namesNode || status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
             return Optional.empty();

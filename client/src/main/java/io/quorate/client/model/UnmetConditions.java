@@ -4,6 +4,7 @@ import io.quorate.common.status.MemberHealth;
 import io.quorate.common.status.MemberRole;
 import io.quorate.common.status.MemberState;
 import io.quorate.common.status.MemberView;
+import io.quorate.common.status.PendingAdoption;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
@@ -46,6 +47,8 @@ public final class UnmetConditions {
             case RUNNING -> pause(PauseState.Kind.KIND_RUNNING);
             case PAUSED -> pause(PauseState.Kind.KIND_PAUSED);
             case QUORUM -> Stream.empty();
+            case READY_TO_ADOPT ->
+                Stream.concat(PendingAdoption.obstacles(status).stream(), pause(PauseState.Kind.KIND_RUNNING));
         };
     }
 

@@ -34,6 +34,7 @@ import picocli.CommandLine.TypeConversionException;
             "  streaming[=NODE]  all standbys are (or that node is) streaming",
             "  running, paused   automatic actions are enabled, disabled",
             "  quorum            a majority of the voters responds",
+            "  ready-to-adopt    all agents are up, and the server to adopt only has to be stopped",
             "Unmet conditions are printed to stderr whenever they change. The exit code is 6 after a timeout."
         },
         footer = {"  clusterctl wait --for healthy --timeout 5min", "  clusterctl wait --for primary=n2"})
@@ -99,6 +100,9 @@ public final class WaitCommand implements Callable<Integer> {
 
     private Observation poll(ClusterClient client, Timeouts waiting) {
         Outcome<ClusterStatus> outcome = client.status(waiting.requestTimeout(QUERY_TIMEOUT));
+        if (outcome instanceof Outcome.Unreached<ClusterStatus> unreached) {
+            return new Observation(Optional.empty(), List.of(unreached.reason()));
+        }
         if (!(outcome instanceof Outcome.Done<ClusterStatus> done)) {
             return new Observation(Optional.empty(), NO_RESPONSE);
         }
@@ -121,7 +125,7 @@ public final class WaitCommand implements Callable<Integer> {
     /** The completion candidates, which are the states that need no argument. */
     static final class Names extends Candidates {
         Names() {
-            super(List.of("healthy", "primary", "streaming", "running", "paused", "quorum"));
+            super(List.of("healthy", "primary", "streaming", "running", "paused", "quorum", "ready-to-adopt"));
         }
     }
 

@@ -3,6 +3,7 @@ package io.quorate.client.status;
 import io.quorate.client.model.AwaitedState;
 import io.quorate.client.output.JsonText;
 import io.quorate.common.Durations;
+import io.quorate.common.status.PendingAdoption;
 import io.quorate.proto.v1.ClusterStatus;
 import java.util.List;
 import java.util.Locale;
@@ -31,11 +32,15 @@ public final class WaitText {
     public String result(Optional<ClusterStatus> last, List<String> missing, long elapsedMs) {
         String after = awaited.text() + " after " + Durations.formatSeconds(elapsedMs) + ": ";
         return missing.isEmpty()
-                ? after + last.map(WaitText::summary).orElse("") + "\n"
+                ? after + last.map(this::summary).orElse("") + "\n"
                 : "not " + after + String.join("; ", missing) + "\n";
     }
 
-    private static String summary(ClusterStatus status) {
+    private String summary(ClusterStatus status) {
+        if (awaited.kind() == AwaitedState.Kind.READY_TO_ADOPT) {
+            return "you can now stop the server on "
+                    + PendingAdoption.waitingNode(status).orElseThrow();
+        }
         String primary = status.getPrimary().isEmpty() ? "no primary" : status.getPrimary() + " is primary";
         return primary + ", epoch " + status.getEpoch();
     }

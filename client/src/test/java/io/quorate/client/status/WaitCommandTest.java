@@ -72,8 +72,8 @@ class WaitCommandTest {
                     .endpoints(dead.endpoint())
                     .run("wait", "--for", "quorum", "--timeout", "300ms");
 
-            assertThat(result.out()).matches("not quorum after 0\\.[0-9] s: no agent is responding\n");
-            assertThat(result.err()).endsWith(" s  no agent is responding\n");
+            assertThat(result.out()).matches("not quorum after 0\\.[0-9] s: no agent (is responding|responded: .*)\n");
+            assertThat(result.err()).contains(" s  no agent ");
             assertThat(result.status()).isEqualTo(ExitCode.NOT_REACHED.number());
         }
     }

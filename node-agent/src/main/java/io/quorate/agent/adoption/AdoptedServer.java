@@ -1,5 +1,7 @@
 package io.quorate.agent.adoption;
 
+import io.quorate.agent.observation.AdoptionObstacle;
+import io.quorate.agent.postgres.config.OriginalConfiguration;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
@@ -19,46 +21,62 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Collects what an adopted server had before Quorate, to make it cluster-wide: its settings, which are read from its
  * files, and its replication slots, whose details only the running server can report. The slot names are stored until
- * the slots are recorded, so that they survive restarts of the agent and the server.
+ * the slots are recorded or dropped, so that they survive restarts of the agent and the server.
  */
 public final class AdoptedServer {
-    private static final String SLOTS = "SELECT slot_name, database, plugin FROM pg_replication_slots"
-            + " WHERE NOT temporary AND wal_status IS DISTINCT FROM 'lost' AND slot_name = ANY (string_to_array(?, ' '))"
-            + " ORDER BY slot_name";
+    private static final Logger LOG = LoggerFactory.getLogger(AdoptedServer.class);
+    private static final String NAMED_SLOTS =
+            " FROM pg_replication_slots WHERE slot_name = ANY (string_to_array(?, ' '))";
+    private static final String SLOTS = "SELECT slot_name, database, plugin" + NAMED_SLOTS
+            + " AND NOT temporary AND wal_status IS DISTINCT FROM 'lost' ORDER BY slot_name";
 
     /** The interval between two examinations of a data directory in which no server is running. */
     private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(2);
 
+    /** The interval for work that waits for an operator: a running server, or a slot that is still in use. */
+    private static final Duration SLOW_INTERVAL = Duration.ofSeconds(5);
+
     private final ServerContext context;
-    private final Supplier<Optional<String>> preflight;
+    private final Supplier<Optional<AdoptionObstacle>> preflight;
     private final BooleanSupplier isServerRunning;
-    private volatile Optional<String> obstacle = Optional.empty();
+    private final SlotChoices slotChoices;
+    private volatile Optional<AdoptionObstacle> obstacle = Optional.empty();
     private volatile boolean isNew;
     private boolean isExamined;
     private long examinedAt;
+    private Deadline nextDrop = Deadline.in(Duration.ZERO);
 
-    public AdoptedServer(ServerContext context, Supplier<Optional<String>> preflight, BooleanSupplier isServerRunning) {
+    public AdoptedServer(
+            ServerContext context,
+            Supplier<Optional<AdoptionObstacle>> preflight,
+            BooleanSupplier isServerRunning,
+            SlotChoices slotChoices) {
         this.context = context;
         this.preflight = preflight;
         this.isServerRunning = isServerRunning;
+        this.slotChoices = slotChoices;
         check();
     }
 
     /**
      * Checks whether there is data to adopt. While the node waits for the others, data may appear or disappear, and a
      * server running on it may stop. Blocks while the data is examined, which happens when it is first seen, and again
-     * while adoption is prevented and no server is running there.
+     * while adoption is prevented.
      */
     public synchronized void check() {
         boolean hasExistingData = !context.rejoin().isUnderWay()
                 && DataDirectoryProbe.majorVersion(context.files().data()).isPresent()
                 && Files.notExists(context.files().config());
-        Optional<String> present = hasExistingData ? obstacle : Optional.empty();
-        if (hasExistingData && (!isExamined || (present.isPresent() && isDue()))) {
+        Optional<AdoptionObstacle> present = hasExistingData ? obstacle : Optional.empty();
+        if (hasExistingData && (!isExamined || (present.isPresent() && isDue(present.get())))) {
             present = preflight.get();
             examinedAt = System.nanoTime();
         }
@@ -68,12 +86,16 @@ public final class AdoptedServer {
         obstacle = present;
     }
 
-    private boolean isDue() {
-        return System.nanoTime() - examinedAt >= RECHECK_INTERVAL.toNanos() && !isServerRunning.getAsBoolean();
+    /** Returns true at once when the server has stopped, because its clients are waiting from then on. */
+    private boolean isDue(AdoptionObstacle last) {
+        long age = System.nanoTime() - examinedAt;
+        return last.isServerRunning()
+                ? age >= SLOW_INTERVAL.toNanos() || !isServerRunning.getAsBoolean()
+                : age >= RECHECK_INTERVAL.toNanos();
     }
 
     /** Returns the reason why a cluster must not be created from this data, as of the last check. */
-    public Optional<String> obstacle() {
+    public Optional<AdoptionObstacle> obstacle() {
         return obstacle;
     }
 
@@ -93,13 +115,58 @@ public final class AdoptedServer {
      * @throws IOException if a file cannot be read; the message names the file
      */
     public AdoptedSettings settings(PostgresSettings clusterWide) throws IOException {
+        new OriginalConfiguration(context).save();
         AdoptedSettings adopted = AdoptedSettings.read(context, clusterWide);
-        List<String> slots = AdoptedSettings.slots(context.files());
-        if (!slots.isEmpty()) {
-            context.writer().makeDirectory(context.files().state());
-            context.writer().write(context.files().formerSlots(), String.join("\n", slots) + "\n");
-        }
+        List<SlotPlan.Entry> plan =
+                SlotPlan.of(context, slotChoices, adopted.settings().slots());
+        storeNames(context.files().formerSlots(), plan.stream().filter(entry -> !entry.isDropped()));
+        storeNames(obsoleteSlots(), plan.stream().filter(SlotPlan.Entry::isDropped));
         return adopted;
+    }
+
+    private void storeNames(Path file, Stream<SlotPlan.Entry> slots) throws IOException {
+        String names = slots.map(entry -> entry.slot() + "\n").collect(Collectors.joining());
+        if (!names.isEmpty()) {
+            context.writer().makeDirectory(context.files().state());
+            context.writer().write(file, names);
+        } else if (Files.exists(file)) {
+            context.writer().delete(file);
+        }
+    }
+
+    /** Returns the file that lists the slots of the former standbys until they have been dropped. */
+    private Path obsoleteSlots() {
+        return context.files().state().resolve("obsolete_slots.txt");
+    }
+
+    boolean hasObsoleteSlots() {
+        return Files.exists(obsoleteSlots());
+    }
+
+    /**
+     * Drops the slots of the former standbys, and returns the names of those that this call dropped. A slot that is in
+     * use, or a server that is down, is left to a later call. A slot that has become permanent meanwhile is kept.
+     */
+    List<String> dropObsoleteSlots(PostgresSettings clusterWide, Duration limit) throws IOException {
+        if (!nextDrop.hasPassed()) {
+            return List.of();
+        }
+        nextDrop = Deadline.in(SLOW_INTERVAL);
+        String names = String.join(" ", notPermanent(obsoleteSlots(), clusterWide));
+        List<String> dropped = new ArrayList<>();
+        try (ServerSession session = context.sessions().open(Deadline.in(limit))) {
+            session.rows(
+                            "SELECT slot_name, pg_drop_replication_slot(slot_name)::text" + NAMED_SLOTS
+                                    + " AND NOT active",
+                            names)
+                    .forEach(row -> dropped.add(row.get(0).orElseThrow()));
+            if (session.rows("SELECT slot_name" + NAMED_SLOTS, names).isEmpty()) {
+                context.writer().delete(obsoleteSlots());
+            }
+        } catch (SQLException e) {
+            LOG.atDebug().setCause(e).log("could not drop the replication slots of the former standbys yet");
+        }
+        return dropped.stream().sorted().toList();
     }
 
     /** Shows the settings that were not adopted in this node's status, for a limited time. */
@@ -143,9 +210,13 @@ public final class AdoptedServer {
      * switchover came first or they were already lost.
      */
     public List<String> lostSlots(PostgresSettings clusterWide) throws IOException {
+        return notPermanent(context.files().formerSlots(), clusterWide);
+    }
+
+    private static List<String> notPermanent(Path names, PostgresSettings clusterWide) throws IOException {
         List<String> kept =
                 clusterWide.slots().stream().map(PermanentSlot::name).toList();
-        return Files.readString(context.files().formerSlots())
+        return Files.readString(names)
                 .lines()
                 .filter(name -> !name.isBlank() && !kept.contains(name))
                 .toList();

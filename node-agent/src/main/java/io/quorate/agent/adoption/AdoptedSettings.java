@@ -33,10 +33,15 @@ import java.util.stream.Stream;
  * @param settings the cluster-wide settings
  * @param sources the source location of each parameter, by name
  * @param skipped the settings that are not adopted, each with the reason but without its value, which may be secret
+ * @param needingAction the entries of {@code skipped} about settings that the other nodes will lack
  * @param obstacles the reasons why the server cannot be adopted as it is
  */
 public record AdoptedSettings(
-        PostgresSettings settings, Map<String, String> sources, List<String> skipped, List<String> obstacles) {
+        PostgresSettings settings,
+        Map<String, String> sources,
+        List<String> skipped,
+        List<String> needingAction,
+        List<String> obstacles) {
     /**
      * The parameters that name paths private to one server. On another host, the same paths may belong to a different
      * server.
@@ -109,7 +114,7 @@ public record AdoptedSettings(
      * Returns the configuration lines in increasing order of precedence. If this node's own file exists, it overrides
      * the command line, because its author has seen the command line.
      */
-    private static List<ConfigTree.Line> lines(ServerContext context) throws IOException {
+    static List<ConfigTree.Line> lines(ServerContext context) throws IOException {
         List<ConfigTree.Line> options = new PreviousConfigFiles(context.files()).options();
         boolean isOwn = Files.exists(context.settings().userConfig());
         List<ConfigTree.Line> lines = new ArrayList<>(isOwn ? options : List.of());
@@ -253,6 +258,11 @@ public record AdoptedSettings(
         AdoptedSettings with(AdoptedHbaRules lines, Path own) {
             List<String> notAdopted = new ArrayList<>(skipped.values());
             notAdopted.addAll(lines.skipped());
+            List<String> needingAction = new ArrayList<>(skipped.entrySet().stream()
+                    .filter(entry -> needsAction(entry.getKey()))
+                    .map(Map.Entry::getValue)
+                    .toList());
+            needingAction.addAll(lines.skipped());
             List<String> obstacles = new ArrayList<>(lines.obstacles());
             PostgresSettings settings = with(List.of(), lines.ident());
             try {
@@ -261,20 +271,34 @@ public record AdoptedSettings(
                 obstacles.add(lines.file() + ": " + tooLong.getMessage());
             }
             if (obstacles.isEmpty()) {
-                return new AdoptedSettings(settings, sources, notAdopted, List.of());
+                return new AdoptedSettings(settings, sources, notAdopted, needingAction, List.of());
             }
             String reasons = shortened(obstacles);
             if (Files.exists(own)) {
-                notAdopted.add(
-                        own + " applies to this node only, and every other node needs the same file: " + reasons);
+                String perNode =
+                        own + " applies to this node only, and every other node needs the same file: " + reasons;
+                notAdopted.add(perNode);
+                needingAction.add(perNode);
                 return new AdoptedSettings(
-                        with(List.of(HbaText.PER_NODE_RULES_MARKER), lines.ident()), sources, notAdopted, List.of());
+                        with(List.of(HbaText.PER_NODE_RULES_MARKER), lines.ident()),
+                        sources,
+                        notAdopted,
+                        needingAction,
+                        List.of());
             }
             return new AdoptedSettings(
                     settings,
                     sources,
                     notAdopted,
+                    needingAction,
                     List.of(reasons + ". Correct this, or copy the pg_hba.conf rules to " + own + " on each node"));
+        }
+
+        /** Returns false for a parameter that every node gets from Quorate, or that no other node should have. */
+        private boolean needsAction(String name) {
+            return !OwnedSettings.includes(name)
+                    && !HOST_SPECIFIC_PARAMETERS.contains(name)
+                    && !parameters.containsKey(name);
         }
 
         private static String shortened(List<String> reasons) {

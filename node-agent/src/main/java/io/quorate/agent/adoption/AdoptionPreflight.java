@@ -9,7 +9,10 @@ import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
+import io.quorate.agent.postgres.session.ExternalSocket;
+import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -18,23 +21,59 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Examines an existing, stopped data directory before Quorate adopts it. Nothing is changed. */
+/**
+ * Examines an existing data directory before Quorate adopts it. Nothing is changed, and a server may be running. The
+ * methods block until their deadline at most, and may be called from any thread.
+ */
 public final class AdoptionPreflight {
-    private final ServerContext context;
+    private static final int FIRST_WITH_PERSISTENT_STATISTICS = 15;
 
-    public AdoptionPreflight(ServerConfig settings, ServerAccount account, ServerProcesses processes) {
+    private final ServerContext context;
+    private final SlotChoices slots;
+
+    public AdoptionPreflight(
+            ServerConfig settings, ServerAccount account, ServerProcesses processes, SlotChoices slots) {
         this.context = ServerContext.of(settings, account, processes);
+        this.slots = slots;
     }
 
     /**
-     * Runs all checks. A check that cannot be completed is reported as a refusal. Blocks until the deadline at most,
-     * and may be called from any thread.
+     * Runs only the checks that can refuse the adoption, which do not connect to the server. A check that cannot be
+     * completed is reported as a refusal.
      */
-    public AdoptionReport check(Duration deadline) {
-        AdoptionReport.Draft draft = new AdoptionReport.Draft();
+    public AdoptionReport checkObstacles(Duration deadline) {
+        return check(new AdoptionReport.Draft(false), false, Deadline.in(deadline));
+    }
+
+    /**
+     * Runs all checks.
+     *
+     * @param isComplete true if long lists of names must not be shortened
+     */
+    public AdoptionReport check(boolean isComplete, Duration deadline) {
+        return check(new AdoptionReport.Draft(isComplete), true, Deadline.in(deadline));
+    }
+
+    /**
+     * Returns the slot choices, extended by what the running server shows about the consumers of its slots. The old
+     * standbys have to stop before the adoption, and their slots cannot be told from others after that.
+     *
+     * @throws IOException if the slots cannot be read, or if no server accepts the agent's login
+     */
+    public SlotChoices choicesForCurrentConsumers(Duration deadline) throws IOException {
+        List<SlotPlan.Entry> plan = slotPlan();
+        return plan.isEmpty()
+                ? slots
+                : new SlotPreflight(
+                                slots,
+                                plan,
+                                runningCatalog(Deadline.in(deadline)).slotConsumers())
+                        .correctedChoices();
+    }
+
+    private AdoptionReport check(AdoptionReport.Draft draft, boolean withConsequences, Deadline limit) {
         try {
             if (isComplete(draft)) {
-                Deadline limit = Deadline.in(deadline);
                 boolean isRunning = checkServer(draft, limit);
                 checkOwner(draft, limit);
                 checkRecovery(draft);
@@ -43,9 +82,10 @@ public final class AdoptionPreflight {
                 if (!isRunning) {
                     checkShutdown(draft, control);
                 }
-                checkControlData(draft, control);
-                checkPaths(draft);
-                new ConfigurationPreflight(context).check(draft, limit);
+                AdoptedSettings adopted = new ConfigurationPreflight(context).check(draft, limit);
+                if (withConsequences) {
+                    checkConsequences(draft, control, adopted, isRunning, limit);
+                }
             }
         } catch (IOException | OperationFailed e) {
             draft.refuse("could not examine the data directory: " + e.getMessage());
@@ -54,6 +94,62 @@ public final class AdoptionPreflight {
             draft.refuse("the examination was interrupted");
         }
         return draft.report();
+    }
+
+    /** Runs the checks that never refuse the adoption. */
+    private void checkConsequences(
+            AdoptionReport.Draft draft, ControlData control, AdoptedSettings adopted, boolean isRunning, Deadline limit)
+            throws IOException, InterruptedException {
+        Path data = context.files().data();
+        int major = DataDirectoryProbe.majorVersion(data).orElseThrow();
+        List<SlotPlan.Entry> plan = slotPlan();
+        try {
+            boolean keepsSlots = !plan.stream().allMatch(SlotPlan.Entry::isDropped);
+            new ParameterChanges(context, limit)
+                    .check(draft, major, adopted.settings().parameters(), keepsSlots);
+        } catch (OperationFailed e) {
+            draft.warn("could not determine which parameters change: " + e.getMessage());
+        }
+        Optional<RunningCatalog> running = Optional.empty();
+        List<RunningCatalog.SlotConsumer> consumers = List.of();
+        if (isRunning) {
+            try {
+                RunningCatalog catalog = runningCatalog(limit);
+                consumers = catalog.slotConsumers();
+                reportPending(draft, catalog.parametersPendingRestart());
+                running = Optional.of(catalog);
+            } catch (IOException e) {
+                draft.warn("could not query the running server as role "
+                        + context.settings().superuser() + " ("
+                        + e.getMessage() + "), so this report may lack roles and unlogged tables that have changed"
+                        + " since the last checkpoint. Run CHECKPOINT before this command");
+            }
+        }
+        new SlotPreflight(slots, plan, consumers).check(draft);
+        new CatalogPreflight(context.settings(), new StoredCatalog(data, major, control)).check(draft, running, limit);
+        checkControlData(draft, control);
+        checkPaths(draft);
+        if (major < FIRST_WITH_PERSISTENT_STATISTICS) {
+            draft.change("the cumulative statistics (pg_stat_*) are reset; run ANALYZE afterwards");
+        }
+    }
+
+    private static void reportPending(AdoptionReport.Draft draft, List<String> parameters) {
+        if (!parameters.isEmpty()) {
+            draft.warn("the configuration files have values that the server is not using yet, and that take effect"
+                    + " at the adoption: " + String.join(", ", parameters));
+        }
+    }
+
+    private List<SlotPlan.Entry> slotPlan() throws IOException {
+        PostgresSettings earlier =
+                SettingsCopy.read(context.files().settingsCopy()).orElse(PostgresSettings.NONE);
+        return SlotPlan.of(context, slots, earlier.slots());
+    }
+
+    private RunningCatalog runningCatalog(Deadline limit) {
+        return new RunningCatalog(
+                new ExternalSocket(context.files().data(), context.settings().superuser()), limit);
     }
 
     private boolean isComplete(AdoptionReport.Draft draft) throws IOException {
@@ -76,8 +172,10 @@ public final class AdoptionPreflight {
             throws OperationFailed, InterruptedException {
         List<Long> running = new ServerExitCheck(context).running(deadline);
         if (!running.isEmpty()) {
-            draft.refuse("a server is running in " + context.files().data() + " (processes " + running
-                    + "); stop it with pg_ctl stop -m fast, and disable the service that starts it");
+            draft.refuseRunningServer(
+                    "a server is running in " + context.files().data()
+                            + ". This is expected: leave it running while you prepare the other nodes, and until"
+                            + " 'clusterctl wait --for ready-to-adopt' succeeds (or follow migrating.md if an HA tool manages it)");
         }
         String version = context.programs().version(deadline);
         Optional<Integer> major =
@@ -113,7 +211,7 @@ public final class AdoptionPreflight {
                             + " and stop it");
         }
         if (context.fence().isRaised()) {
-            draft.warn("the standing fence is already in place: Quorate has managed this data directory before");
+            draft.detail("the standing fence is already in place: Quorate has managed this data directory before");
         } else {
             draft.change("the standing fence is added to the data directory: a manually started server is read-only"
                     + " until the directory is detached from Quorate");
@@ -128,20 +226,13 @@ public final class AdoptionPreflight {
     }
 
     private static void checkControlData(AdoptionReport.Draft draft, ControlData control) {
-        draft.change("the first start switches to a new timeline after timeline "
+        draft.detail("the first start switches to a new timeline after timeline "
                 + control.checkpoint().timeline());
-        if ("off".equals(control.fields().get("wal_log_hints setting"))) {
-            draft.change("wal_log_hints is turned on, because pg_rewind needs it; somewhat more WAL is written");
-        }
-        if ("minimal".equals(control.fields().get("wal_level setting"))) {
-            draft.change("wal_level is raised to replica, unless your configuration sets it to logical");
-        }
         if (!control.hasChecksums()) {
-            draft.warn(
+            draft.detail(
                     "data checksums are disabled, so page corruption goes unnoticed (pg_checksums --enable enables them while"
                             + " the server is stopped)");
         }
-        draft.warn("unlogged tables are emptied by every restart, because every start goes through recovery");
     }
 
     private void checkPaths(AdoptionReport.Draft draft) throws IOException {

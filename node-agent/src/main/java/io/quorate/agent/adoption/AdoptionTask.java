@@ -3,9 +3,11 @@ package io.quorate.agent.adoption;
 import io.quorate.agent.decision.FirstPrimary;
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
+import io.quorate.agent.observation.AdoptionObstacle;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.peer.StatusBoard;
+import io.quorate.agent.postgres.config.OriginalConfiguration;
 import io.quorate.agent.settings.NodeSettings;
 import io.quorate.common.EventCode;
 import io.quorate.consensus.command.ClusterCommand.ChangeSettings;
@@ -26,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Records the previous configuration of an adopted server as cluster-wide settings, when a cluster is created from that
  * server's data. The parameters are recorded before the server may become the first primary, so that no node ever
- * starts without them. Its replication slots are recorded as soon as it is the primary. Runs on the thread
+ * starts without them. Its replication slots are recorded, or dropped, as soon as it is the primary. Runs on the thread
  * {@code adoption}, which exits when this is done.
  */
 public final class AdoptionTask implements AutoCloseable {
@@ -43,6 +45,7 @@ public final class AdoptionTask implements AutoCloseable {
     private final Optional<AdoptedServer> server;
     private final PeriodicTask task = PeriodicTask.of("adoption", this::lookAtServer, this::logFailure);
     private Optional<Note> pendingNote = Optional.empty();
+    private List<String> needingAction = List.of();
 
     AdoptionTask(
             NodeId self,
@@ -79,12 +82,13 @@ public final class AdoptionTask implements AutoCloseable {
     }
 
     /** Returns the reason why this node cannot become the first primary yet, or empty if it can. */
-    public Optional<String> obstacle() {
+    public Optional<AdoptionObstacle> obstacle() {
         String lastFailure =
                 task.lastFailure().map(failure -> ": " + failure.getMessage()).orElse("");
         return areSettingsAwaited(log.applied().state())
-                ? Optional.of(
-                        "the adopted server's settings must first be recorded as cluster-wide settings" + lastFailure)
+                ? Optional.of(AdoptionObstacle.blocked(
+                        "the adopted server's settings must first be recorded as cluster-wide settings" + lastFailure,
+                        false))
                 : Optional.empty();
     }
 
@@ -105,7 +109,7 @@ public final class AdoptionTask implements AutoCloseable {
     }
 
     private String requester() {
-        return "adoption of " + self;
+        return OriginalConfiguration.REQUESTER_PREFIX + self;
     }
 
     /** Performs one run of the background task on the calling thread, for tests. */
@@ -126,6 +130,8 @@ public final class AdoptionTask implements AutoCloseable {
                     && FirstPrimary.nodeWithExistingData(view(state)).equals(Optional.of(self))) {
                 recordSettings(adopted, state);
             }
+        } else if (!adopted.hasSlots() && adopted.hasObsoleteSlots()) {
+            dropObsoleteSlots(adopted, state);
         } else if (!adopted.hasSlots()) {
             stopIfBootstrapped(state);
         } else if (state.primary().isPresent()) {
@@ -152,6 +158,7 @@ public final class AdoptionTask implements AutoCloseable {
                         + settings.parameters().size() + " parameters, "
                         + settings.hbaLines().size() + " pg_hba.conf rules";
         pendingNote = Optional.of(Note.of(state.lastEpoch(), EventCode.SETTINGS_ADOPTED, what, found.skipped()));
+        needingAction = found.needingAction();
         boolean unused = tryRecord(state, settings);
     }
 
@@ -160,10 +167,10 @@ public final class AdoptionTask implements AutoCloseable {
      * because it may be unknown.
      */
     private void reportRecorded(AdoptedServer adopted, ClusterState state) {
-        if (areSettingsRecorded(state)) {
-            pendingNote.ifPresent(journal::note);
+        if (pendingNote.isPresent() && areSettingsRecorded(state)) {
+            journal.note(pendingNote.get());
             // Report only once, because another attempt may have found the same lines in files with other names.
-            pendingNote.map(Note::facts).map(EventCode::withoutCode).ifPresent(adopted::reportSkipped);
+            adopted.reportSkipped(needingAction);
             pendingNote = Optional.empty();
         }
     }
@@ -172,6 +179,22 @@ public final class AdoptionTask implements AutoCloseable {
     private void stopIfBootstrapped(ClusterState state) {
         if (state.systemIdentifier().isPresent()) {
             task.stopAfterCurrentRun();
+        }
+    }
+
+    /** Drops the slots once the cluster has a primary. Until then, the operator can still return to the old standbys. */
+    private void dropObsoleteSlots(AdoptedServer adopted, ClusterState state) throws IOException {
+        if (state.primary().isEmpty()) {
+            return;
+        }
+        List<String> dropped =
+                adopted.dropObsoleteSlots(state.postgresSettings().settings(), LIMIT);
+        if (!dropped.isEmpty()) {
+            journal.note(Note.of(
+                    state.lastEpoch(),
+                    EventCode.SLOTS_DROPPED,
+                    "dropped the replication slots that " + self + "'s server had for its former standbys: "
+                            + String.join(", ", dropped)));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.quorate.agent.adoption;
 
 import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.config.ConfigTree;
 import io.quorate.agent.postgres.config.OwnedSettings;
@@ -9,15 +10,14 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
-import io.quorate.agent.postgres.session.ServerSessions;
-import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
-/** Performs the checks before an adoption that concern configuration, client authentication and roles. */
+/** Performs the checks before an adoption that concern the configuration and client authentication. */
 final class ConfigurationPreflight {
     private static final String ABSOLUTE_PATH = ".*(^|[^\\w.])/\\w.*";
 
@@ -27,44 +27,47 @@ final class ConfigurationPreflight {
         this.context = context;
     }
 
-    void check(AdoptionReport.Draft draft, Deadline deadline)
+    /** Runs the checks, and returns the settings that the adoption would record. */
+    AdoptedSettings check(AdoptionReport.Draft draft, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         ServerConfig settings = context.settings();
-        draft.change("the server listens on " + settings.host() + ":" + settings.port() + " and on a private socket in "
-                + context.files().socketDirectory() + "; applications connect by TCP");
         PreviousConfigFiles former = new PreviousConfigFiles(context.files());
         checkSource(draft, settings.userConfig(), former.config());
         checkSource(draft, settings.userHba(), former.hba());
         checkFiles(draft, former.config().file(), deadline);
+        checkEnvironment(draft, former.config().file().resolveSibling("environment"));
         AdoptedSettings adopted = AdoptedSettings.read(context, PostgresSettings.NONE);
         adopted.obstacles().forEach(draft::refuse);
         adopted.skipped().forEach(draft::skip);
+        adopted.needingAction().forEach(text -> draft.warn("not applied to the other nodes: " + text));
         reportParameters(draft, adopted);
         reportHbaRules(draft, adopted.settings().hbaLines());
         reportMappingsAndSlots(draft, adopted.settings());
-        draft.change(
-                "role " + UpstreamConfig.REPLICATION_ROLE
-                        + " is created (LOGIN, REPLICATION, and access to the four functions"
-                        + " that pg_rewind calls); if it exists, its password and attributes are set, and Quorate maintains them");
-        draft.change(
-                "role " + ServerSessions.AGENT_ROLE + " is created (SUPERUSER, LOGIN); the agent uses it when role "
-                        + settings.superuser() + " is rejected, and no other client can log in with it");
-        draft.change("role " + settings.applicationRole() + " and database " + settings.applicationDatabase()
-                + " are created if they do not exist");
-        draft.warn(
-                "if role " + settings.applicationRole()
-                        + " already exists, creating the cluster gives it LOGIN and the new password from "
-                        + settings.secrets()
-                        + ", which applications that use the role then need. To keep the old password, set postgres.application_role to another role");
-        draft.change("physical replication slots whose names begin with quorate_ are created and dropped by Quorate");
-        draft.warn("role " + settings.superuser() + " must be a superuser on this server, and database "
-                + UpstreamConfig.DATABASE + " must exist");
+        draft.detail("physical replication slots whose names begin with quorate_ are created and dropped by Quorate");
+        return adopted;
     }
 
-    private static void checkSource(AdoptionReport.Draft draft, Path target, PreviousConfigFiles.Source former) {
+    /** Checks the file from which Debian's pg_ctlcluster takes the server's environment variables. */
+    private static void checkEnvironment(AdoptionReport.Draft draft, Path file) throws IOException {
+        if (Files.isRegularFile(file) && Files.isReadable(file)) {
+            List<String> names = RawText.read(file)
+                    .lines()
+                    .filter(line -> line.matches("\\s*\\w+\\s*=.*"))
+                    .map(line -> line.substring(0, line.indexOf('=')).strip())
+                    .toList();
+            if (!names.isEmpty()) {
+                draft.warn("the server no longer gets the environment variables " + String.join(", ", names) + " from "
+                        + file + ". Set them for the service quorate-agent on each node");
+            }
+        }
+    }
+
+    private void checkSource(AdoptionReport.Draft draft, Path target, PreviousConfigFiles.Source former) {
         Path source = former.file();
         if (Files.exists(target)) {
-            draft.change(target + " already exists, and is used unchanged");
+            draft.detail(target + " already exists, and is used unchanged");
+        } else if (Files.exists(context.files().settingsCopy()) && Files.notExists(source)) {
+            draft.detail("file " + source + " does not exist; the settings of the previous cluster are used");
         } else if (!former.uncertainty().isEmpty()) {
             draft.warn(former.uncertainty());
         } else if (Files.exists(source)) {
@@ -98,7 +101,7 @@ final class ConfigurationPreflight {
         for (ConfigTree.Line line : ConfigTree.linesOf(auto)) {
             String name = line.content().name();
             if (OwnedSettings.includes(name)) {
-                draft.change(
+                draft.detail(
                         "setting '" + name + "' is removed from " + auto + ": the parameter is managed by Quorate");
             }
         }
@@ -106,7 +109,7 @@ final class ConfigurationPreflight {
 
     private void reportParameters(AdoptionReport.Draft draft, AdoptedSettings adopted) {
         if (Files.exists(context.files().settingsCopy())) {
-            draft.warn(context.files().settingsCopy()
+            draft.change(context.files().settingsCopy()
                     + " contains the settings of the cluster that this data belonged to, which override the server's own files. Remove the file if"
                     + " you do not want them");
         }
@@ -114,6 +117,25 @@ final class ConfigurationPreflight {
                 .parameters()
                 .forEach((name, value) -> draft.share(name + " = '" + value + "' ("
                         + adopted.sources().getOrDefault(name, "") + ")" + requirementNote(name, value)));
+        List<String> needs = new ArrayList<>();
+        adopted.settings().parameters().forEach((name, value) -> {
+            if (needsInstallation(name, value)) {
+                needs.add(name + " = '" + value + "'");
+            }
+        });
+        if (!needs.isEmpty()) {
+            draft.warn("each node needs the libraries, locales and files that these parameters name: "
+                    + String.join(", ", needs));
+        }
+    }
+
+    /** Memory is not installed, and each Debian host has its own self-signed certificate at the same path. */
+    private static boolean needsInstallation(String name, String value) {
+        return !requirementNote(name, value).isEmpty()
+                && !value.isBlank()
+                && !name.equals("shared_buffers")
+                && !name.equals("huge_pages")
+                && !value.contains("/ssl-cert-snakeoil.");
     }
 
     private static String requirementNote(String name, String value) {
@@ -150,15 +172,11 @@ final class ConfigurationPreflight {
         }
     }
 
-    private void reportMappingsAndSlots(AdoptionReport.Draft draft, PostgresSettings settings) throws IOException {
+    private static void reportMappingsAndSlots(AdoptionReport.Draft draft, PostgresSettings settings) {
         settings.identLines().forEach(line -> draft.share("pg_ident.conf: " + line));
         settings.slots()
                 .forEach(slot -> draft.share(
                         "slot " + slot.name() + " is recreated if it does not exist, in which case its consumer"
                                 + " needs a new copy of the data"));
-        for (String slot : AdoptedSettings.slots(context.files())) {
-            draft.share("slot " + slot
-                    + ": if it is unused, drop it before the adoption, because each node retains WAL for it");
-        }
     }
 }

@@ -125,6 +125,7 @@ public record AgentConfig(
                 directories.secrets(),
                 server.applicationRole(),
                 server.applicationDatabase(),
+                server.createsApplication(),
                 server.divergentWalQuota(),
                 new ReservedSpace(directories.raft(), raft.minFreeSpaceBytes()),
                 certificate(),
@@ -215,7 +216,9 @@ public record AgentConfig(
             String superuser,
             String applicationRole,
             String applicationDatabase,
+            boolean createsApplication,
             boolean adopt,
+            SlotLists adoptedSlots,
             long divergentWalQuota,
             ResponseTimeouts timeouts) {}
 }

@@ -161,7 +161,9 @@ final class ConfigAssembly {
                 values.get(Schema.POSTGRES_SUPERUSER),
                 values.get(Schema.POSTGRES_APPLICATION_ROLE),
                 values.get(Schema.POSTGRES_APPLICATION_DATABASE),
+                values.get(Schema.POSTGRES_CREATE_APPLICATION),
                 values.get(Schema.POSTGRES_ADOPT),
+                SlotLists.of(values),
                 values.get(Schema.POSTGRES_DIVERGENT_WAL_QUOTA),
                 new ResponseTimeouts(
                         values.get(Schema.POSTGRES_UNRESPONSIVE_TIMEOUT),

@@ -151,6 +151,14 @@ final class ConfigRules {
                             Schema.POSTGRES_APPLICATION_ROLE,
                             "invalid value \"" + role + "\": expected a role other than the superuser"));
         }
+        SlotLists slots = SlotLists.of(values);
+        slots.drop().stream()
+                .filter(slots.keep()::contains)
+                .sorted()
+                .findFirst()
+                .ifPresent(slot -> values.reportError(
+                        Schema.POSTGRES_DROP_SLOTS,
+                        "slot \"" + slot + "\" is also listed in postgres.keep_slots: expected it in one list only"));
         outsideData(Schema.POSTGRES_CONFIG);
         outsideData(Schema.POSTGRES_HBA);
     }

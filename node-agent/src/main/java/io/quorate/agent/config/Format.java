@@ -57,6 +57,12 @@ record Format<T>(Class<T> type, String unit, String expected, Function<String, T
             "a lower-case letter or _, followed by lower-case letters, digits or _, at most 63 characters in total and not starting with pg_",
             Format::identifier);
 
+    static final Format<String> SLOT_NAMES = new Format<>(
+            String.class,
+            "names separated by commas",
+            "replication slot names separated by commas, each of 1 to 63 lower-case letters, digits or _",
+            SlotLists::normalize);
+
     /**
      * Parses the text.
      *

@@ -68,6 +68,12 @@ final class Schema {
             Setting.defaulted("postgres.application_database", Scope.SHARED, Format.IDENTIFIER, "app");
     static final Setting<Boolean> POSTGRES_ADOPT =
             Setting.defaulted("postgres.adopt", Scope.NODE, Format.SWITCH, "false");
+    static final Setting<Boolean> POSTGRES_CREATE_APPLICATION =
+            Setting.defaulted("postgres.create_application", Scope.SHARED, Format.SWITCH, "true");
+    static final Setting<String> POSTGRES_KEEP_SLOTS =
+            Setting.optional("postgres.keep_slots", Scope.NODE, Format.SLOT_NAMES, "none");
+    static final Setting<String> POSTGRES_DROP_SLOTS =
+            Setting.optional("postgres.drop_slots", Scope.NODE, Format.SLOT_NAMES, "none");
     static final Setting<Long> POSTGRES_DIVERGENT_WAL_QUOTA =
             Setting.defaulted("postgres.divergent_wal_quota", Scope.SHARED, Format.size(64L << 20), "16GB");
 
@@ -175,7 +181,10 @@ final class Schema {
             POSTGRES_SUPERUSER,
             POSTGRES_APPLICATION_ROLE,
             POSTGRES_APPLICATION_DATABASE,
+            POSTGRES_CREATE_APPLICATION,
             POSTGRES_ADOPT,
+            POSTGRES_KEEP_SLOTS,
+            POSTGRES_DROP_SLOTS,
             POSTGRES_DIVERGENT_WAL_QUOTA,
             POSTGRES_UNRESPONSIVE_TIMEOUT,
             POSTGRES_OVERLOAD_TIMEOUT,

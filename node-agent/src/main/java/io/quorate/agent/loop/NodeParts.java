@@ -5,6 +5,7 @@ import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LeaseMargin;
 import io.quorate.agent.loop.eager.SuspicionMonitor;
+import io.quorate.agent.observation.AdoptionObstacle;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.PostgresServer;
@@ -42,7 +43,7 @@ public record NodeParts(
         LeaseGuard guard,
         LeaseMargin margin,
         CrashPolicy crashPolicy,
-        Supplier<Optional<String>> adoptionObstacle,
+        Supplier<Optional<AdoptionObstacle>> adoptionObstacle,
         StatusSink statuses,
         Journal journal,
         LongSupplier nanoTime,

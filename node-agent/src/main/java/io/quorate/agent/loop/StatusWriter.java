@@ -5,6 +5,7 @@ import io.quorate.agent.decision.Fact;
 import io.quorate.agent.decision.NodeFacts;
 import io.quorate.agent.decision.NodeFactsReader;
 import io.quorate.agent.decision.sync.SyncWork;
+import io.quorate.agent.observation.AdoptionObstacle;
 import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.LeaseReport;
@@ -38,7 +39,7 @@ final class StatusWriter {
     private final String agentIncarnation;
     private final String agentVersion;
     private final boolean isWitness;
-    private final Supplier<Optional<String>> adoptionObstacle;
+    private final Supplier<Optional<AdoptionObstacle>> adoptionObstacle;
     private final Function<ClusterSettings, LeaseReport> leaseReport;
 
     /**
@@ -50,7 +51,7 @@ final class StatusWriter {
             String agentIncarnation,
             String agentVersion,
             boolean isWitness,
-            Supplier<Optional<String>> adoptionObstacle,
+            Supplier<Optional<AdoptionObstacle>> adoptionObstacle,
             Function<ClusterSettings, LeaseReport> leaseReport) {
         this.adoptionObstacle = adoptionObstacle;
         this.leaseReport = leaseReport;
@@ -199,10 +200,18 @@ final class StatusWriter {
             // Do not add a separate state for this. Older agents would not recognize it, and would reject the whole
             // status as malformed.
             case REFUSING, STARTING -> NodeState.STARTING;
-            case FOREIGN -> NodeState.STOPPED;
+            case FOREIGN -> isRunningBeforeAdoption(view) ? NodeState.RUNNING : NodeState.STOPPED;
             case DOWN, DISPLACED -> operation.isPresent() ? NodeState.STARTING : NodeState.STOPPED;
             case UNRESPONSIVE -> isExpectedToBeSilent(view) ? NodeState.STARTING : NodeState.STOPPED;
         };
+    }
+
+    private boolean isRunningBeforeAdoption(NodeView view) {
+        return adoptionObstacle(view).filter(AdoptionObstacle::isServerRunning).isPresent();
+    }
+
+    private Optional<AdoptionObstacle> adoptionObstacle(NodeView view) {
+        return view.state().systemIdentifier().isEmpty() ? adoptionObstacle.get() : Optional.empty();
     }
 
     /** Returns true if an operation is starting, stopping or replacing the server. */
@@ -231,12 +240,11 @@ final class StatusWriter {
             return Optional.of(ProblemCode.LEASE_RETURNED.remark(
                     "the node has just released the lease of epoch " + releasedEpoch.get() + " after a failure"));
         }
-        Optional<String> adoptionProblem =
-                view.state().systemIdentifier().isEmpty() ? adoptionObstacle.get() : Optional.empty();
-        Optional<Remark> obstacle = adoptionProblem
-                .map(ProblemCode.ADOPTION_BLOCKED::remark)
-                .or(() ->
-                        leaseReport(view).flatMap(LeaseReport::notElectable).map(ProblemCode.GUARD_NOT_READY::remark));
+        Optional<Remark> adoption = adoptionObstacle(view).map(AdoptionObstacle::reason);
+        // A running server is reported last, because clients conclude from it that nothing else is in the way.
+        Optional<Remark> obstacle = adoption.filter(reason -> reason.code() != ProblemCode.ADOPTION_WAITING)
+                .or(() -> leaseReport(view).flatMap(LeaseReport::notElectable).map(ProblemCode.GUARD_NOT_READY::remark))
+                .or(() -> adoption);
         if (obstacle.isPresent()) {
             return obstacle;
         }
@@ -245,6 +253,10 @@ final class StatusWriter {
 
     private List<Remark> problems(NodeView view, Optional<Epoch> releasedEpoch, List<Remark> serverProblems) {
         List<Remark> problems = new ArrayList<>(serverProblems);
+        if (isRunningBeforeAdoption(view)) {
+            // The adoption obstacle describes the same server, with advice that fits the state of the adoption.
+            problems.removeIf(problem -> problem.code() == ProblemCode.DATA_UNMANAGED);
+        }
         if (view.server().process() != ServerProcess.FOREIGN) {
             notElectable(view, releasedEpoch).ifPresent(problems::add);
         }

@@ -2,12 +2,15 @@ package io.quorate.agent.node;
 
 import io.quorate.agent.adoption.AdoptionPreflight;
 import io.quorate.agent.adoption.AdoptionReport;
+import io.quorate.agent.adoption.SlotChoices;
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.backup.restore.FreshRestore;
 import io.quorate.agent.bootstrap.BootstrapProcess;
 import io.quorate.agent.cli.DataDirectoryOperations;
 import io.quorate.agent.cli.DataDirectoryOperations.Report;
+import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.SlotLists;
 import io.quorate.agent.detach.CopiedData;
 import io.quorate.agent.detach.DataDetach;
 import io.quorate.agent.fencing.Guard;
@@ -22,33 +25,55 @@ import io.quorate.agent.recovery.RecoveryOrders;
 import io.quorate.agent.recovery.RecoveryRefusal;
 import io.quorate.agent.service.AgentLock;
 import io.quorate.agent.service.ShippedLibraries;
+import io.quorate.consensus.model.Durability;
+import io.quorate.consensus.model.Member;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Implements the data directory operations of the command line by delegating to the PostgreSQL adapter. */
 public final class LocalDataDirectories implements DataDirectoryOperations {
     private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration QUERY_LIMIT = Duration.ofSeconds(10);
 
     @Override
     public Report checkAdoption(AgentConfig config) {
-        AdoptionReport report = new AdoptionPreflight(
-                        config.toServerSettings(),
-                        ServerAccount.ofAgent(),
-                        new DataDirectoryProcesses(config.toServerSettings().data()))
-                .check(LIMIT);
-        List<String> lines = new ArrayList<>();
-        report.refusals().forEach(text -> lines.add("refused: " + text));
-        report.warnings().forEach(text -> lines.add("warning: " + text));
-        report.shared().forEach(text -> lines.add("will apply to all nodes: " + text));
-        report.skipped().forEach(text -> lines.add("will not be applied to other nodes: " + text));
-        report.changes().forEach(text -> lines.add("will change: " + text));
-        return new Report(report.isAllowed(), lines);
+        boolean isComplete = false;
+        AdoptionReport report = preflight(config, ServerAccount.ofAgent()).check(isComplete, LIMIT);
+        boolean hasStandbys = config.members().stream().filter(Member::isData).count() > 1;
+        if (hasStandbys && config.clusterSettings().durability() != Durability.ASYNC) {
+            report = report.withChange("commits wait for a standby, unless you set durability to async");
+        }
+        return new Report(report.isAllowed(), report.lines(isComplete));
+    }
+
+    public SlotLists slotsByConsumer(AgentConfig config) throws IOException {
+        SlotChoices choices = preflight(config, ServerAccount.ofAgent()).choicesForCurrentConsumers(QUERY_LIMIT);
+        return new SlotLists(choices.keep(), choices.drop());
+    }
+
+    static AdoptionPreflight preflight(AgentConfig config, ServerAccount account) {
+        return new AdoptionPreflight(
+                config.toServerSettings(),
+                account,
+                new DataDirectoryProcesses(config.toServerSettings().data()),
+                slotChoices(config));
+    }
+
+    static SlotChoices slotChoices(AgentConfig config) {
+        Map<String, String> otherNodes = config.members().stream()
+                .filter(member -> !member.id().equals(config.node()))
+                .collect(Collectors.toMap(
+                        member -> member.id().name(),
+                        member -> Address.parse(member.apiAddress()).host()));
+        SlotLists lists = config.postgres().orElseThrow().adoptedSlots();
+        return new SlotChoices(lists.keep(), lists.drop(), otherNodes);
     }
 
     @Override

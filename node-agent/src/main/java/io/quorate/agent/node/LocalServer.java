@@ -9,6 +9,7 @@ import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LoadReport;
 import io.quorate.agent.fencing.LoadWatch;
 import io.quorate.agent.fencing.StopTimeWatch;
+import io.quorate.agent.observation.AdoptionObstacle;
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.PostgresServer;
@@ -73,7 +74,7 @@ public record LocalServer(
     /**
      * Returns the reason why the cluster cannot currently be created from this node's existing data, if there is one.
      */
-    public Optional<String> adoptionObstacle() {
+    public Optional<AdoptionObstacle> adoptionObstacle() {
         return adopted.flatMap(AdoptedServer::obstacle);
     }
 

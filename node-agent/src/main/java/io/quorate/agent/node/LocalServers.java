@@ -1,7 +1,7 @@
 package io.quorate.agent.node;
 
 import io.quorate.agent.adoption.AdoptedServer;
-import io.quorate.agent.adoption.AdoptionPreflight;
+import io.quorate.agent.adoption.AdoptionReport;
 import io.quorate.agent.api.WatchedServer;
 import io.quorate.agent.backup.ServerBackups;
 import io.quorate.agent.config.AgentConfig;
@@ -12,6 +12,7 @@ import io.quorate.agent.fencing.LoadWatch;
 import io.quorate.agent.fencing.ProcessGuard;
 import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.fencing.StopTimeWatch;
+import io.quorate.agent.observation.AdoptionObstacle;
 import io.quorate.agent.os.BootClock;
 import io.quorate.agent.os.BootId;
 import io.quorate.agent.os.DataDirectoryProcesses;
@@ -101,7 +102,11 @@ public final class LocalServers {
                         process::countWorking, server::statistics, () -> load.flatMap(LoadWatch::report))),
                 Optional.of(new NodeSettings(context, own::isForeign)),
                 Optional.of(upkeep),
-                Optional.of(new AdoptedServer(context, () -> adoptionObstacle(config, account), own::isServerRunning)),
+                Optional.of(new AdoptedServer(
+                        context,
+                        () -> adoptionObstacle(config, account, own),
+                        own::isServerRunning,
+                        LocalDataDirectories.slotChoices(config))),
                 Optional.of(new ServerBackups(context)),
                 Optional.of(new LocalUpgrade(context)),
                 server::close);
@@ -111,19 +116,21 @@ public final class LocalServers {
      * Returns the reason why an existing data directory cannot be adopted, if there is one. Data that no agent has
      * managed yet is adopted only if {@code postgres.adopt} is set and the preflight checks pass.
      */
-    private static Optional<String> adoptionObstacle(AgentConfig config, ServerAccount account) {
+    private static Optional<AdoptionObstacle> adoptionObstacle(
+            AgentConfig config, ServerAccount account, DataDirectoryOwnership own) {
         PostgresConfig postgres = config.postgres().orElseThrow();
         if (!postgres.adopt()) {
-            return Optional.of(
+            return Optional.of(AdoptionObstacle.blocked(
                     "the data directory \"" + postgres.data()
-                            + "\" contains existing data, which Quorate will not modify: set postgres.adopt to true to create the cluster from this data, or configure an empty directory");
+                            + "\" contains existing data, which Quorate will not modify: set postgres.adopt to true to create the cluster from this data, or configure an empty directory",
+                    own.isServerRunning()));
         }
-        List<String> refusals = new AdoptionPreflight(
-                        config.toServerSettings(), account, new DataDirectoryProcesses(postgres.data()))
-                .check(PREFLIGHT)
-                .refusals();
-        return refusals.isEmpty()
-                ? Optional.empty()
-                : Optional.of("the existing data directory cannot be adopted: " + String.join("; ", refusals));
+        AdoptionReport report = LocalDataDirectories.preflight(config, account).checkObstacles(PREFLIGHT);
+        if (report.refusals().isEmpty()) {
+            return report.runningServer().map(running -> AdoptionObstacle.RUNNING_SERVER);
+        }
+        return Optional.of(AdoptionObstacle.blocked(
+                "the existing data directory cannot be adopted: " + String.join("; ", report.refusals()),
+                report.runningServer().isPresent()));
     }
 }

@@ -19,6 +19,7 @@ import java.util.Optional;
  * @param superuser the database superuser as which the agent connects over the local socket
  * @param secrets the directory with the password files {@code replication.password} and {@code application.password}
  * @param applicationRole the role that is created for applications, which owns {@code applicationDatabase}
+ * @param createsApplication true if a new cluster gets that role and that database where they are missing
  * @param divergentWalQuota the maximum size in bytes of the copies of discarded WAL
  * @param reserved the disk space that a clone or a rewind must leave free
  * @param certificate the file with this node's key and certificate, used for client TLS unless the user configures
@@ -41,6 +42,7 @@ public record ServerConfig(
         Path secrets,
         String applicationRole,
         String applicationDatabase,
+        boolean createsApplication,
         long divergentWalQuota,
         ReservedSpace reserved,
         Optional<Path> certificate,
@@ -78,6 +80,7 @@ public record ServerConfig(
                 secrets,
                 applicationRole,
                 applicationDatabase,
+                true,
                 divergentWalQuota,
                 reserved,
                 Optional.empty(),

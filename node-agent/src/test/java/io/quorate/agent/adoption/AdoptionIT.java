@@ -66,11 +66,8 @@ class AdoptionIT {
     void a_running_server_is_not_adopted_and_everything_that_will_change_is_named() {
         AdoptionReport running = preflight();
         assertThat(running.isAllowed()).isFalse();
-        assertThat(running.refusals())
-                .as("the only refusal is the server that the operator is about to stop")
-                .singleElement()
-                .asString()
-                .contains("a server is running");
+        assertThat(running.refusals()).isEmpty();
+        assertThat(running.runningServer().orElseThrow()).contains("a server is running", "leave it running");
         assertThat(running.shared()).anyMatch(text -> text.startsWith("work_mem = '9MB' ("));
         stopByHand();
 
@@ -85,8 +82,9 @@ class AdoptionIT {
                 .anyMatch(text -> text.startsWith("work_mem = '9MB' (" + a.dataFile("postgresql.conf") + ":3)"));
         assertThat(stopped.skipped()).anyMatch(text -> text.startsWith("port ("));
         assertThat(String.join("\n", stopped.warnings()))
-                .contains("checksums are disabled")
+                .doesNotContain("checksums are disabled")
                 .contains("without a password");
+        assertThat(stopped.lines(true)).anyMatch(text -> text.contains("checksums are disabled"));
     }
 
     /** pg_ctl reports that a server has stopped when its lock file is gone, which is just before the server exits. */
@@ -98,7 +96,8 @@ class AdoptionIT {
 
         assertThat(a.processes().killAll(LIMIT)).isTrue();
 
-        assertThat(report.join().refusals()).isNotEmpty().noneMatch(text -> text.contains("a server is running"));
+        assertThat(report.join().refusals()).isNotEmpty();
+        assertThat(report.join().runningServer()).isEmpty();
     }
 
     @Test
@@ -234,7 +233,7 @@ class AdoptionIT {
     }
 
     private AdoptionReport preflight() {
-        return new AdoptionPreflight(a.settings(), a.account(), a.processes()).check(LIMIT);
+        return new AdoptionPreflight(a.settings(), a.account(), a.processes(), SlotChoices.NONE).check(false, LIMIT);
     }
 
     /** Runs a statement as the superuser, over whichever socket exists. */

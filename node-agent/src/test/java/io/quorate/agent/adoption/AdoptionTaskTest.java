@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.agent.events.Note;
+import io.quorate.agent.observation.AdoptionObstacle;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.Observations;
 import io.quorate.agent.os.DataDirectoryProcesses;
@@ -53,7 +54,7 @@ class AdoptionTaskTest {
     @BeforeEach
     void create() throws IOException {
         Path data = Files.createDirectory(root.resolve("data"));
-        Files.writeString(data.resolve("postgresql.conf"), "work_mem = '9MB'\nport = 5433\n");
+        Files.writeString(data.resolve("postgresql.conf"), "work_mem = '9MB'\nfsync = on\n");
         Files.writeString(data.resolve("pg_hba.conf"), "host all all all md5\n");
         ServerConfig settings = new ServerConfig(
                 "main",
@@ -114,12 +115,15 @@ class AdoptionTaskTest {
                 .satisfies(note -> assertThat(EventCode.withoutCode(note.facts()))
                         .singleElement()
                         .asString()
-                        .startsWith("port ("));
-        assertThat(server.remarks().notes()).singleElement().asString().contains("port (");
+                        .startsWith("fsync ("));
+        assertThat(server.remarks().notes())
+                .as("a reserved parameter needs no action")
+                .isEmpty();
     }
 
     @Test
     void a_repeated_attempt_does_not_repeat_the_notes() throws IOException {
+        Files.writeString(root.resolve("data/postgresql.conf"), "archive_command = 'PGPASSWORD=x push %p'\n");
         AdoptedServer adopted = adoptedServer(Optional::empty);
         AdoptionTask reconciler = reconciler(adopted);
         receiveStatus(
@@ -137,7 +141,7 @@ class AdoptionTaskTest {
                 .build());
         reconciler.reconcile(adopted);
 
-        assertThat(server.remarks().notes()).singleElement().asString().contains("port (");
+        assertThat(server.remarks().notes()).singleElement().asString().contains("archive_command (");
     }
 
     @Test
@@ -174,14 +178,14 @@ class AdoptionTaskTest {
         Files.delete(hba);
         reconciler.runOnce();
         assertThat(reconciler.obstacle())
-                .hasValueSatisfying(text -> assertThat(text).contains(hba.toString()));
+                .hasValueSatisfying(text -> assertThat(text.reason().text()).contains(hba.toString()));
 
         Files.writeString(hba, "host all all all md5\n");
         reconciler.runOnce();
 
         assertThat(log.proposed()).hasSize(1);
         assertThat(reconciler.obstacle())
-                .hasValueSatisfying(text -> assertThat(text).doesNotContain(hba.toString()));
+                .hasValueSatisfying(text -> assertThat(text.reason().text()).doesNotContain(hba.toString()));
     }
 
     @Test
@@ -199,9 +203,10 @@ class AdoptionTaskTest {
     /** The existing server must keep serving clients until everything else is ready. */
     @Test
     void adoption_obstacles_are_rechecked_until_none_remain() {
-        AtomicReference<Optional<String>> found = new AtomicReference<>(Optional.of("a server is running"));
+        AtomicReference<Optional<AdoptionObstacle>> found =
+                new AtomicReference<>(Optional.of(AdoptionObstacle.RUNNING_SERVER));
         AdoptedServer adopted = adoptedServer(found::get);
-        assertThat(adopted.obstacle()).contains("a server is running");
+        assertThat(adopted.obstacle()).contains(AdoptionObstacle.RUNNING_SERVER);
         assertThat(adopted.isNew()).isFalse();
         found.set(Optional.empty());
 
@@ -228,7 +233,7 @@ class AdoptionTaskTest {
 
     @Test
     void a_server_that_was_adopted_before_is_left_alone() throws IOException {
-        AdoptedServer known = adoptedServer(() -> Optional.of("left untouched"));
+        AdoptedServer known = adoptedServer(() -> Optional.of(AdoptionObstacle.blocked("left untouched", false)));
         receiveStatus(
                 Observations.standby(SELF),
                 Observations.empty(ClusterStates.NODE_B),
@@ -248,7 +253,7 @@ class AdoptionTaskTest {
         NodeId other = ClusterStates.NODE_B;
         ClusterState healthy = ClusterStates.healthy();
         assertThat(healthy.primary().orElseThrow().holder()).isNotEqualTo(other);
-        AdoptedServer known = adoptedServer(() -> Optional.of("left untouched"));
+        AdoptedServer known = adoptedServer(() -> Optional.of(AdoptionObstacle.blocked("left untouched", false)));
         log.state(healthy);
 
         new AdoptionTask(other, log, log::propose, board, notes::add, Optional.of(known)).reconcile(known);
@@ -270,7 +275,7 @@ class AdoptionTaskTest {
         }
     }
 
-    private AdoptedServer adoptedServer(Supplier<Optional<String>> preflight) {
-        return new AdoptedServer(server.context(), preflight, server.ownData()::isServerRunning);
+    private AdoptedServer adoptedServer(Supplier<Optional<AdoptionObstacle>> preflight) {
+        return new AdoptedServer(server.context(), preflight, server.ownData()::isServerRunning, SlotChoices.NONE);
     }
 }

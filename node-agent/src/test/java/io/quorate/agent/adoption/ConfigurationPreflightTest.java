@@ -31,13 +31,13 @@ class ConfigurationPreflightTest {
     }
 
     @Test
-    void warns_that_an_existing_application_role_gets_a_new_password()
+    void warns_about_the_environment_file_of_a_debian_server()
             throws IOException, OperationFailed, InterruptedException {
+        Files.writeString(data.resolve("environment"), "# VARIABLE = value\nAWS_SECRET = 'hunter2'\n");
+
         assertThat(check().warnings())
-                .anyMatch(text -> text.contains("role shop already")
-                        && text.contains("new password")
-                        && text.contains(root.resolve("secrets").toString())
-                        && text.contains("postgres.application_role"));
+                .anyMatch(text -> text.contains("variables AWS_SECRET from"))
+                .noneMatch(text -> text.contains("hunter2"));
     }
 
     @Test
@@ -78,7 +78,7 @@ class ConfigurationPreflightTest {
                 "shop",
                 1L << 30,
                 new ReservedSpace(root, 0));
-        AdoptionReport.Draft draft = new AdoptionReport.Draft();
+        AdoptionReport.Draft draft = new AdoptionReport.Draft(false);
         new ConfigurationPreflight(
                         ServerContext.of(settings, ServerAccount.ofAgent(), new DataDirectoryProcesses(data)))
                 .check(draft, Deadline.in(Duration.ofSeconds(5)));

@@ -128,6 +128,9 @@ public final class ProblemList {
                     // Without a primary, a fenced node has no server to stream from, so that is not a separate problem.
                     .filter(state ->
                             state != MemberState.FENCED || !status.getPrimary().isEmpty())
+                    // The other nodes have no data until the running server has been adopted.
+                    .filter(state -> state != MemberState.STOPPED
+                            || PendingAdoption.waitingNode(status).isEmpty())
                     .flatMap(state -> fromState(name, state, member))
                     .ifPresent(problems::add);
         }

@@ -5,6 +5,8 @@ import io.quorate.agent.decision.FormatPlan;
 import io.quorate.agent.decision.Obstacle;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.NodeRole;
+import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.common.Hint;
@@ -163,10 +165,22 @@ final class ClusterProblems {
                     "run 'clusterctl resume': the lease is not granted while the cluster is paused",
                     "run 'clusterctl resume'")));
         }
+        if (state.systemIdentifier().isEmpty() && hasServerOutsideQuorate(view)) {
+            return Stream.of(Finding.ofCluster(
+                            ProblemCode.NO_LEASE_HOLDER,
+                            LegacyText.NO_PRIMARY + ": the running server has not been adopted yet")
+                    .withHint(Hint.of("this is expected, and that server still serves its clients")));
+        }
         return Stream.of(obstacle.map(Obstacle::hint)
                 .filter(hint -> !hint.equals(Hint.NONE))
                 .map(finding::withHint)
                 .orElse(finding));
+    }
+
+    private static boolean hasServerOutsideQuorate(ClusterView view) {
+        return view.state().members().keySet().stream()
+                .flatMap(node -> view.fresh(node).stream())
+                .anyMatch(status -> status.role() == NodeRole.UNKNOWN && status.state() == NodeState.RUNNING);
     }
 
     private static String vacancy(ClusterState state) {

@@ -198,8 +198,17 @@ final class MemberProblems {
     private static Stream<Finding> cannotBeChosen(ClusterView view, Member member, NodeStatus status) {
         return status.notElectable().stream()
                 .filter(reason -> isPossibleSuccessor(view, member) && !status.replayPaused())
-                .map(reason -> Finding.of(
-                        member.id(), ProblemCode.NOT_ELECTABLE, LegacyText.CANNOT_TAKE_OVER + reason.text()));
+                .map(reason -> notElectable(member.id(), reason));
+    }
+
+    private static Finding notElectable(NodeId node, Remark reason) {
+        if (reason.code() == ProblemCode.ADOPTION_WAITING) {
+            return Finding.of(node, reason);
+        }
+        Finding finding = Finding.of(node, ProblemCode.NOT_ELECTABLE, LegacyText.CANNOT_TAKE_OVER + reason.text());
+        return reason.code() == ProblemCode.ADOPTION_BLOCKED
+                ? finding.withHint(reason.code().hint(node.name()))
+                : finding;
     }
 
     /**

@@ -17,7 +17,8 @@ import java.util.Optional;
 /**
  * Checks whether the application role could connect to its database and write to it. The agent's own sessions cannot
  * show that, because they belong to a superuser and override the settings. An application role or database that was
- * dropped is not checked, and one that is unused may be locked. This class is not thread-safe.
+ * dropped is not checked, and one that is unused may be locked. A role with neither LOGIN nor a password is a
+ * group role of an adopted server, and is not checked either. This class is not thread-safe.
  */
 final class AccessCheck {
     private static final String CLIENTS =
@@ -30,7 +31,8 @@ final class AccessCheck {
             + " AND datid = d.oid) >= d.datconnlimit,"
             + " d.datconnlimit, NOT has_database_privilege(r.oid, d.oid, 'CONNECT'),"
             + " s.is_on, s.setrole <> 0, s.setdatabase <> 0"
-            + " FROM (SELECT) one LEFT JOIN pg_roles r ON r.rolname = ? LEFT JOIN pg_database d ON d.datname = ?"
+            + " FROM (SELECT) one LEFT JOIN pg_authid r ON r.rolname = ? AND (r.rolcanlogin OR r.rolpassword IS NOT NULL)"
+            + " LEFT JOIN pg_database d ON d.datname = ?"
             + " LEFT JOIN LATERAL (SELECT setrole, setdatabase, split_part(line, '=', 2)::boolean AS is_on"
             + " FROM pg_db_role_setting, unnest(setconfig) line"
             + " WHERE setrole IN (0, r.oid) AND setdatabase IN (0, d.oid)"

@@ -330,7 +330,8 @@ public final class DataDirectoryOwnership {
         } else {
             origin = "existed before Quorate was set up";
             hint = mayAdopt && isServerRunning
-                    ? "to use it in the cluster, stop that server and disable the service that starts it; otherwise "
+                    ? "to use it in the cluster, leave that server running until 'clusterctl wait --for ready-to-adopt' succeeds,"
+                            + " then stop it; otherwise "
                     : "to use it in the cluster, follow the advice of 'quorate-agent adopt-check', set postgres.adopt to true and"
                             + " restart the agent; otherwise ";
         }

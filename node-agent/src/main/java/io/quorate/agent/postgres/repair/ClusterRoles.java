@@ -7,14 +7,19 @@ import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Creates and repairs the roles, privileges and database that the cluster needs. The roles and privileges that the
- * nodes use are repaired whenever they have been changed. The application's role and database are created once, and are
- * left to their owner afterwards. Not thread-safe.
+ * nodes use are repaired whenever they have been changed. The application's role and database are created if they are
+ * missing when the cluster is created, and are never changed. Not thread-safe.
  */
 public final class ClusterRoles {
+    /**
+     * The comment on an application role or database that Quorate has created. It is replicated and backed up with the
+     * object, so that any node can tell the object from one that existed before an adoption.
+     */
+    public static final String CREATED_COMMENT = "Created by Quorate";
+
     /**
      * Two rounds are needed because a role that is created in the first round is granted its privileges in the second.
      */
@@ -40,9 +45,10 @@ public final class ClusterRoles {
         if (!failures.isEmpty()) {
             throw new OperationFailed(String.join("; ", failures));
         }
-        String password = secrets.applicationPassword();
-        withoutLogging(session, () -> createApplicationRole(session, password));
-        createDatabase(session);
+        if (settings.createsApplication()) {
+            createApplicationRole(session);
+            createDatabase(session);
+        }
     }
 
     /** Repairs the roles and privileges that the nodes use. Runs only two queries if nothing has changed. */
@@ -111,22 +117,16 @@ public final class ClusterRoles {
         });
     }
 
-    private void createApplicationRole(ServerSession session, String password) throws SQLException {
-        String role = settings.applicationRole();
-        List<List<Optional<String>>> existing =
-                session.rows("SELECT rolpassword, rolcanlogin FROM pg_authid WHERE rolname = ?", role);
-        String wanted = identifier(role) + " LOGIN PASSWORD '" + ScramVerifier.of(password) + "'";
-        if (existing.isEmpty()) {
-            session.execute("CREATE ROLE " + wanted);
+    private void createApplicationRole(ServerSession session) throws SQLException, OperationFailed {
+        if (session.isTrue("SELECT EXISTS (SELECT FROM pg_authid WHERE rolname = ?)", settings.applicationRole())) {
             return;
         }
-        List<Optional<String>> row = existing.get(0);
-        boolean hasPassword = row.get(0)
-                .filter(stored -> ScramVerifier.matches(stored, password))
-                .isPresent();
-        if (!hasPassword || !row.get(1).equals(Optional.of("t"))) {
-            session.execute("ALTER ROLE " + wanted);
-        }
+        String role = identifier(settings.applicationRole());
+        String verifier = ScramVerifier.of(secrets.applicationPassword());
+        withoutLogging(session, () -> {
+            session.execute("CREATE ROLE " + role + " LOGIN PASSWORD '" + verifier + "'");
+            session.execute("COMMENT ON ROLE " + role + " IS '" + CREATED_COMMENT + "'");
+        });
     }
 
     private void createDatabase(ServerSession session) throws SQLException {
@@ -134,6 +134,7 @@ public final class ClusterRoles {
         if (!session.isTrue("SELECT EXISTS (SELECT FROM pg_database WHERE datname = ?)", database)) {
             session.execute(
                     "CREATE DATABASE " + identifier(database) + " OWNER " + identifier(settings.applicationRole()));
+            session.execute("COMMENT ON DATABASE " + identifier(database) + " IS '" + CREATED_COMMENT + "'");
         }
     }
 

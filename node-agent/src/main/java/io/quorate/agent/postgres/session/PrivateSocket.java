@@ -17,7 +17,7 @@ final class PrivateSocket {
     /** The longest socket path, in bytes, that the operating system accepts. */
     private static final int MAX_SOCKET_PATH = 107;
 
-    private static final String SOCKET_FACTORY = "org.newsclub.net.unix.AFUNIXSocketFactory$FactoryArg";
+    static final String SOCKET_FACTORY = "org.newsclub.net.unix.AFUNIXSocketFactory$FactoryArg";
 
     private final ServerFiles files;
     private final int port;

@@ -247,6 +247,11 @@ public final class ServerSessions {
             Properties properties = PrivateSocket.commonProperties(deadline);
             properties.setProperty("sslmode", "disable");
             connectUpstream(self, password, properties).close();
+        }
+        // The first attempt may have failed only because the role did not have its password yet.
+        try (ServerSession encrypted = openUpstream(self.withTls(true), password, deadline)) {
+            return encrypted.isClosed() ? "the session was closed" : "";
+        } catch (SQLException e) {
             return String.valueOf(e.getMessage());
         }
     }

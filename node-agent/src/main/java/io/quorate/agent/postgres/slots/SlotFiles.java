@@ -55,7 +55,7 @@ public final class SlotFiles {
      * Returns true if the slot is a physical slot. Returns false for a damaged state file, which PostgreSQL reports in
      * more detail at startup.
      */
-    private boolean isPhysical(String name) throws IOException {
+    public boolean isPhysical(String name) throws IOException {
         Path file = directory.resolve(name).resolve("state");
         byte[] state = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
         return state.length >= DATABASE_OFFSET + Integer.BYTES

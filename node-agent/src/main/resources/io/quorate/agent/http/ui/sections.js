@@ -121,7 +121,7 @@ function backups(now) {
     heading('Backups', now),
     known.alarms.map(alarm => element('p', toned('bad', alarm.replace('_', ' ')))),
     known.wanted
-      ? [row('Last verified backup', age(known.proof_age_ms, 'none')), row('Last backup', age(known.backup_age_ms, 'none known'))]
+      ? [row('Last verified backup', age(known.proof_age_ms, 'none')), row('Last backup', age(known.backup_age_ms, 'unknown'))]
       : element('p', 'Backups are not configured. ', element('code', 'clusterctl backup setup'), ' enables them.'),
     known.dump_age_ms !== undefined && row('Last dump', age(known.dump_age_ms)),
     known.archive_lag_bytes !== undefined && row('WAL not yet archived', bytes(known.archive_lag_bytes)),

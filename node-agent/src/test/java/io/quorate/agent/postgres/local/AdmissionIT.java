@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.repair.ClusterRoles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
@@ -186,12 +187,19 @@ class AdmissionIT {
     }
 
     @Test
-    void a_changed_password_takes_effect_and_slots_of_former_members_are_dropped() throws IOException, SQLException {
+    void an_existing_role_keeps_its_password_and_slots_of_former_members_are_dropped()
+            throws IOException, SQLException {
         servers.makePrimary(a);
-        Files.writeString(a.settings().secrets().resolve("application.password"), "an0ther one\n");
-        assertThatThrownBy(() -> a.queryAsApplication("SELECT 1")).hasMessageContaining("password authentication");
+        assertThat(a.query("SELECT description FROM pg_shdescription WHERE objoid >= 16384"))
+                .containsExactly(ClusterRoles.CREATED_COMMENT, ClusterRoles.CREATED_COMMENT);
+        Path file = a.settings().secrets().resolve("application.password");
+        String original = Files.readString(file);
+        Files.writeString(file, "an0ther one\n");
 
         a.done(a.server().prepareForClients(LIMIT));
+
+        assertThatThrownBy(() -> a.queryAsApplication("SELECT 1")).hasMessageContaining("password authentication");
+        Files.writeString(file, original);
         assertThat(a.queryAsApplication("SELECT 1::text")).isEqualTo(List.of("1"));
 
         a.execute("SELECT pg_create_physical_replication_slot('mine')");

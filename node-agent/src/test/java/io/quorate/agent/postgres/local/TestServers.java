@@ -269,6 +269,7 @@ public final class TestServers implements AutoCloseable {
                 secrets,
                 "app",
                 "appdb",
+                true,
                 1L << 30,
                 new ReservedSpace(home, 1L << 20),
                 isEncrypted ? Optional.of(makeCertificate(home, node)) : Optional.empty(),

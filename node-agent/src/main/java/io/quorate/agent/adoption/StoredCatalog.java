@@ -1,0 +1,175 @@
+package io.quorate.agent.adoption;
+
+import io.quorate.agent.postgres.datadir.ControlData;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Reads the system catalogs from their files. Only leading columns of fixed width are used. Their offsets follow from
+ * src/include/catalog, and each catalog starts with an OID and a name.
+ */
+final class StoredCatalog implements Catalog {
+    private static final long PG_CLASS = 1259;
+    private static final long PG_AUTHID = 1260;
+    private static final long PG_DATABASE = 1262;
+    private static final long PG_NAMESPACE = 2615;
+    private static final long DEFAULT_TABLESPACE = 1663;
+    private static final long HEAP_ACCESS_METHOD = 2;
+    private static final String RELATION_MAP = "pg_filenode.map";
+
+    private static final int NAME = 4;
+    private static final int NAME_BYTES = 64;
+    private static final int ROLSUPER = 68;
+    private static final int ROLCANLOGIN = 72;
+    private static final int RELNAMESPACE = 68;
+    private static final int RELAM = 84;
+    private static final int RELFILENODE = 88;
+    private static final int RELTABLESPACE = 92;
+    private static final int RELPERSISTENCE = 114;
+    private static final int FIRST_WITH_RELALLFROZEN = 18;
+
+    private final Path data;
+    private final HeapFiles heap;
+    private final String versionDirectory;
+    private final int persistenceOffset;
+
+    private record Table(long schema, String name, Path file, boolean isHeap) {}
+
+    StoredCatalog(Path data, int majorVersion, ControlData control) {
+        this.data = data;
+        this.heap = new HeapFiles(data, Integer.parseInt(control.fields().getOrDefault("Database block size", "8192")));
+        this.versionDirectory = "PG_" + majorVersion + "_" + control.fields().get("Catalog version number");
+        this.persistenceOffset = RELPERSISTENCE + (majorVersion >= FIRST_WITH_RELALLFROZEN ? Integer.BYTES : 0);
+    }
+
+    @Override
+    public Map<String, Role> roles() throws IOException {
+        Map<String, Role> roles = new HashMap<>();
+        forEachRow(
+                mappedFile(data.resolve("global"), PG_AUTHID),
+                row -> roles.put(name(row), new Role(row.get(ROLSUPER) != 0, row.get(ROLCANLOGIN) != 0)));
+        return roles;
+    }
+
+    @Override
+    public List<Database> databases() throws IOException {
+        List<Database> databases = new ArrayList<>();
+        forEachRow(
+                mappedFile(data.resolve("global"), PG_DATABASE),
+                row -> databases.add(new Database(oid(row, 0), name(row))));
+        return databases.stream()
+                .distinct()
+                .sorted(Comparator.comparing(Database::name))
+                .toList();
+    }
+
+    @Override
+    public void visitUnloggedTables(Database database, TableVisitor visitor) throws IOException {
+        Path home = directories(database).stream()
+                .filter(directory -> Files.exists(directory.resolve(RELATION_MAP)))
+                .findFirst()
+                .orElseThrow(() -> new IOException("could not find the directory of the database"));
+        Map<Long, Table> tables = new HashMap<>();
+        List<Path> schemaFiles = new ArrayList<>();
+        forEachRow(mappedFile(home, PG_CLASS), row -> {
+            long tablespace = oid(row, RELTABLESPACE);
+            Path file = (tablespace == 0 ? home : directory(tablespace, database))
+                    .resolve(Long.toString(oid(row, RELFILENODE)));
+            if (oid(row, 0) == PG_NAMESPACE) {
+                schemaFiles.add(file);
+            } else if (row.get(persistenceOffset) == 'u' && row.get(persistenceOffset + 1) == 'r') {
+                tables.put(
+                        oid(row, 0),
+                        new Table(oid(row, RELNAMESPACE), name(row), file, oid(row, RELAM) == HEAP_ACCESS_METHOD));
+            }
+        });
+        Map<Long, String> schemas = new HashMap<>();
+        for (Path file : schemaFiles) {
+            forEachRow(file, row -> schemas.put(oid(row, 0), name(row)));
+        }
+        for (Table table : tables.values().stream()
+                .sorted(Comparator.comparing(Table::schema).thenComparing(Table::name))
+                .toList()) {
+            RowCheck rows =
+                    () -> table.isHeap() ? heap.anyRow(table.file(), row -> true) : Files.size(table.file()) > 0;
+            if (!visitor.visit(schemas.getOrDefault(table.schema(), "?") + "." + table.name(), rows)) {
+                return;
+            }
+        }
+    }
+
+    /**
+     * Returns true if the database has unlogged relations. Their initialization forks are created on disk at once, so
+     * the result is current even while a server is running.
+     */
+    boolean hasUnloggedRelations(Database database) throws IOException {
+        for (Path directory : directories(database)) {
+            try (Stream<Path> files = Files.list(directory)) {
+                if (files.anyMatch(file -> file.toString().endsWith("_init"))) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    /** Returns the directories of the database in all tablespaces. */
+    private List<Path> directories(Database database) throws IOException {
+        try (Stream<Path> tablespaces = Files.list(data.resolve("pg_tblspc"))) {
+            return Stream.concat(
+                            Stream.of(data.resolve("base")), tablespaces.map(link -> link.resolve(versionDirectory)))
+                    .map(parent -> parent.resolve(Long.toString(database.oid())))
+                    .filter(Files::isDirectory)
+                    .toList();
+        }
+    }
+
+    private Path directory(long tablespace, Database database) {
+        Path parent = tablespace == DEFAULT_TABLESPACE
+                ? data.resolve("base")
+                : data.resolve("pg_tblspc").resolve(Long.toString(tablespace)).resolve(versionDirectory);
+        return parent.resolve(Long.toString(database.oid()));
+    }
+
+    /** Finds a catalog in the relation map, which has a magic number, a count, and pairs of OID and file number. */
+    private static Path mappedFile(Path directory, long catalog) throws IOException {
+        Path file = directory.resolve(RELATION_MAP);
+        ByteBuffer map = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.nativeOrder());
+        for (int at = Long.BYTES; at + Long.BYTES <= map.limit(); at += Long.BYTES) {
+            if (oid(map, at) == catalog) {
+                return directory.resolve(Long.toString(oid(map, at + Integer.BYTES)));
+            }
+        }
+        throw new IOException(file + " has no entry for relation " + catalog);
+    }
+
+    private void forEachRow(Path table, Consumer<ByteBuffer> reader) throws IOException {
+        boolean unused = heap.anyRow(table, row -> {
+            reader.accept(row);
+            return false;
+        });
+    }
+
+    private static long oid(ByteBuffer row, int offset) {
+        return Integer.toUnsignedLong(row.getInt(offset));
+    }
+
+    private static String name(ByteBuffer row) {
+        byte[] bytes = new byte[NAME_BYTES];
+        row.get(NAME, bytes);
+        String padded = new String(bytes, StandardCharsets.UTF_8);
+        int end = padded.indexOf('\0');
+        return end < 0 ? padded : padded.substring(0, end);
+    }
+}
