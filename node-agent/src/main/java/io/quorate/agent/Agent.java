@@ -266,7 +266,7 @@ public final class Agent implements AutoCloseable {
         opened(DetachWatch.start(config.node(), log, detachFile, () -> ended.complete(AgentExit.STOPPED)));
         opened(FormatReconciler.start(log, log, board, journal));
         opened(SlotReconciler.start(config.node(), log, board, journal, local.settings()));
-        opened(ServerReconciler.start(config.node(), log, journal, local.upkeep()));
+        opened(ServerReconciler.start(config.node(), log, board, journal, local.upkeep()));
         opened(ArchiveReconciler.start(config.node(), log, board, journal, local.archive()));
         return opened(SettingsReconciler.start(config.node(), log, local.settings()))
                 .validator(channels);

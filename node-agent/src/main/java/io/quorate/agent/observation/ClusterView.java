@@ -68,6 +68,15 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
         return state.systemIdentifier().or(() -> primary().flatMap(this::fresh).flatMap(NodeStatus::systemIdentifier));
     }
 
+    /** Returns the members whose last status, however old, came from an agent without {@link NodeStatus#setsSenderTimeout}. */
+    public List<Member> earlierAgents() {
+        return state.members().values().stream()
+                .filter(member -> seen(member.id())
+                        .filter(seen -> !seen.status().setsSenderTimeout())
+                        .isPresent())
+                .toList();
+    }
+
     /** Returns the data members other than the given node, ordered by name. */
     public List<Member> dataMembersExcept(Optional<NodeId> node) {
         return state.members().values().stream()

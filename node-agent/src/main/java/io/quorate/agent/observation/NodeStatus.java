@@ -41,6 +41,8 @@ import java.util.Optional;
  * @param archived the position up to which the primary knows the WAL archive to be complete; empty without an archive,
  *     if unknown, and for older agents
  * @param formats its Raft log formats, which determine when the cluster can move to a later format
+ * @param setsSenderTimeout whether its agent sets {@code wal_sender_timeout} in its own connections; false for older
+ *     agents, which reserve that parameter and rely on the primary's value
  */
 public record NodeStatus(
         NodeId node,
@@ -75,7 +77,80 @@ public record NodeStatus(
         Optional<Boolean> acceptsTls,
         Optional<WalPosition> archived,
         LogFormats formats,
+        boolean setsSenderTimeout,
         Remarks remarks) {
+
+    /** Creates the status of an agent of this version. */
+    public NodeStatus(
+            NodeId node,
+            String agentIncarnation,
+            long sequence,
+            NodeRole role,
+            NodeState state,
+            Optional<Timeline> timeline,
+            Optional<Lsn> lsn,
+            Optional<Lsn> replayLsn,
+            Optional<NodeId> upstream,
+            Optional<Long> systemIdentifier,
+            DataDirectory dataDirectory,
+            Optional<Incarnation> incarnation,
+            Optional<ElectionPromise> promise,
+            Optional<Epoch> unreachableEpoch,
+            boolean leavesSync,
+            boolean isInMaintenance,
+            Optional<Remark> notElectable,
+            Optional<Epoch> releasedEpoch,
+            boolean replayPaused,
+            Optional<String> replayDelay,
+            Optional<Boolean> admitsClients,
+            boolean guardAlive,
+            boolean holdsLease,
+            Optional<Duration> leaseRemaining,
+            Optional<LeaseReport> leaseReport,
+            Optional<Operation> operation,
+            String agentVersion,
+            String postgresVersion,
+            Optional<String> httpUrl,
+            Optional<Boolean> acceptsTls,
+            Optional<WalPosition> archived,
+            LogFormats formats,
+            Remarks remarks) {
+        this(
+                node,
+                agentIncarnation,
+                sequence,
+                role,
+                state,
+                timeline,
+                lsn,
+                replayLsn,
+                upstream,
+                systemIdentifier,
+                dataDirectory,
+                incarnation,
+                promise,
+                unreachableEpoch,
+                leavesSync,
+                isInMaintenance,
+                notElectable,
+                releasedEpoch,
+                replayPaused,
+                replayDelay,
+                admitsClients,
+                guardAlive,
+                holdsLease,
+                leaseRemaining,
+                leaseReport,
+                operation,
+                agentVersion,
+                postgresVersion,
+                httpUrl,
+                acceptsTls,
+                archived,
+                formats,
+                true,
+                remarks);
+    }
 
     /** Returns all messages that the node reports for operators. */
     public List<String> problems() {
@@ -188,6 +263,7 @@ public record NodeStatus(
                 isTlsAccepted,
                 archivedUpTo,
                 logFormats,
+                setsSenderTimeout,
                 newRemarks);
     }
 }

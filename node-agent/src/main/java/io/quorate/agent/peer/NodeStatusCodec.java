@@ -52,6 +52,7 @@ public final class NodeStatusCodec {
                 .setAgentVersion(status.agentVersion())
                 .setPostgresVersion(status.postgresVersion())
                 .setHttpUrl(status.httpUrl().orElse(""))
+                .setSetsSenderTimeout(status.setsSenderTimeout())
                 .setKnownFormat(status.formats().known())
                 .setStoredFormat(status.formats().stored());
         encode(status.remarks(), status.notElectable(), message);
@@ -134,6 +135,7 @@ public final class NodeStatusCodec {
                 message.hasTakesTls() ? Optional.of(message.getTakesTls()) : Optional.empty(),
                 message.hasArchived() ? Optional.of(ModelCodec.fromProto(message.getArchived())) : Optional.empty(),
                 formats(message),
+                message.getSetsSenderTimeout(),
                 remarks(message));
     }
 

@@ -2,12 +2,16 @@ package io.quorate.agent.reconcile;
 
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.peer.StatusBoard;
 import io.quorate.common.EventCode;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
 import java.io.IOException;
@@ -34,14 +38,17 @@ public final class ServerReconciler implements AutoCloseable {
 
     private final NodeId self;
     private final ClusterLog log;
+    private final StatusBoard board;
     private final Journal journal;
     private final Optional<ServerRepair> upkeep;
     private final PeriodicTask task = PeriodicTask.conditional("upkeep", this::reconcile, this::logFailure);
     private volatile Epoch primaryEpoch = Epoch.NONE;
 
-    private ServerReconciler(NodeId self, ClusterLog log, Journal journal, Optional<ServerRepair> upkeep) {
+    private ServerReconciler(
+            NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<ServerRepair> upkeep) {
         this.self = self;
         this.log = log;
+        this.board = board;
         this.journal = journal;
         this.upkeep = upkeep;
     }
@@ -51,8 +58,9 @@ public final class ServerReconciler implements AutoCloseable {
      *
      * @param upkeep performs the repairs; empty on a witness
      */
-    public static ServerReconciler start(NodeId self, ClusterLog log, Journal journal, Optional<ServerRepair> upkeep) {
-        ServerReconciler reconciler = new ServerReconciler(self, log, journal, upkeep);
+    public static ServerReconciler start(
+            NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<ServerRepair> upkeep) {
+        ServerReconciler reconciler = new ServerReconciler(self, log, board, journal, upkeep);
         if (upkeep.isPresent()) {
             log.subscribe(reconciler::onApplied);
             reconciler.task.start(Duration.ZERO, INTERVAL);
@@ -80,6 +88,14 @@ public final class ServerReconciler implements AutoCloseable {
             return false;
         }
         ServerRepair server = upkeep.orElseThrow();
+        ClusterView view = new ClusterView(state, board.all(), SeenStatus.FRESH);
+        boolean hasEarlierStandby = view.earlierAgents().stream().anyMatch(Member::isData);
+        // The limit is left as it is while the version of another node is unknown.
+        if (hasEarlierStandby
+                || view.dataMembersExcept(Optional.of(self)).stream()
+                        .allMatch(member -> view.seen(member.id()).isPresent())) {
+            server.limitAllWalSenders(hasEarlierStandby);
+        }
         for (String event : server.reconcile(promotion(state).isPresent(), LIMIT)) {
             journal.note(Note.of(state.lastEpoch(), EventCode.SERVER_REPAIRED, event));
         }

@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.archive.ServerArchive;
 import io.quorate.agent.postgres.config.ForeignSettings;
 import io.quorate.agent.postgres.config.HbaError;
 import io.quorate.agent.postgres.config.ManagedFiles;
+import io.quorate.agent.postgres.config.ReplicationTimeouts;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -49,6 +50,7 @@ public final class ServerRepair {
     private final LateArchiving lateArchiving;
     private final ServerTlsReconciler tls;
     private final ServerArchive archive;
+    private boolean isReloadDue;
 
     public ServerRepair(ServerContext context) {
         this.context = context;
@@ -79,6 +81,24 @@ public final class ServerRepair {
         } catch (SQLException refused) {
             // The server observer reports the connection failure.
             return List.of();
+        }
+    }
+
+    /**
+     * Limits {@code wal_sender_timeout} for the whole server, or ends that limit. The change takes effect with the next
+     * {@link #reconcile}.
+     *
+     * @param isNeeded true if another node has an earlier agent, whose standby does not set the timeout itself
+     */
+    public void limitAllWalSenders(boolean isNeeded) throws IOException {
+        if (new ReplicationTimeouts(context).setServerWideLimit(isNeeded)) {
+            isReloadDue = true;
+            LOG.atInfo()
+                    .addKeyValue("node", context.settings().node())
+                    .log(
+                            isNeeded
+                                    ? "wal_sender_timeout is 5s for all replication clients until all agents have been upgraded"
+                                    : "all agents have been upgraded; wal_sender_timeout has its configured value again");
         }
     }
 
@@ -139,6 +159,10 @@ public final class ServerRepair {
             configFileCheck.check(session);
             lateSync.check(session);
             done.addAll(settings.reset(session, isInRecovery));
+            if (isReloadDue) {
+                session.execute("SELECT pg_reload_conf()");
+                isReloadDue = false;
+            }
             done.addAll(isPromoted && !isInRecovery ? reconcileRoles(session) : clearRoleProblems());
             lateSync.run(session, !isInRecovery);
             lateArchiving.poll(session).stream().map(this::log).forEach(done::add);

@@ -88,6 +88,7 @@ class AdoptedSettingsTest {
         assertThat(adopted.settings().parameters())
                 .containsExactly(
                         Map.entry("archive_command", "cp \"%p\" /a/'b\\"),
+                        Map.entry("cluster_name", "15/main"),
                         Map.entry("max_wal_senders", "10"),
                         Map.entry("synchronous_commit", "on"),
                         Map.entry("work_mem", "64MB"));
@@ -96,7 +97,7 @@ class AdoptedSettingsTest {
                 .contains("port (" + etc.resolve("postgresql.conf") + ":4): cannot be set")
                 .contains("external_pid_file", "specific to this host")
                 .contains("search_path", "UTF-8")
-                .contains("fsync", "synchronous_commit", "max_wal_senders", "cluster_name")
+                .contains("fsync", "synchronous_commit", "max_wal_senders")
                 .doesNotContain("15-main.pid", "b\u00fcro");
         assertThat(adopted.obstacles()).isEmpty();
     }

@@ -114,6 +114,7 @@ public final class Observations {
                 Optional.empty(),
                 Optional.empty(),
                 LogFormats.FIRST,
+                true,
                 Remarks.NONE);
     }
 

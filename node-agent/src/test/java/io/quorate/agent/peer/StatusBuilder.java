@@ -58,6 +58,7 @@ public final class StatusBuilder {
     private Optional<Boolean> acceptsTls = Optional.empty();
     private Optional<WalPosition> archived = Optional.empty();
     private LogFormats formats = new LogFormats(ClusterState.FORMAT_VERSION, ClusterState.FORMAT_VERSION);
+    private boolean setsSenderTimeout = true;
     private Remarks remarks = Remarks.NONE;
 
     private StatusBuilder(String node, NodeRole role, NodeState state, Optional<NodeId> upstream) {
@@ -249,6 +250,11 @@ public final class StatusBuilder {
         return this;
     }
 
+    public StatusBuilder ofEarlierAgent() {
+        setsSenderTimeout = false;
+        return this;
+    }
+
     public StatusBuilder formats(int known, int stored) {
         formats = new LogFormats(known, stored);
         return this;
@@ -288,6 +294,7 @@ public final class StatusBuilder {
                 acceptsTls,
                 archived,
                 formats,
+                setsSenderTimeout,
                 remarks);
     }
 }

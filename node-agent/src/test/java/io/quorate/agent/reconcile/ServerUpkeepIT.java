@@ -65,9 +65,17 @@ class ServerUpkeepIT {
     }
 
     @Test
-    void an_unchanged_database_is_left_alone() throws Exception {
+    void an_unchanged_database_is_left_alone_and_an_edit_without_effect_is_reported() throws Exception {
         assertThat(reconcile()).isEmpty();
         assertThat(a.server().problems()).isEmpty();
+
+        Files.writeString(a.dataFile("postgresql.conf"), "work_mem = 9MB\n", StandardOpenOption.APPEND);
+
+        assertThat(reconcile()).isEmpty();
+        assertThat(a.server().problems())
+                .singleElement()
+                .asString()
+                .startsWith(a.dataFile("postgresql.conf") + " was edited");
     }
 
     @Test
@@ -206,9 +214,7 @@ class ServerUpkeepIT {
         a.execute("ALTER SYSTEM SET work_mem = '7MB'");
         Map<String, String> overrides = Map.of(
                 "fsync", "off",
-                "full_page_writes", "off",
-                "wal_sender_timeout", "0",
-                "wal_receiver_status_interval", "0");
+                "full_page_writes", "off");
         for (var override : overrides.entrySet()) {
             for (TestServer node : List.of(a, b)) {
                 String before = node.query("SHOW " + override.getKey()).get(0);
@@ -230,21 +236,57 @@ class ServerUpkeepIT {
     }
 
     @Test
-    void the_replication_timeouts_of_an_earlier_version_are_replaced_without_a_report() throws Exception {
-        Path file = a.settings().state().resolve("postgresql.conf");
+    void the_replication_timeouts_of_an_earlier_version_end_when_all_agents_have_been_upgraded() throws Exception {
         Files.writeString(
-                file,
-                Files.readString(file)
-                        .replace("wal_receiver_status_interval = '2s'", "wal_receiver_status_interval = '10s'")
-                        .replace("wal_receiver_timeout = '60s'", "wal_receiver_timeout = '5s'"));
+                a.settings().state().resolve("postgresql.conf"),
+                "wal_receiver_timeout = '5s'\nwal_retrieve_retry_interval = '100ms'\nwal_sender_timeout = '5s'\n",
+                StandardOpenOption.APPEND);
         a.execute("SELECT pg_reload_conf()");
         awaitShown(a, "wal_receiver_timeout", "5s");
 
         assertThat(reconcile()).isEmpty();
 
         awaitShown(a, "wal_receiver_timeout", "1min");
-        awaitShown(a, "wal_receiver_status_interval", "2s");
+        assertThat(a.query("SHOW wal_retrieve_retry_interval")).containsExactly("5s");
+        assertThat(a.query("SHOW wal_sender_timeout")).containsExactly("5s");
+
+        upkeep.limitAllWalSenders(false);
+        assertThat(reconcile()).isEmpty();
+
+        awaitShown(a, "wal_sender_timeout", "1min");
         assertThat(a.server().problems()).isEmpty();
+    }
+
+    @Test
+    void the_users_replication_timeouts_apply_to_the_primary_only_also_after_a_promotion() throws Exception {
+        TestServer b = servers.node(1);
+        servers.makeStandby(b, a);
+        ServerRepair upkeepOfB = b.upkeep();
+        Files.writeString(b.settings().userConfig(), "wal_retrieve_retry_interval = 7s\n", StandardOpenOption.APPEND);
+        Path upstream = b.settings().state().resolve("upstream.conf");
+        // An earlier agent configured the connection without the timeout.
+        Files.writeString(upstream, Files.readString(upstream).replace("-c wal_sender_timeout=5s", ""));
+        setBySystem(a, "wal_receiver_timeout", "0");
+        setBySystem(b, "wal_receiver_timeout", "0");
+        awaitShown(b, "wal_receiver_timeout", "0");
+
+        assertThat(reconcile()).isEmpty();
+        assertThat(upkeepOfB.reconcile(false, LIMIT)).singleElement().asString().contains("a standby needs");
+
+        awaitShown(a, "wal_receiver_timeout", "0");
+        awaitShown(b, "wal_receiver_timeout", "1min");
+        assertThat(b.query("SHOW wal_retrieve_retry_interval")).containsExactly("100ms");
+        servers.await(
+                () -> b.query("SELECT conninfo FROM pg_stat_wal_receiver WHERE status = 'streaming'").stream()
+                        .anyMatch(conninfo -> conninfo.contains("wal_sender_timeout=5s")),
+                () -> "the standby streams with its own timeout");
+
+        b.done(b.server().stopReceiver(a.epoch(), LIMIT));
+        servers.promote(b, 3);
+
+        awaitShown(b, "wal_retrieve_retry_interval", "7s");
+        assertThat(b.query("SHOW wal_receiver_status_interval")).containsExactly("10s");
+        assertThat(b.query("SHOW wal_sender_timeout")).containsExactly("1min");
     }
 
     @Test

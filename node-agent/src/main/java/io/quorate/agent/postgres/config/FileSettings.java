@@ -4,8 +4,10 @@ import io.quorate.agent.postgres.datadir.ConfigText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The settings in this node's configuration files other than Quorate's own, as PostgreSQL has read them. Determines
@@ -13,13 +15,19 @@ import java.util.TreeMap;
  *
  * @param bySystem the settings written by ALTER SYSTEM, which override all other files
  * @param byUser the settings from the user's own file and its includes, in reading order
+ * @param clusterWide the cluster-wide parameters, by name
  */
-record FileSettings(List<ForeignSetting> bySystem, List<ForeignSetting> byUser) {
+record FileSettings(List<ForeignSetting> bySystem, List<ForeignSetting> byUser, Map<String, String> clusterWide) {
     private static final String STANDBY_NAMES = "synchronous_standby_names";
 
     FileSettings {
         bySystem = List.copyOf(bySystem);
         byUser = List.copyOf(byUser);
+        clusterWide = Map.copyOf(clusterWide);
+    }
+
+    FileSettings(List<ForeignSetting> bySystem, List<ForeignSetting> byUser) {
+        this(bySystem, byUser, Map.of());
     }
 
     /**
@@ -71,12 +79,41 @@ record FileSettings(List<ForeignSetting> bySystem, List<ForeignSetting> byUser) 
         return problems;
     }
 
-    /** Returns the user settings that are not allowed. Only the last occurrence of each name counts. */
+    /**
+     * Returns a message for each allowed value that another one hides. The messages omit this node's values, which may
+     * be secret.
+     */
+    List<String> hidden() {
+        Stream<String> byClusterWide = last(byUser)
+                .filter(this::differsFromClusterWide)
+                .map(setting -> setting.name() + " in " + setting.source() + " has no effect: the cluster-wide value '"
+                        + clusterWide.get(setting.name()) + "' overrides it; remove one of the two");
+        Stream<String> byAlterSystem = last(bySystem)
+                .filter(this::differsFromClusterWide)
+                .map(setting ->
+                        "the cluster-wide parameter " + setting.name() + " = '" + clusterWide.get(setting.name())
+                                + "' has no effect on this node: ALTER SYSTEM has set another value; run ALTER SYSTEM RESET "
+                                + setting.name() + " on this node, then 'clusterctl reload'");
+        return Stream.concat(byClusterWide, byAlterSystem).toList();
+    }
+
+    private boolean differsFromClusterWide(ForeignSetting setting) {
+        return setting.refusal().isEmpty()
+                && !clusterWide.getOrDefault(setting.name(), setting.value()).equals(setting.value());
+    }
+
+    /** Returns the user settings that are not allowed. */
     private List<ForeignSetting> refused() {
+        return last(byUser).filter(setting -> setting.refusal().isPresent()).toList();
+    }
+
+    /** Returns the last occurrence of each name, which is the one that counts, with the name in lower case. */
+    private static Stream<ForeignSetting> last(List<ForeignSetting> settings) {
         Map<String, ForeignSetting> last = new LinkedHashMap<>();
-        byUser.forEach(setting -> last.put(setting.name(), setting));
-        return last.values().stream()
-                .filter(setting -> setting.refusal().isPresent())
-                .toList();
+        for (ForeignSetting setting : settings) {
+            String name = setting.name().toLowerCase(Locale.ROOT);
+            last.put(name, new ForeignSetting(name, setting.value(), setting.source()));
+        }
+        return last.values().stream();
     }
 }

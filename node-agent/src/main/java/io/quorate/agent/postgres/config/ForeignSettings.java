@@ -9,13 +9,17 @@ import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,7 +45,15 @@ public final class ForeignSettings {
     private static final String COMMAND_LINE_QUERY =
             "SELECT name, setting FROM pg_settings WHERE source = 'command line'" + " AND name <> 'config_file'";
 
+    private static final String START_QUERY =
+            "SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000)::bigint::text";
+
+    private static final String ON_STANDBY =
+            "a standby needs Quorate's value; set the parameter with 'clusterctl settings',"
+                    + " and it applies to whichever node is the primary";
+
     private final ServerContext context;
+    private List<String> logged = List.of();
 
     public ForeignSettings(ServerContext context) {
         this.context = context;
@@ -59,14 +71,47 @@ public final class ForeignSettings {
             takeBack(session, setting);
             done.add(reportReset(setting));
         }
-        boolean hasChanged = new ManagedFiles(context).restoreConfig(setting -> done.add(reportReset(setting)));
+        // A primary that restarts in place is in recovery too, but has no upstream.
+        if (isInRecovery && context.live().upstream().isPresent()) {
+            for (ForeignSetting setting : found.bySystem()) {
+                if (ReplicationTimeouts.conflictsOnStandby(setting)) {
+                    takeBack(session, setting);
+                    done.add(reportReset(setting, ON_STANDBY));
+                }
+            }
+        }
+        boolean hasChanged = new ReplicationTimeouts(context).setInRecovery(isInRecovery);
+        hasChanged |= context.live().upgradeUpstream();
+        hasChanged |= new ManagedFiles(context).restoreConfig(setting -> done.add(reportReset(setting)));
         if (writeFloors(found) || hasChanged || !done.isEmpty()) {
             session.execute("SELECT pg_reload_conf()");
         }
         List<String> problems = new ArrayList<>(found.withoutEffect());
         problems.addAll(commandLineProblems(session));
         context.problems().report(TOPIC, ProblemCode.SETTING_IGNORED, problems);
+        List<String> notes = new ArrayList<>(found.hidden());
+        notes.addAll(editsToUnreadFiles(session));
+        context.problems().note(TOPIC, ProblemCode.SETTING_IGNORED, notes);
+        logNew(Stream.concat(problems.stream(), notes.stream()).toList());
         return done;
+    }
+
+    private List<String> editsToUnreadFiles(ServerSession session) throws IOException, SQLException {
+        Set<Path> inUse = new HashSet<>(
+                List.of(context.settings().userConfig(), context.settings().userHba()));
+        ConfigTree.linesOf(context.settings().userConfig())
+                .forEach(line -> inUse.add(line.file().normalize()));
+        return new UnreadFiles(context.files().data(), UnreadFiles.DEBIAN_CONFIGURATION)
+                .editedSince(Instant.ofEpochMilli(Long.parseLong(session.text(START_QUERY))), inUse);
+    }
+
+    private void logNew(List<String> messages) {
+        messages.stream()
+                .filter(message -> !logged.contains(message))
+                .forEach(message -> LOG.atWarn()
+                        .addKeyValue("node", context.settings().node())
+                        .log(message));
+        logged = messages;
     }
 
     /** Returns a problem for each disallowed command-line setting of a server that the agent did not start. */
@@ -110,6 +155,7 @@ public final class ForeignSettings {
         List<ForeignSetting> bySystem = new ArrayList<>();
         List<ForeignSetting> byUser = new ArrayList<>();
         Map<String, String> own = new HashMap<>();
+        Map<String, String> clusterWide = new HashMap<>();
         for (List<Optional<String>> row : session.rows(FILE_SETTINGS_QUERY)) {
             String name = row.get(0).orElse("");
             String value = readable(row.get(1));
@@ -121,12 +167,15 @@ public final class ForeignSettings {
                 byUser.add(new ForeignSetting(name.toLowerCase(Locale.ROOT), value, file.toString()));
             } else {
                 own.put(name, value);
+                if (file.equals(context.files().settings())) {
+                    clusterWide.put(name, value);
+                }
             }
         }
         // Do not report a user setting that has the same value as Quorate's own.
         byUser.removeIf(setting ->
                 OwnedSettings.includes(setting.name()) && setting.value().equals(own.get(setting.name())));
-        return new FileSettings(bySystem, byUser);
+        return new FileSettings(bySystem, byUser, clusterWide);
     }
 
     private static String readable(Optional<String> hex) {
@@ -150,7 +199,11 @@ public final class ForeignSettings {
 
     /** Reports a reset setting in the agent log and, for a limited time, in the cluster status. */
     String reportReset(ForeignSetting setting) {
-        String what = "reset " + setting + ": " + setting.refusal().orElse("the parameter is managed by Quorate");
+        return reportReset(setting, setting.refusal().orElse("the parameter is managed by Quorate"));
+    }
+
+    private String reportReset(ForeignSetting setting, String reason) {
+        String what = "reset " + setting + ": " + reason;
         LOG.atWarn().addKeyValue("node", context.settings().node()).log(what);
         context.problems().reportTemporarily(ProblemCode.SETTING_REVERTED.remark(what));
         return what;

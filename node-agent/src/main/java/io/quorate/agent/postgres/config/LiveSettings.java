@@ -80,7 +80,7 @@ public final class LiveSettings {
      * Removes the upstream, and returns true if a reload is needed. The change is durable, because the absence of an
      * upstream is a promise on which an election may depend.
      */
-    public boolean clearUpstream() throws IOException {
+    public synchronized boolean clearUpstream() throws IOException {
         return writer.writeChanged(files.upstream(), UpstreamConfig.none());
     }
 
@@ -98,7 +98,22 @@ public final class LiveSettings {
         promise.requireAllowed(upstream);
         boolean isOtherEpoch = writeEpoch(upstream.epoch());
         String text = UpstreamConfig.streaming(settings.node(), name, upstream, files.passwords());
-        return writer.writeChangedForThisRun(files.upstream(), text) || isOtherEpoch;
+        synchronized (this) {
+            return writer.writeChangedForThisRun(files.upstream(), text) || isOtherEpoch;
+        }
+    }
+
+    /**
+     * Adds {@code wal_sender_timeout} to a connection that an earlier agent has configured. Returns true if a reload is
+     * needed, at which the WAL receiver reconnects. The lock ensures that a removed upstream is never written back.
+     */
+    synchronized boolean upgradeUpstream() throws IOException {
+        if (Files.notExists(files.upstream())) {
+            return false;
+        }
+        String text = RawText.read(files.upstream());
+        String upgraded = UpstreamConfig.withSenderTimeout(text);
+        return !upgraded.equals(text) && writer.writeChangedForThisRun(files.upstream(), RawText.bytes(upgraded));
     }
 
     /**

@@ -48,7 +48,8 @@ final class ManagedConfig {
                 .append(". Changes are overwritten. Put your own settings in\n# ")
                 .append(settings.userConfig())
                 .append("\n\n# Defaults that your own settings can override.\n");
-        text.append(setting("wal_level", "replica"))
+        text.append(setting("cluster_name", settings.node().name()))
+                .append(setting("wal_level", "replica"))
                 .append(setting("max_wal_senders", DEFAULT_SENDERS))
                 .append(setting("max_replication_slots", DEFAULT_SLOTS))
                 .append(setting("wal_keep_size", "512MB"))
@@ -78,8 +79,7 @@ final class ManagedConfig {
                 .append(setting(
                         "unix_socket_directories", files.socketDirectory().toString()))
                 .append(setting("unix_socket_permissions", "0700"))
-                .append(setting("unix_socket_group", ""))
-                .append(setting("cluster_name", settings.node().name()));
+                .append(setting("unix_socket_group", ""));
     }
 
     /**
@@ -94,14 +94,6 @@ final class ManagedConfig {
                 .append(setting("wal_log_hints", "on"))
                 .append(setting("hot_standby", "on"))
                 .append(setting("synchronous_standby_names", SyncList.blocked()))
-                .append(setting("wal_retrieve_retry_interval", "100ms"))
-                // A WAL sender that was starved of CPU always finds a recent reply, and does not time out.
-                .append(setting("wal_receiver_status_interval", "2s"))
-                // The standby waits for a starved WAL sender. TCP keepalives detect a lost host within 5s; see
-                // UpstreamConfig.
-                .append(setting("wal_receiver_timeout", "60s"))
-                .append(setting("wal_sender_timeout", "5s"))
-                .append(setting("wal_receiver_create_temp_slot", "off"))
                 .append(setting("restore_command", ""))
                 .append(setting("recovery_target", ""))
                 .append(setting("recovery_target_lsn", ""))
@@ -119,6 +111,7 @@ final class ManagedConfig {
 
     private void appendIncludes(StringBuilder text) {
         text.append("\n# Parameters that the agent changes at each start and while the server runs.\n");
+        text.append(include("include_if_exists", files.timeouts()));
         for (var file : List.of(
                 files.minimums(),
                 files.upstream(),

@@ -29,8 +29,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class ManagedFiles {
     /** Earlier versions of the agent wrote these lines. They are replaced without being reported as a user's change. */
-    private static final Set<String> EARLIER_LINES =
-            Set.of("wal_receiver_status_interval = '10s'", "wal_receiver_timeout = '5s'");
+    private static final Set<String> EARLIER_LINES = Set.of(
+            "wal_receiver_create_temp_slot = 'off'",
+            "wal_receiver_status_interval = '10s'",
+            "wal_receiver_status_interval = '2s'",
+            "wal_receiver_timeout = '5s'",
+            "wal_receiver_timeout = '60s'",
+            "wal_retrieve_retry_interval = '100ms'",
+            "wal_sender_timeout = '5s'");
 
     private static final Logger LOG = LoggerFactory.getLogger(ManagedFiles.class);
 
@@ -56,6 +62,9 @@ public final class ManagedFiles {
             // Create the optional files, because PostgreSQL logs a missing file at every reload.
             context.live().writeFloors(context.live().floors());
             context.shared().createIfMissing();
+            ReplicationTimeouts timeouts = new ReplicationTimeouts(context);
+            timeouts.setInRecovery(true);
+            timeouts.inheritServerWideLimit();
             new ServedTls(context).prepareStart();
             context.writer()
                     .write(
@@ -121,6 +130,7 @@ public final class ManagedFiles {
             }
             context.live().writeFloors(context.live().floors());
             boolean unused = new ServedTls(context).prepare();
+            new ReplicationTimeouts(context).inheritServerWideLimit();
             context.writer().write(file, wanted);
             Set<String> lines = wanted.lines().collect(Collectors.toSet());
             found.lines()

@@ -15,9 +15,8 @@ public final class OwnedSettings {
 
     /** The parameter names, grouped by the reason why Quorate manages them. */
     private static final Map<String, Set<String>> NAMES = Map.of(
-            "the names, paths and addresses of a server come from its agent configuration file",
+            "the paths and addresses of a server come from its agent configuration file",
             Set.of(
-                    "cluster_name",
                     "config_file",
                     "data_directory",
                     "hba_file",
@@ -43,19 +42,12 @@ public final class OwnedSettings {
                     "primary_slot_name",
                     "promote_trigger_file",
                     "recovery_target",
-                    "recovery_target_action",
-                    "recovery_target_inclusive",
                     "recovery_target_lsn",
                     "recovery_target_name",
                     "recovery_target_time",
                     "recovery_target_timeline",
                     "recovery_target_xid",
-                    "restore_command",
-                    "wal_receiver_create_temp_slot"),
-            "failover depends on how quickly a broken connection is detected",
-            Set.of("wal_receiver_timeout", "wal_retrieve_retry_interval", "wal_sender_timeout"),
-            "commits wait for the status reports of the standbys",
-            Set.of("wal_receiver_status_interval"),
+                    "restore_command"),
             "Quorate copies replication slots to the standbys itself; use 'clusterctl settings set --add-slot' to create a slot that survives a"
                     + " failover",
             Set.of("sync_replication_slots", "synchronized_standby_slots"));

@@ -96,6 +96,12 @@ public final class DataDirectoryProbe {
         return state < SHUTTING_DOWN || state > IN_PRODUCTION;
     }
 
+    /** Returns true if the state in pg_control shows that a primary has begun its shutdown checkpoint. */
+    public static boolean isWritingShutdownCheckpoint(byte[] control) {
+        return control.length >= STATE_OFFSET + Integer.BYTES
+                && ByteBuffer.wrap(control).order(ByteOrder.nativeOrder()).getInt(STATE_OFFSET) == SHUTTING_DOWN;
+    }
+
     /** Returns whether the state in pg_control is that of a primary that runs, has crashed or has been shut down. */
     public static boolean lastRanAsPrimary(byte[] control) {
         if (control.length < STATE_OFFSET + Integer.BYTES) {

@@ -34,6 +34,11 @@ public record ServerFiles(Path data, Path state) {
         return state.resolve("upstream.conf");
     }
 
+    /** Returns the file with the replication timeouts that currently override the user's values. */
+    public Path timeouts() {
+        return state.resolve("timeouts.conf");
+    }
+
     /** Returns the file that defines the synchronous standbys that commits wait for. */
     public Path standbys() {
         return state.resolve("standbys.conf");

@@ -50,10 +50,16 @@ public final class SessionOptions {
     public static final String FOR_REPLICATION = "-c session_preload_libraries= -c local_preload_libraries=";
 
     /**
+     * The option with which the primary quickly detects a lost node and releases its replication slot. It is set for
+     * each connection between nodes, so that other replication clients keep the server's value.
+     */
+    public static final String WAL_SENDER_TIMEOUT = "-c wal_sender_timeout=5s";
+
+    /**
      * The options for a session of the replication role on another node, whose version is unknown before login. See
      * {@link #afterLogin}.
      */
-    public static final String FOR_UPSTREAM = ANY_ROLE_OPTIONS + NO_STATEMENT_TIMEOUT;
+    public static final String FOR_UPSTREAM = ANY_ROLE_OPTIONS + NO_STATEMENT_TIMEOUT + " " + WAL_SENDER_TIMEOUT;
 
     private static final int WITH_IDLE_SESSION_TIMEOUT = 14;
     private static final int WITH_TRANSACTION_TIMEOUT = 17;
@@ -76,7 +82,7 @@ public final class SessionOptions {
 
     /** Returns {@code PGOPTIONS} for a program that connects as the replication role. */
     static String forReplicationProgram(int majorVersion) {
-        return ANY_ROLE_OPTIONS + timeouts(majorVersion) + PROGRAM_OPTIONS;
+        return ANY_ROLE_OPTIONS + timeouts(majorVersion) + PROGRAM_OPTIONS + " " + WAL_SENDER_TIMEOUT;
     }
 
     /** Returns the statements that complete {@link #FOR_UPSTREAM} once the server's version is known; an empty string if none are needed. */

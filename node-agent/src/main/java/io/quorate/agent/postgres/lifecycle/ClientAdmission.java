@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.config.ForeignSettings;
+import io.quorate.agent.postgres.config.ReplicationTimeouts;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -47,6 +48,7 @@ public final class ClientAdmission {
     public void admit(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         new ForeignSettings(context).enforceMinimums(session);
+        new ReplicationTimeouts(context).setInRecovery(session.isTrue("SELECT pg_is_in_recovery()"));
         context.userFiles().createIfMissing();
         context.live().writeAdmission(true);
         context.live().reload(session, deadline);

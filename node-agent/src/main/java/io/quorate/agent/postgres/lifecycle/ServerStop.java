@@ -95,6 +95,7 @@ public final class ServerStop {
             return;
         }
         StoppingSessions sessions = StoppingSessions.of(context, deadline);
+        ExternalWalSenders consumers = new ExternalWalSenders(context);
         context.programs()
                 .output(
                         "pg_ctl",
@@ -105,6 +106,9 @@ public final class ServerStop {
             while (!isDown() && !isShutDown(stall)) {
                 if (sessions.areStuck() || stall.hasPassed() || !mayContinue.getAsBoolean()) {
                     throw new OperationFailed("PostgreSQL did not stop" + sessions.describeRemaining());
+                }
+                if (sessions.haveExited() && !DataDirectoryProbe.isWritingShutdownCheckpoint(lastControl)) {
+                    consumers.terminateIfOverdue();
                 }
                 Thread.sleep(POLL.toMillis());
             }

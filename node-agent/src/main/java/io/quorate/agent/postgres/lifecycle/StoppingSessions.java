@@ -103,6 +103,11 @@ final class StoppingSessions {
         return stallTimeout.hasPassed();
     }
 
+    /** Returns true if the last poll of {@link #areStuck} found no session. */
+    boolean haveExited() {
+        return hasPolled && left.isEmpty();
+    }
+
     /** Returns a clause that names the remaining sessions, or an empty string if all have exited. */
     String describeRemaining() {
         return left.isEmpty()

@@ -2,12 +2,14 @@ package io.quorate.agent.postgres.session;
 
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.SessionOptions;
 import io.quorate.consensus.model.NodeId;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -27,6 +29,8 @@ public final class UpstreamConfig {
     private static final String SLOT_PREFIX = "quorate_";
 
     private static final String TLS_REQUIRED = " sslmode=require channel_binding=require";
+
+    private static final String OPTIONS = " options=" + quoted(SessionOptions.WAL_SENDER_TIMEOUT);
 
     /** The name of a certificate file that is never created. */
     private static final String NO_FILE = "no-certificate";
@@ -52,6 +56,22 @@ public final class UpstreamConfig {
                 + ConfigText.setting(UPSTREAM_SETTING, upstream.node().name());
     }
 
+    /**
+     * Returns the configuration text with the options of {@link #conninfo} in {@code primary_conninfo}, unless that is
+     * empty. libpq uses the last value of a repeated keyword.
+     */
+    public static String withSenderTimeout(String text) {
+        return ConfigText.lines(text).stream()
+                .map(line -> {
+                    boolean isConninfo = ConfigText.nameIn(line).equals(Optional.of("primary_conninfo"));
+                    String value = isConninfo ? ConfigText.valueIn(line) : "";
+                    return value.isEmpty() || value.contains(OPTIONS)
+                            ? line
+                            : ConfigText.setting("primary_conninfo", value + OPTIONS);
+                })
+                .collect(Collectors.joining());
+    }
+
     /** Returns the upstream node that the given configuration text names, if any. */
     public static Optional<NodeId> upstreamIn(String text) {
         return Stream.of(NAMED.matcher(text))
@@ -64,7 +84,7 @@ public final class UpstreamConfig {
 
     /**
      * Returns the connection string for the upstream. Both sides detect a broken connection within about five seconds.
-     * The empty options would otherwise be taken from the environment (PGPASSWORD, PGOPTIONS, PGHOSTADDR) of an
+     * The empty options would otherwise be taken from the environment (PGPASSWORD, PGHOSTADDR) of an
      * operator who starts the server manually.
      *
      * <p>With channel binding, the server uses the password verifier to prove that it is the peer of this TLS
@@ -73,7 +93,7 @@ public final class UpstreamConfig {
      * {@code ~/.postgresql} would otherwise enable validation.
      */
     public static String conninfo(String applicationName, Upstream upstream, Path passwords) {
-        return conninfo(applicationName, upstream, passwords, " options=''");
+        return conninfo(applicationName, upstream, passwords, OPTIONS);
     }
 
     /**

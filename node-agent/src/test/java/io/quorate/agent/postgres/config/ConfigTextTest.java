@@ -139,8 +139,11 @@ class ConfigTextTest {
                 .contains("passfile=''/srv/state/passfile''")
                 .contains("primary_slot_name = 'quorate_node_a'")
                 .contains("quorate.upstream = 'node-b'")
+                .contains("options=''-c wal_sender_timeout=5s''")
+                .isEqualTo(UpstreamConfig.withSenderTimeout(text))
                 .containsOnlyOnce("password=")
                 .contains("password=''''");
+        assertThat(UpstreamConfig.withSenderTimeout(UpstreamConfig.none())).isEqualTo(UpstreamConfig.none());
         assertThat(UpstreamConfig.none()).contains("primary_conninfo = ''").contains("primary_slot_name = ''");
     }
 

@@ -25,7 +25,6 @@ class FileSettingsTest {
         Map<String, String> refused = Map.of(
                 "fsync", "off",
                 "full_page_writes", "off",
-                "wal_sender_timeout", "0",
                 "primary_conninfo", "host=x",
                 "hot_standby", "off",
                 "wal_level", "minimal",
@@ -36,6 +35,8 @@ class FileSettingsTest {
         refused.forEach((name, value) -> assertThat(reverted(name, value)).containsExactly(name));
         Map<String, String> allowed = Map.of(
                 "work_mem", "7MB",
+                "wal_sender_timeout", "0",
+                "cluster_name", "shop",
                 "wal_level", "logical",
                 "synchronous_commit", "remote_apply",
                 "max_wal_senders", "5",
@@ -65,6 +66,23 @@ class FileSettingsTest {
                 .anySatisfy(problem -> assertThat(problem)
                         .startsWith("fsync = 'off' (user.conf) has no effect")
                         .contains("synchronous_commit=off in its sessions"));
+    }
+
+    @Test
+    void a_value_that_another_one_hides_is_reported_without_the_nodes_own_value() {
+        FileSettings settings = new FileSettings(
+                List.of(set("TimeZone", "secret"), set("jit", "off")),
+                List.of(set("work_mem", "secret"), set("jit", "on"), set("jit", "off"), set("huge_pages", "off")),
+                Map.of("work_mem", "8MB", "timezone", "UTC", "jit", "off"));
+
+        assertThat(settings.hidden())
+                .satisfiesExactly(
+                        note -> assertThat(note)
+                                .startsWith("work_mem in user.conf has no effect")
+                                .contains("'8MB'"),
+                        note -> assertThat(note)
+                                .contains("timezone = 'UTC' has no effect", "ALTER SYSTEM RESET timezone"))
+                .noneMatch(note -> note.contains("secret"));
     }
 
     @Test

@@ -30,8 +30,6 @@ class ReservedParametersReferenceTest {
             "port", "the port of `postgres.listen`",
             "primary_conninfo", "the connection to the primary",
             "primary_slot_name", "this node's slot on the primary",
-            "recovery_target_action", "not set",
-            "recovery_target_inclusive", "not set",
             "synchronous_standby_names", "the current synchronous standbys");
 
     @Test
@@ -54,6 +52,13 @@ class ReservedParametersReferenceTest {
                                 .filter(value -> !reserved.contains(value.getKey()))
                                 .map(value -> List.of(code(value.getKey()), value.getValue()))
                                 .toList())
+                .table(
+                        "standby",
+                        List.of("Parameter", "Value on a standby", "Reason"),
+                        new TreeMap<>(ReplicationTimeouts.IN_RECOVERY)
+                                .entrySet().stream()
+                                        .map(value -> List.of(code(value.getKey()), code(value.getValue())))
+                                        .toList())
                 .table(
                         "minimums",
                         List.of("Parameter", "Replacement", "Allowed values"),

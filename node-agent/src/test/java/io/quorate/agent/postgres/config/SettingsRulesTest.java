@@ -51,7 +51,7 @@ class SettingsRulesTest {
         }
         assertThat(refusals(Map.of("synchronous_commit", "remote_apply"))).isEmpty();
         assertThat(refusals(Map.of("synchronous_commit", "ON"))).isEmpty();
-        assertThat(refusals(Map.of("wal_receiver_status_interval", "0", "data_sync_retry", "on")))
+        assertThat(refusals(Map.of("full_page_writes", "off", "data_sync_retry", "on")))
                 .hasSize(2);
     }
 

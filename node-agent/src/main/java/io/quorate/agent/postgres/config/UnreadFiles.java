@@ -1,0 +1,83 @@
+package io.quorate.agent.postgres.config;
+
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Detects edits to the files that configure an ordinary server but not this one: those in the data directory, and those
+ * of the Debian cluster that has the same data directory.
+ */
+final class UnreadFiles {
+    static final Path DEBIAN_CONFIGURATION = Path.of("/etc/postgresql");
+
+    private static final String CONFIG = "postgresql.conf";
+    private static final List<String> NAMES = List.of(CONFIG, "pg_hba.conf", "pg_ident.conf");
+
+    private final Path data;
+    private final Path debianConfiguration;
+
+    UnreadFiles(Path data, Path debianConfiguration) {
+        this.data = data;
+        this.debianConfiguration = debianConfiguration;
+    }
+
+    /**
+     * Returns a message for each file that was modified while the server was running. Earlier modifications do not
+     * count, because clones and rewinds write these files too.
+     *
+     * @param inUse the files that the server does read
+     */
+    List<String> editedSince(Instant serverStart, Set<Path> inUse) throws IOException {
+        List<Path> files = new ArrayList<>(NAMES.stream().map(data::resolve).toList());
+        for (Path directory : debianDirectories()) {
+            NAMES.forEach(name -> files.add(directory.resolve(name)));
+            entries(directory.resolve("conf.d")).stream()
+                    .filter(file -> file.toString().endsWith(".conf"))
+                    .forEach(files::add);
+        }
+        return files.stream()
+                .filter(file -> !inUse.contains(file) && file.toFile().lastModified() > serverStart.toEpochMilli())
+                .map(file -> file + " was edited, but PostgreSQL does not read this file under Quorate;"
+                        + " make the change with 'clusterctl settings'")
+                .toList();
+    }
+
+    private List<Path> debianDirectories() throws IOException {
+        Optional<Integer> version = DataDirectoryProbe.majorVersion(data);
+        List<Path> found = new ArrayList<>();
+        if (version.isPresent()) {
+            for (Path directory :
+                    entries(debianConfiguration.resolve(version.get().toString()))) {
+                if (ConfigTree.linesOf(directory.resolve(CONFIG)).stream().anyMatch(this::namesDataDirectory)) {
+                    found.add(directory);
+                }
+            }
+        }
+        return found;
+    }
+
+    private boolean namesDataDirectory(ConfigTree.Line line) {
+        return line.content().name().equals("data_directory")
+                && RawText.readable(line.content().value())
+                        .replaceFirst("/+$", "")
+                        .equals(data.toString());
+    }
+
+    private static List<Path> entries(Path directory) throws IOException {
+        if (!Files.isDirectory(directory) || !Files.isReadable(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.sorted().toList();
+        }
+    }
+}
