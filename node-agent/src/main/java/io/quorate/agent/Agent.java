@@ -12,6 +12,7 @@ import io.quorate.agent.bootstrap.BootstrapResult;
 import io.quorate.agent.cli.Version;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.config.ConfigSource;
 import io.quorate.agent.detach.DetachFile;
 import io.quorate.agent.detach.DetachWatch;
 import io.quorate.agent.events.Journal;
@@ -60,6 +61,7 @@ import io.quorate.agent.rpc.ListenException;
 import io.quorate.agent.service.NodeStopRequest;
 import io.quorate.agent.service.StopWait;
 import io.quorate.agent.service.SystemdNotifier;
+import io.quorate.agent.settings.ConfigWatch;
 import io.quorate.agent.settings.SettingsReconciler;
 import io.quorate.agent.settings.SettingsValidator;
 import io.quorate.agent.transport.LocalTransport;
@@ -101,6 +103,7 @@ import org.slf4j.LoggerFactory;
 public final class Agent implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
 
+    private final ConfigSource source;
     private final AgentConfig config;
     private final LocalServer local;
     private final LocalTransport transport;
@@ -117,14 +120,15 @@ public final class Agent implements AutoCloseable {
     private final Optional<ServerHealth> health;
 
     private Agent(
-            AgentConfig config,
+            ConfigSource source,
             LocalServer local,
             LocalTransport transport,
             SystemdNotifier notices,
             BootstrapResult.Proceed bootstrap) {
         this.notices = notices;
         this.transport = transport;
-        this.config = config;
+        this.source = source;
+        this.config = source.atStart().config();
         this.local = local;
         this.raftIncarnation = bootstrap.raftIncarnation();
         this.space = new RaftSpace(
@@ -139,13 +143,13 @@ public final class Agent implements AutoCloseable {
      * @throws ListenException if the agent cannot listen on the API address
      */
     public static Agent start(
-            AgentConfig config,
+            ConfigSource source,
             BootstrapResult.Proceed bootstrap,
             LocalServer local,
             LocalTransport transport,
             SystemdNotifier notices)
             throws LogStartException, ListenException, InterruptedException {
-        Agent agent = new Agent(config, local, transport, notices, bootstrap);
+        Agent agent = new Agent(source, local, transport, notices, bootstrap);
         try {
             agent.open(bootstrap);
             return agent;
@@ -166,8 +170,18 @@ public final class Agent implements AutoCloseable {
         StatusBoard board = new StatusBoard(System::nanoTime);
         TransportReconciler transportTask =
                 opened(TransportReconciler.start(transport, config, channels, () -> knowsMembers(log)));
+        ConfigWatch configWatch = opened(ConfigWatch.start(source, log));
         StatusExchange exchange = opened(new StatusExchange(
-                self, config.httpUrl(), log, board, channels, group, local, transportTask::problems, this::health));
+                self,
+                config.httpUrl(),
+                log,
+                board,
+                channels,
+                group,
+                local,
+                transportTask::problems,
+                configWatch::notes,
+                this::health));
         LeaseClock clock = new LeaseClock(new ProcUptimeClock());
         ReplicatedJournal journal = opened(ReplicatedJournal.start(self, log, router, InstantSource.system()));
         opened(DeadlineFence.start(clock, new ProcUptimeClock(), () -> fenceAtDeadline(journal, log)));

@@ -68,8 +68,9 @@ public final class AgentMain {
     }
 
     private static AgentLauncher launcher() {
-        return (config, isBootstrap, bootstrapTimeout) -> new AgentRun(System.err, SystemdNotifier.of(System.getenv()))
-                .run(config, isBootstrap, bootstrapTimeout)
+        return (source, isBootstrap, bootstrapTimeout) -> new AgentRun(
+                        source, System.err, SystemdNotifier.of(System.getenv()))
+                .run(isBootstrap, bootstrapTimeout)
                 .code();
     }
 

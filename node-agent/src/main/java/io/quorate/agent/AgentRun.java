@@ -5,6 +5,7 @@ import io.quorate.agent.bootstrap.BootstrapResult;
 import io.quorate.agent.bootstrap.BootstrapTiming;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.config.ConfigSource;
 import io.quorate.agent.health.RaftSpace;
 import io.quorate.agent.node.DetachedNode;
 import io.quorate.agent.node.LocalServer;
@@ -45,6 +46,7 @@ public final class AgentRun {
     private static final String SERVER_STILL_RUNNING =
             "could not kill PostgreSQL on this node after a quorum recovery: stop the server manually";
 
+    private final ConfigSource source;
     private final PrintStream messages;
     private final SystemdNotifier notices;
     private final AgentShutdown end = new AgentShutdown();
@@ -54,7 +56,8 @@ public final class AgentRun {
      *
      * @param messages the stream for messages to the operator
      */
-    AgentRun(PrintStream messages, SystemdNotifier notices) {
+    AgentRun(ConfigSource source, PrintStream messages, SystemdNotifier notices) {
+        this.source = source;
         this.messages = messages;
         this.notices = notices;
     }
@@ -64,11 +67,11 @@ public final class AgentRun {
      *
      * @param bootstrapTimeout how long the first start waits for the other nodes; empty to wait indefinitely
      */
-    AgentExit run(AgentConfig config, boolean isBootstrap, Optional<Duration> bootstrapTimeout) {
+    AgentExit run(boolean isBootstrap, Optional<Duration> bootstrapTimeout) {
         end.installShutdownHook();
         AgentExit exit = AgentExit.DEFECT;
         try (end) {
-            exit = runExclusively(config, isBootstrap, bootstrapTimeout);
+            exit = runExclusively(source.atStart().config(), isBootstrap, bootstrapTimeout);
         } catch (IOException e) {
             exit = cannotRun(e);
         } catch (InterruptedException ended) {
@@ -237,7 +240,7 @@ public final class AgentRun {
 
         private AgentExit untilEnded(BootstrapResult.Proceed bootstrap)
                 throws LogStartException, ListenException, InterruptedException {
-            try (Agent agent = Agent.start(config, bootstrap, local, transport, notices)) {
+            try (Agent agent = Agent.start(source, bootstrap, local, transport, notices)) {
                 notices.ready();
                 CompletableFuture<Boolean> unused =
                         end.stopRequested().thenApply(asked -> agent.ended().complete(AgentExit.OK));

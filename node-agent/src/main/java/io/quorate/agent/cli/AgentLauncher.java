@@ -1,6 +1,6 @@
 package io.quorate.agent.cli;
 
-import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.ConfigSource;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -11,10 +11,10 @@ public interface AgentLauncher {
     /**
      * Runs the agent and blocks until it stops.
      *
-     * @param config a validated configuration for which the start checks have passed
+     * @param source the origin of a validated configuration for which the start checks have passed
      * @param isBootstrap true for the very first start of the cluster
      * @param bootstrapTimeout how long the first start waits for the other nodes; empty to wait indefinitely
      * @return the exit code of the process, see {@link io.quorate.agent.config.AgentExit}
      */
-    int run(AgentConfig config, boolean isBootstrap, Optional<Duration> bootstrapTimeout);
+    int run(ConfigSource source, boolean isBootstrap, Optional<Duration> bootstrapTimeout);
 }

@@ -1,12 +1,18 @@
 package io.quorate.agent.cli;
 
+import io.quorate.agent.config.ActiveSettings;
+import io.quorate.agent.config.ActiveSettings.Difference;
+import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.config.LoadedConfig.EffectiveValue;
+import io.quorate.consensus.ratis.RaftDirectory;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -14,15 +20,17 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code quorate-agent check}, which validates the configuration and prints the settings that are in effect.
+ * Implements {@code quorate-agent check}, which validates the configuration and prints the settings, with a note for each that is not in effect.
  */
 @Command(
         name = "check",
         description =
-                "Validate the configuration, and print every setting with its source. An existing cluster keeps the durability and lease settings with which it was created, whatever this prints. Passwords are not printed.",
+                "Validate the configuration, and print every setting with its source. A note shows the active value of each setting that is not in effect, such as a durability that was edited after the cluster was created. Passwords are not printed.",
         mixinStandardHelpOptions = true,
         footer = {"  quorate-agent check", "  quorate-agent check --machine"})
 final class CheckCommand implements Callable<Integer> {
+    private static final String UNKNOWN = "note: could not compare the settings with the active values: ";
+
     private final CliContext context;
 
     @Mixin
@@ -50,15 +58,37 @@ final class CheckCommand implements Callable<Integer> {
         }
         List<EffectiveValue> values = loaded.get().values();
         int widest = values.stream().mapToInt(CheckCommand::width).max().orElse(0);
+        List<Difference> differences = differences(loaded.get(), err);
         PrintWriter out = spec.commandLine().getOut();
         for (EffectiveValue value : values) {
             String padding = " ".repeat(widest - width(value));
-            out.println(value.path() + ": " + value.value() + padding + "  # " + value.source());
+            out.println(value.path() + ": " + value.value() + padding + "  # " + value.source()
+                    + differences.stream()
+                            .filter(difference -> difference.path().equals(value.path()))
+                            .map(difference -> "; not in effect, active value: " + difference.active())
+                            .collect(Collectors.joining()));
         }
+        differences.forEach(difference -> err.println("note: " + difference.message()));
         List<String> failures =
                 machine ? context.startChecks().apply(loaded.get().config()) : List.of();
         failures.forEach(err::println);
         return (failures.isEmpty() ? AgentExit.OK : AgentExit.PRECONDITION).code();
+    }
+
+    /** Compares the configuration with the values that the agent has stored, and prints a note if they are unknown. */
+    private static List<Difference> differences(LoadedConfig loaded, PrintWriter err) {
+        AgentConfig.Directories directories = loaded.config().directories();
+        try {
+            Optional<ActiveSettings> active = ActiveSettings.read(directories.state());
+            if (active.isEmpty()
+                    && !new RaftDirectory(directories.raft(), loaded.config().cluster(), "").isUnused()) {
+                err.println(UNKNOWN + "the agent has not stored them yet; it does so within seconds of its start");
+            }
+            return active.map(values -> values.differences(loaded)).orElse(List.of());
+        } catch (IOException e) {
+            err.println(UNKNOWN + e + "; run this command as root or as the agent's user");
+            return List.of();
+        }
     }
 
     private static int width(EffectiveValue value) {

@@ -2,6 +2,7 @@ package io.quorate.agent.cli;
 
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.config.ConfigSource;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.detach.DetachFile;
 import java.io.PrintWriter;
@@ -72,7 +73,11 @@ final class RunCommand implements Callable<Integer> {
             failures.forEach(err::println);
             return AgentExit.PRECONDITION.code();
         }
-        return context.launcher().run(checked, bootstrap, bootstrapTimeout);
+        return context.launcher()
+                .run(
+                        new ConfigSource(config.path(context.environment()), context.environment(), loaded.get()),
+                        bootstrap,
+                        bootstrapTimeout);
     }
 
     private Duration seconds(String text) {

@@ -12,6 +12,7 @@ import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.peer.StatusReporter;
 import io.quorate.agent.postgres.archive.ServerArchive;
 import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.log.LogStorage;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -35,6 +36,7 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
     private final StatusReporter reporter;
     private final LocalServer local;
     private final Supplier<List<String>> problems;
+    private final Supplier<List<Remark>> notes;
     private final Supplier<HealthReport> health;
     private volatile Optional<NodeStatus> own = Optional.empty();
     private volatile long publishedAt;
@@ -46,6 +48,7 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
      * @param local reports whether PostgreSQL accepts TLS connections from other nodes, and the state of the WAL
      *     archive
      * @param problems supplies the problems of the agent itself, which the control loop does not know
+     * @param notes supplies the notes of the agent itself
      */
     public StatusExchange(
             NodeId self,
@@ -56,7 +59,9 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
             GroupWatch group,
             LocalServer local,
             Supplier<List<String>> problems,
+            Supplier<List<Remark>> notes,
             Supplier<HealthReport> health) {
+        this.notes = notes;
         this.health = health;
         this.local = local;
         this.problems = problems;
@@ -101,6 +106,9 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
                                         problems.get().stream().map(ProblemCode.AGENT_TLS_SETUP_FAILED::remark),
                                         reporter.problems().stream().map(ProblemCode.PEER_CONNECTION_FAILED::remark))
                                 .toList());
+        for (Remark note : notes.get()) {
+            complete = complete.withNote(note);
+        }
         own = Optional.of(local.loadReport()
                 .flatMap(LoadReport::warning)
                 .map(ProblemCode.LOAD_UNPROTECTED::remark)

@@ -62,8 +62,17 @@ public final class SettingsCalls {
                 .filter(Member::isData)
                 .map(Member::id)
                 .toList();
-        refuse(NodeSettings.refusals(wanted, servers.size() - 1));
-        refuse(CronSchedule.neverDue(state.postgresSettings().settings().parameters(), wanted.parameters()));
+        Map<String, String> stored = state.postgresSettings().settings().parameters();
+        refuse(IneffectiveParameters.refusals(
+                stored,
+                wanted.parameters(),
+                view.earlierAgents().stream().map(Member::id).toList()));
+        List<String> refusals = new ArrayList<>(NodeSettings.refusals(wanted, servers.size() - 1));
+        // An unknown name that is stored already must not block other changes.
+        stored.keySet()
+                .forEach(name -> IneffectiveParameters.unknownBackupName(name).ifPresent(refusals::remove));
+        refuse(refusals);
+        refuse(CronSchedule.neverDue(stored, wanted.parameters()));
         TrySettingsRequest validation = TrySettingsRequest.newBuilder()
                 .addAllParameters(request.getParametersList())
                 .addAllHbaLines(request.getHbaLinesList())

@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.cli.DataDirectoryOperations.Report;
+import io.quorate.agent.config.ActiveSettings;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.config.ConfigFile;
+import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.observation.StopLimit;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -66,6 +69,20 @@ class AgentCliTest {
                     .contains("invalid value \"" + wrong + "\" for --bootstrap-timeout: expected a number of seconds");
         }
         assertThat(err.toString()).contains("warning: peers: the cluster has only one voter");
+    }
+
+    @Test
+    void check_shows_the_active_value_of_a_setting_that_is_not_in_effect_and_succeeds() throws Exception {
+        Files.writeString(file, Files.readString(file).replace("/srv/quorate/state", root.toString()));
+        ActiveSettings.of(
+                        ConfigFile.read(file, Map.of()),
+                        TestCluster.healthy().async().state())
+                .write(root);
+
+        assertThat(run("check", "--config", file.toString())).isZero();
+
+        assertThat(out.toString()).containsPattern("durability: quorum +# default; not in effect, active value: async");
+        assertThat(err.toString()).contains("note: durability is quorum by default, but the active value is async");
     }
 
     @Test
@@ -250,8 +267,8 @@ class AgentCliTest {
     }
 
     private int run(String... arguments) {
-        AgentLauncher launcher = (config, isBootstrap, timeout) -> {
-            launched.add(config.node() + " bootstrap=" + isBootstrap
+        AgentLauncher launcher = (source, isBootstrap, timeout) -> {
+            launched.add(source.atStart().config().node() + " bootstrap=" + isBootstrap
                     + timeout.map(end -> " for " + end.toSeconds() + " s").orElse(""));
             return 42;
         };

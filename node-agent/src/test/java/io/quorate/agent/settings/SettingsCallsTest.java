@@ -11,16 +11,22 @@ import io.quorate.agent.api.ApiFixture;
 import io.quorate.agent.api.StreamTiming;
 import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.events.Note;
+import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.consensus.command.ClusterCommand.ChangeSettings;
 import io.quorate.consensus.log.ProposalOutcome;
+import io.quorate.consensus.model.PostgresSettings;
+import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.proto.v1.ChangeSettingsReply;
 import io.quorate.proto.v1.ChangeSettingsRequest;
 import io.quorate.proto.v1.GetSettingsRequest;
 import io.quorate.proto.v1.Parameter;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class SettingsCallsTest {
     private static final ChangeSettingsRequest WORK_MEM = request("work_mem", "64MB");
@@ -98,6 +104,82 @@ final class SettingsCallsTest {
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, WORK_MEM))
                 .contains("no node's PostgreSQL server was available");
         assertThat(agent.log.proposed()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "lease.duration|cannot be changed afterwards",
+                "durability|is a setting of the agent",
+                "lease.durations|resembles the agent setting lease.duration",
+                "leas.duration|resembles the agent setting lease.duration",
+                "lease.ttl|belong to the agent configuration file",
+                "primary_crash.action|restart the agent",
+                "priority|clusterctl member",
+                "backup.kep|unknown backup parameter",
+                "dumps.times|the dump parameters begin with",
+                "postgresql.work_mem|without this prefix"
+            })
+    void a_name_that_would_have_no_effect_is_refused_with_the_right_place(String name, String reason) {
+        assertThat(refusal(Status.Code.INVALID_ARGUMENT, request(name, "15s"))).contains(name, reason);
+        assertThat(agent.log.proposed()).isEmpty();
+    }
+
+    @Test
+    void parameters_of_extensions_and_the_replication_timeouts_are_accepted() {
+        List<String> names = List.of(
+                "pg_stat_statements.max",
+                "postgis.backend",
+                "postgres_fdw.application_name",
+                "pgaudit.role",
+                "app.timeout",
+                "cron.host",
+                "cluster_name",
+                "wal_sender_timeout",
+                "wal_receiver_timeout");
+        names.forEach(name -> assertThat(
+                        agent.call().changeSettings(request(name, "1")).hasVersion())
+                .isTrue());
+    }
+
+    @Test
+    void a_stored_parameter_without_effect_is_reported_and_does_not_block_other_changes() {
+        Map<String, String> stored = Map.of("lease.duration", "15s", "backup.typo", "1", "hooks.url", "a");
+        agent.log.state(healthy()
+                .state()
+                .change()
+                .settingsVersions(
+                        List.of(new SettingsVersion(1, new PostgresSettings(stored, List.of(), List.of()), "anna", 1)))
+                .build());
+        ChangeSettingsRequest.Builder keeping =
+                request("hooks.url", "b").toBuilder().setAfter(1);
+        keeping.addAllParameters(request("backup.typo", "1").getParametersList());
+        ChangeSettingsRequest changing = keeping.clone()
+                .addAllParameters(request("lease.duration", "20s").getParametersList())
+                .build();
+        keeping.addAllParameters(request("lease.duration", "15s").getParametersList());
+
+        assertThat(agent.call().changeSettings(keeping.build()).getVersion().getNumber())
+                .isEqualTo(2);
+        assertThat(agent.call()
+                        .changeSettings(WORK_MEM.toBuilder().setAfter(1).build())
+                        .hasVersion())
+                .isTrue();
+        assertThat(refusal(Status.Code.INVALID_ARGUMENT, changing)).startsWith("lease.duration cannot be set");
+        assertThat(IneffectiveParameters.notes(stored))
+                .hasSize(2)
+                .anyMatch(note -> note.contains("--reset lease.duration"));
+    }
+
+    @Test
+    void a_parameter_that_an_earlier_agent_reserves_is_refused_until_that_agent_is_upgraded() {
+        agent.setCluster(
+                healthy().reports(StatusBuilder.standby("node-b", "node-a").ofEarlierAgent()));
+
+        assertThat(refusal(Status.Code.INVALID_ARGUMENT, request("wal_sender_timeout", "0")))
+                .contains("node-b", "upgrade all agents first");
+        assertThat(agent.call().changeSettings(WORK_MEM).hasVersion()).isTrue();
     }
 
     @Test

@@ -60,7 +60,7 @@ public record BackupPlan(
      * @throws IllegalArgumentException with a message for the operator that lists all errors
      */
     public static Optional<BackupPlan> of(Map<String, String> parameters) {
-        List<String> errors = errors(parameters);
+        List<String> errors = invalidValues(parameters);
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException(String.join("; ", errors));
         }
@@ -83,10 +83,20 @@ public record BackupPlan(
     /** Returns one message for each error in the backup parameters. */
     public static List<String> errors(Map<String, String> parameters) {
         List<String> found = new ArrayList<>();
-        parameters.keySet().stream()
-                .filter(name -> name.startsWith(PREFIX))
-                .filter(Predicate.not(NAMES::contains))
-                .forEach(name -> found.add("unknown backup parameter " + name + ": expected one of " + NAMES));
+        parameters.keySet().forEach(name -> unknownName(name).ifPresent(found::add));
+        found.addAll(invalidValues(parameters));
+        return found;
+    }
+
+    /** Returns a message if the name has the prefix of the backup parameters but is not one of them. Such a parameter does not prevent backups. */
+    public static Optional<String> unknownName(String name) {
+        return name.startsWith(PREFIX) && !NAMES.contains(name)
+                ? Optional.of("unknown backup parameter " + name + ": expected one of " + NAMES)
+                : Optional.empty();
+    }
+
+    private static List<String> invalidValues(Map<String, String> parameters) {
+        List<String> found = new ArrayList<>();
         check(parameters, STANZA, "[A-Za-z0-9][A-Za-z0-9_.-]{0,63}", "letters, digits, '.', '-' and '_'", found);
         check(parameters, REPOSITORY, "/.*", "an absolute path", found);
         check(parameters, CONFIG, "/.*", "an absolute path", found);

@@ -48,7 +48,7 @@ public record DumpPlan(String directory, CronSchedule times, int daily, int week
      * @throws IllegalArgumentException with a message for the operator that lists all errors
      */
     public static Optional<DumpPlan> of(Map<String, String> parameters) {
-        List<String> errors = errors(parameters);
+        List<String> errors = invalidValues(parameters);
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException(String.join("; ", errors));
         }
@@ -68,11 +68,21 @@ public record DumpPlan(String directory, CronSchedule times, int daily, int week
     /** Returns one message for each error in the dump parameters. */
     public static List<String> errors(Map<String, String> parameters) {
         List<String> found = new ArrayList<>();
-        parameters.keySet().stream()
-                .filter(name -> name.startsWith(PREFIX))
-                .filter(name -> !name.equals(DIRECTORY) && !DEFAULTS.containsKey(name))
-                .forEach(name -> found.add("unknown dump parameter " + name + ": expected " + DIRECTORY + " or one of "
-                        + DEFAULTS.keySet().stream().sorted().toList()));
+        parameters.keySet().forEach(name -> unknownName(name).ifPresent(found::add));
+        found.addAll(invalidValues(parameters));
+        return found;
+    }
+
+    /** Returns a message if the name has the prefix of the dump parameters but is not one of them. Such a parameter does not prevent dumps. */
+    public static Optional<String> unknownName(String name) {
+        return name.startsWith(PREFIX) && !name.equals(DIRECTORY) && !DEFAULTS.containsKey(name)
+                ? Optional.of("unknown dump parameter " + name + ": expected " + DIRECTORY + " or one of "
+                        + DEFAULTS.keySet().stream().sorted().toList())
+                : Optional.empty();
+    }
+
+    private static List<String> invalidValues(Map<String, String> parameters) {
+        List<String> found = new ArrayList<>();
         String directory = parameters.getOrDefault(DIRECTORY, "/");
         if (!directory.startsWith("/")) {
             found.add("invalid value \"" + directory + "\" for " + DIRECTORY + ": expected an absolute path");

@@ -101,8 +101,7 @@ class BackupPlanTest {
                 "backup.keep|0|an integer from 1 to 9999",
                 "backup.full|at night|five crontab fields",
                 "backup.full|0 25 * * *|five crontab fields",
-                "backup.proof|0 0 4 * * 0|five crontab fields",
-                "backup.typo|1|expected one of"
+                "backup.proof|0 0 4 * * 0|five crontab fields"
             })
     void an_invalid_setting_is_reported_with_its_name_and_the_expected_value(
             String name, String value, String allowed) {
@@ -110,6 +109,14 @@ class BackupPlanTest {
                 name.equals("backup.stanza") ? Map.of(name, value) : Map.of("backup.stanza", "shop", name, value);
         assertThat(BackupPlan.errors(wrong)).singleElement().asString().contains(name, allowed);
         assertThatThrownBy(() -> BackupPlan.of(wrong)).hasMessageContaining(allowed);
+    }
+
+    @Test
+    void an_unknown_name_is_an_error_but_does_not_stop_the_backups() {
+        Map<String, String> stored = Map.of("backup.stanza", "shop", "backup.typo", "1");
+
+        assertThat(BackupPlan.errors(stored)).singleElement().asString().contains("backup.typo", "expected one of");
+        assertThat(BackupPlan.of(stored)).isPresent();
     }
 
     @Test

@@ -1,0 +1,100 @@
+package io.quorate.agent.settings;
+
+import io.quorate.agent.config.ActiveSettings;
+import io.quorate.agent.config.ConfigException;
+import io.quorate.agent.config.ConfigSource;
+import io.quorate.agent.os.PeriodicTask;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
+import io.quorate.consensus.log.ClusterLog;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.NodeId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports the values in the agent configuration file that are not in effect, as notes in the node's status and once in
+ * the agent log. It also stores the active values for {@code quorate-agent check}.
+ */
+public final class ConfigWatch implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ConfigWatch.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+    private final NodeId self;
+    private final ConfigSource source;
+    private final ClusterLog log;
+    private final PeriodicTask task = PeriodicTask.conditional("config-watch", this::check, this::logFailure);
+    private volatile List<Remark> notes = List.of();
+
+    ConfigWatch(ConfigSource source, ClusterLog log) {
+        this.self = source.atStart().config().node();
+        this.source = source;
+        this.log = log;
+    }
+
+    public static ConfigWatch start(ConfigSource source, ClusterLog log) {
+        ConfigWatch watch = new ConfigWatch(source, log);
+        watch.task.start(Duration.ofSeconds(1), INTERVAL);
+        return watch;
+    }
+
+    /** Returns the notes of the last check. May be called from any thread. */
+    public List<Remark> notes() {
+        return notes;
+    }
+
+    boolean check() throws IOException {
+        ClusterState state = log.applied().state();
+        // A new cluster records eager_failover after its other settings, but before the first epoch.
+        boolean isEagerFailoverPending = state.lastEpoch().equals(Epoch.NONE)
+                && source.atStart().config().clusterSettings().eagerFailover()
+                && !state.settings().eagerFailover();
+        if (!state.isBootstrapped() || isEagerFailoverPending) {
+            return false;
+        }
+        ActiveSettings active = ActiveSettings.of(source.atStart(), state);
+        List<String> messages = new ArrayList<>(differences(active));
+        if (state.primary().filter(primary -> primary.holder().equals(self)).isPresent()) {
+            messages.addAll(IneffectiveParameters.notes(
+                    state.postgresSettings().settings().parameters()));
+        }
+        List<Remark> found =
+                messages.stream().map(ProblemCode.SETTING_IGNORED::remark).toList();
+        found.stream()
+                .filter(note -> !notes.contains(note))
+                .forEach(note -> LOG.atWarn().addKeyValue("node", self).log(note.text()));
+        notes = found;
+        active.write(source.atStart().config().directories().state());
+        return true;
+    }
+
+    private List<String> differences(ActiveSettings active) {
+        try {
+            List<String> expected = active.differences(source.atStart()).stream()
+                    .filter(ActiveSettings.Difference::isFormerMemberPossible)
+                    .map(ActiveSettings.Difference::key)
+                    .toList();
+            return active.differences(source.readAgain()).stream()
+                    .filter(difference -> !difference.isFormerMemberPossible() || !expected.contains(difference.key()))
+                    .map(ActiveSettings.Difference::message)
+                    .toList();
+        } catch (ConfigException invalid) {
+            return List.of("the agent configuration file is not in effect, and the agent would not start with it: "
+                    + String.join("; ", invalid.problems()));
+        }
+    }
+
+    private void logFailure(Exception failure) {
+        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("could not store the agent's active settings");
+    }
+
+    @Override
+    public void close() {
+        task.close();
+    }
+}
