@@ -210,7 +210,15 @@ public final class Agent implements AutoCloseable {
         bootstrap.stopBootstrapServer();
         openApi(List.of(peers, cluster, clients.service()));
         openClientListeners(
-                clients, () -> new NodeSnapshots(identity(), exchange, clock, log, cluster.views()), cluster.views());
+                clients,
+                () -> new NodeSnapshots(
+                        identity(),
+                        exchange,
+                        clock,
+                        log,
+                        cluster.views(),
+                        !config.notLoadBalanced().contains(self)),
+                cluster.views());
         opened(space).start(loop, () -> isServerStarting(log, exchange));
         opened(new HealthMonitor(self, health, cluster.views()::now, router, journal))
                 .start();

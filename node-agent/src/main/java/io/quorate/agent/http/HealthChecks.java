@@ -27,7 +27,9 @@ final class HealthChecks {
                     "/standby-leader",
                     "/standby_leader"),
             HealthCheck.of(
-                    "This node is a standby that accepts read-only connections.", HealthChecks::isReplica, "/replica"),
+                    "This node is a standby that accepts read-only connections, and load_balance is not false.",
+                    HealthChecks::isReplica,
+                    "/replica"),
             HealthCheck.of(
                     "Either /replica or /primary passes.",
                     HealthCheck.orPrimary(HealthChecks::isReplica),
@@ -71,7 +73,7 @@ final class HealthChecks {
     private HealthChecks() {}
 
     private static boolean isReplica(NodeSnapshot snapshot, Query query) {
-        return snapshot.isStandby()
+        return snapshot.isLoadBalancedStandby()
                 && (!query.wantsStreaming() || snapshot.isStreaming())
                 && query.maxLag()
                         .map(maxLag -> isWithin(maxLag, lag(snapshot, false)))

@@ -25,6 +25,7 @@ import java.util.Optional;
  * @param leaderSeen the wall-clock time at which a Raft leader was last known
  * @param others the statuses that the other nodes have reported
  * @param switchoverPendingFor how long this node has seen the pending switchover; empty if there is none
+ * @param isLoadBalanced false if the configuration excludes this node from the health checks for standbys
  */
 public record NodeSnapshot(
         ApiIdentity identity,
@@ -35,7 +36,8 @@ public record NodeSnapshot(
         Leadership leadership,
         Optional<Instant> leaderSeen,
         Map<NodeId, SeenStatus> others,
-        Optional<Duration> switchoverPendingFor) {
+        Optional<Duration> switchoverPendingFor,
+        boolean isLoadBalanced) {
     public NodeSnapshot {
         others = Map.copyOf(others);
     }
@@ -110,6 +112,11 @@ public record NodeSnapshot(
                 .filter(said -> said.admitsClients().orElse(false))
                 .filter(said -> !said.leavesSync())
                 .isPresent();
+    }
+
+    /** Returns true if this node is a standby to which load balancers may send clients. */
+    boolean isLoadBalancedStandby() {
+        return isLoadBalanced && isStandby();
     }
 
     boolean isStreaming() {

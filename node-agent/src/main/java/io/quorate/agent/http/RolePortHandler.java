@@ -25,7 +25,7 @@ final class RolePortHandler extends ChannelInboundHandlerAdapter {
         if (snapshot.isPrimary()) {
             return "MASTER";
         }
-        return snapshot.isStandby() ? "STANDBY" : "OFFLINE";
+        return snapshot.isLoadBalancedStandby() ? "STANDBY" : "OFFLINE";
     }
 
     @Override

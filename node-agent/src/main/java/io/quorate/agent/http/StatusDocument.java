@@ -39,6 +39,9 @@ final class StatusDocument {
                 .isPresent()) {
             json.put("pending_restart", true);
         }
+        if (!snapshot.isLoadBalanced()) {
+            json.putObject("tags").put("noloadbalance", true);
+        }
         if (snapshot.isPaused()) {
             json.put("pause", true);
         }

@@ -22,10 +22,17 @@ public final class NodeSnapshots implements Supplier<NodeSnapshot> {
     private final LeaseClock clock;
     private final ClusterLog log;
     private final ClusterViews views;
+    private final boolean isLoadBalanced;
     private Optional<Instant> leaderSeen = Optional.empty();
 
     public NodeSnapshots(
-            ApiIdentity identity, StatusExchange exchange, LeaseClock clock, ClusterLog log, ClusterViews views) {
+            ApiIdentity identity,
+            StatusExchange exchange,
+            LeaseClock clock,
+            ClusterLog log,
+            ClusterViews views,
+            boolean isLoadBalanced) {
+        this.isLoadBalanced = isLoadBalanced;
         this.views = views;
         this.identity = identity;
         this.exchange = exchange;
@@ -52,6 +59,7 @@ public final class NodeSnapshots implements Supplier<NodeSnapshot> {
                 leadership,
                 leaderSeen,
                 exchange.others(),
-                views.answerSource(false).switchoverPendingFor());
+                views.answerSource(false).switchoverPendingFor(),
+                isLoadBalanced);
     }
 }

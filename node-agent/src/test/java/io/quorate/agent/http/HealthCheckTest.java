@@ -157,6 +157,28 @@ class HealthCheckTest {
         assertThat(codeOf(path, NodeSnapshotBuilder.standby().state(state))).isEqualTo(HttpAnswer.OK);
     }
 
+    /** Patroni's tag noloadbalance affects the same paths. */
+    @Test
+    void load_balance_false_fails_every_check_that_selects_a_standby() {
+        List<NodeSnapshotBuilder> standbys = List.of(
+                NodeSnapshotBuilder.standby(), NodeSnapshotBuilder.standby().state(ClusterStates.healthy()));
+        for (NodeSnapshotBuilder standby : standbys) {
+            assertThat(passingPaths(standby)).contains("/replica", "/read-only");
+            assertThat(passingPaths(standby.notLoadBalanced())).containsExactly("/health", "/liveness", "/readiness");
+            assertThat(RolePortHandler.of(standby.build())).isEqualTo("OFFLINE");
+            assertThat(StatusDocument.of(standby.build())).contains("\"tags\":{\"noloadbalance\":true}");
+        }
+        assertThat(passingPaths(NodeSnapshotBuilder.primary().notLoadBalanced()))
+                .isEqualTo(passingPaths(NodeSnapshotBuilder.primary()));
+    }
+
+    private static List<String> passingPaths(NodeSnapshotBuilder snapshot) {
+        return HealthChecks.ALL.stream()
+                .flatMap(check -> check.paths().stream())
+                .filter(path -> codeOf(path, snapshot) == HttpAnswer.OK)
+                .toList();
+    }
+
     @Test
     void a_diverged_standby_fails_the_replica_check() {
         NodeSnapshotBuilder snapshot =

@@ -34,6 +34,7 @@ final class NodeSnapshotBuilder {
     private Optional<Duration> leaseRemaining = Optional.empty();
     private ClusterState state = ClusterStates.quorum(ClusterStates.healthy());
     private Optional<NodeId> leader = Optional.of(ClusterStates.NODE_C);
+    private boolean isLoadBalanced = true;
 
     private NodeSnapshotBuilder(NodeId self) {
         this.self = self;
@@ -123,6 +124,11 @@ final class NodeSnapshotBuilder {
                 .reports(standbyStatus(ClusterStates.NODE_B).state(NodeState.FENCED));
     }
 
+    NodeSnapshotBuilder notLoadBalanced() {
+        isLoadBalanced = false;
+        return this;
+    }
+
     NodeSnapshot build() {
         Map<NodeId, SeenStatus> others = new TreeMap<>(statuses);
         Optional<SeenStatus> own = Optional.ofNullable(others.remove(self));
@@ -135,6 +141,7 @@ final class NodeSnapshotBuilder {
                 new Leadership(3, leader, false),
                 leader.map(known -> NOW),
                 others,
-                Optional.empty());
+                Optional.empty(),
+                isLoadBalanced);
     }
 }

@@ -55,7 +55,8 @@ class PageTest {
                 new Leadership(1, Optional.empty(), false),
                 Optional.empty(),
                 Map.of(),
-                Optional.empty());
+                Optional.empty(),
+                true);
         server = HttpServer.start(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 "a test",
