@@ -16,6 +16,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.quorate.agent.bootstrap.JoinClient;
+import io.quorate.agent.bootstrap.JoinOffer;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.SecretFiles;
 import io.quorate.agent.decision.operator.TestCluster;
@@ -173,6 +174,41 @@ class JoinWithTokenTest {
         AgentTransport node = AgentTransport.tls(identity("node-a"), "node-a", true, () -> false);
         assertThatThrownBy(() -> call(node::dial).join(request))
                 .hasMessageContaining("only to a host with a join token");
+    }
+
+    @Test
+    void a_data_node_provides_the_settings_if_the_coordinator_is_a_witness() throws Exception {
+        NodeId name = new NodeId("witness");
+        try (ApiFixture witness = new ApiFixture(
+                name,
+                StreamTiming.DEFAULT,
+                log -> ApiFixture.withoutRecovery(name, log),
+                new JoinProvisioner(CLUSTER, name, secrets, Map.of(), Set.of(), "", InstantSource.system()),
+                AgentTransport.tls(identity(name.name()), name.name(), true, () -> false))) {
+            String api = "127.0.0.1:" + agent.port();
+            Address coordinator = new Address("127.0.0.1", witness.port());
+            TestCluster cluster = healthy()
+                    .without(TestCluster.A)
+                    .without(TestCluster.B)
+                    .with(D)
+                    .with(new Member(C, MemberKind.DATA, "c:7400", api, "c:5432", 50, 1))
+                    .with(new Member(name, MemberKind.WITNESS, "w:7400", coordinator.toString(), "", 50, 1));
+            for (ApiFixture each : List.of(agent, witness)) {
+                each.setCluster(cluster);
+                each.log.leading(name);
+            }
+            witness.log.answering(command -> new ProposalOutcome.Applied(9));
+
+            JoinOffer offer = JoinClient.request(joinToken("node-d"), coordinator);
+
+            assertThat(offer.source().map(Member::id)).contains(C);
+            assertThat(offer.settings()).containsKey("listen.http");
+            assertThat(offer.secret("authority.key")).isNotEmpty();
+
+            agent.close();
+            assertThat(JoinClient.request(joinToken("node-d"), coordinator).lacksPostgresSettings())
+                    .isTrue();
+        }
     }
 
     @Test
