@@ -32,7 +32,10 @@ class ImportIT {
         LocalCluster cluster = incident.cluster();
         Path file = Files.writeString(cluster.directory.resolve("patroni.yml"), PATRONI);
         String printed = cluster.succeed(
-                        cluster.directory.resolve("dist/bin/quorate-agent").toString(), "import", file.toString())
+                        cluster.directory.resolve("dist/bin/quorate-agent").toString(),
+                        "import",
+                        file.toString(),
+                        "--settings-commands")
                 .stdout();
         String commands =
                 printed.substring(printed.indexOf("clusterctl settings set"), printed.indexOf("# Settings without"));

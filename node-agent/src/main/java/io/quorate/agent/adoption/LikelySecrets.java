@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
  * cluster-wide settings, and they are stored in the Raft log of every node, including witnesses. False positives are
  * preferred, because an operator can still make such a setting cluster-wide explicitly.
  */
-final class LikelySecrets {
+public final class LikelySecrets {
     private static final String KEYWORDS = "(?:pass|pwd|secret|token|credential|key)";
 
     /** Excludes names that end in file, path or dir, because a file name is not a secret. */
@@ -35,14 +35,14 @@ final class LikelySecrets {
      *
      * @param name the parameter name in lower case
      */
-    static boolean isParameter(String name, String value) {
+    public static boolean isParameter(String name, String value) {
         boolean isNamed = NAME.matcher(name).find() && !HARMLESS.contains(name);
         return (isNamed && !HARMLESS_VALUE.matcher(value).matches())
                 || VALUE.matcher(value).find();
     }
 
     /** Returns true if a pg_hba.conf rule contains a secret. */
-    static boolean isInLine(String line) {
+    public static boolean isInLine(String line) {
         return LINE.matcher(line).find();
     }
 }

@@ -37,23 +37,27 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "import",
         description =
-                "Translate a Patroni or repmgr configuration for Quorate. Print this node's agent configuration file, the commands that apply the cluster-wide settings, and notes on settings that have no direct equivalent. The existing installation is not changed.",
+                "Translate a Patroni or repmgr configuration for Quorate. Run this command on the primary's host, with the files of all nodes, so that each node keeps its tags. Print this node's agent configuration file, the next steps, the settings in which the files disagree, and notes on settings that have no direct equivalent. The existing installation is not changed.",
         mixinStandardHelpOptions = true,
-        footer = "  quorate-agent import /etc/patroni/config.yml n1=db1 n2=db2 n3=db3")
+        footer = {
+            "  quorate-agent import /etc/patroni/config.yml db2.yml db3.yml",
+            "  quorate-agent import /etc/patroni/config.yml n1=db1 n2=db2 n3=db3"
+        })
 final class ImportCommand implements Callable<Integer> {
     private final CliContext context;
 
     @Parameters(
             index = "0",
             paramLabel = "FILE",
-            description = "Patroni's YAML file, the output of 'patronictl show-config', or repmgr.conf.")
+            description = "The primary's Patroni YAML file or repmgr.conf, or the output of 'patronictl show-config'.")
     private Path file = Path.of("");
 
     @Parameters(
             index = "1..*",
             arity = "0..*",
-            paramLabel = "NODE=HOST",
-            description = "Name of each other node and the host at which this node reaches it, as for 'init'.")
+            paramLabel = "FILE|NODE=HOST",
+            description =
+                    "The file of each other node. NODE=HOST, as for 'init', adds a node that has no file, or replaces the host in its file.")
     private List<String> nodes = new ArrayList<>();
 
     @Option(
@@ -84,6 +88,12 @@ final class ImportCommand implements Callable<Integer> {
                     "Write the agent configuration to this file instead of printing it. The file must not exist yet.")
     private @Nullable Path output;
 
+    @Option(
+            names = "--settings-commands",
+            description =
+                    "Also print the commands that set Patroni's parameters, rules and slots in a cluster that does not adopt the server. An adoption takes them over without these commands.")
+    private boolean printsAllSettings;
+
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -99,10 +109,15 @@ final class ImportCommand implements Callable<Integer> {
                     spec.commandLine(), "invalid value \"" + cluster + "\" for --cluster: expected " + NodeId.RULE);
         }
         List<NamedHost> named = nodes.stream()
+                .filter(text -> !isFile(text))
                 .map(text -> NamedHost.parse(spec.commandLine(), text))
                 .toList();
+        if (named.stream().map(NamedHost::node).distinct().count() < named.size()) {
+            spec.commandLine().getErr().println("a node is named twice in " + nodes + ": names must be unique");
+            return AgentExit.CONFIGURATION.code();
+        }
         try {
-            Imported imported = Migration.of(ImportSource.read(file), known(named));
+            Imported imported = Migration.of(ImportSource.read(file), otherFiles(), witnesses, known(named));
             return print(imported, named).code();
         } catch (ConfigException e) {
             e.problems().forEach(err::println);
@@ -113,14 +128,26 @@ final class ImportCommand implements Callable<Integer> {
         }
     }
 
+    /** Returns true if the argument names a file. A word that could be a node name is a file only if it exists. */
+    private static boolean isFile(String argument) {
+        return (!argument.isEmpty() && Files.exists(Path.of(argument))) || argument.matches("[^=]*[/.][^=]*");
+    }
+
+    private List<ImportSource> otherFiles() throws ConfigException {
+        List<ImportSource> files = new ArrayList<>();
+        for (String argument : nodes) {
+            if (isFile(argument)) {
+                files.add(ImportSource.read(Path.of(argument)));
+            }
+        }
+        return files;
+    }
+
     private Migration.Options known(List<NamedHost> named) throws ConfigException {
         Path second = showConfigFile;
         return new Migration.Options(
                 Optional.ofNullable(cluster),
-                named.stream()
-                        .map(NamedHost::node)
-                        .filter(node -> !witnesses.contains(node.name()))
-                        .collect(Collectors.toSet()),
+                named.stream().map(NamedHost::node).collect(Collectors.toSet()),
                 second == null ? Optional.empty() : Optional.of(ImportSource.read(second)),
                 context.environment());
     }
@@ -128,7 +155,7 @@ final class ImportCommand implements Callable<Integer> {
     private AgentExit print(Imported imported, List<NamedHost> named) throws ConfigException, IOException {
         ImportText text = new ImportText(imported, spec.commandLine().getOut());
         if (imported.node().isPresent()) {
-            if (!printNode(imported.node().get(), named, text)) {
+            if (!printNode(imported.nodes(), named, text)) {
                 return AgentExit.PRECONDITION;
             }
         } else if (output != null) {
@@ -137,32 +164,42 @@ final class ImportCommand implements Callable<Integer> {
                     "--output requires the configuration file of a node, but \"" + file
                             + "\" does not describe a node");
         }
-        text.settings();
+        text.settings(printsAllSettings || imported.node().isEmpty());
+        text.differences();
         text.remarks();
         return AgentExit.OK;
     }
 
     /**
-     * Prints or writes the agent configuration file, and prints the bootstrap command. Returns false if the output file
+     * Prints or writes the agent configuration file, and prints the next steps. Returns false if the output file
      * already exists.
      */
-    private boolean printNode(Imported.Node node, List<NamedHost> named, ImportText text)
+    private boolean printNode(List<Imported.Node> imported, List<NamedHost> named, ImportText text)
             throws ConfigException, IOException {
-        List<Member> members = members(node, named);
+        Imported.Node node = imported.get(0);
+        List<Member> members = ImportMembers.of(imported, named, witnesses);
+        Set<NodeId> notLoadBalanced = imported.stream()
+                .filter(each -> !each.isLoadBalanced())
+                .map(Imported.Node::id)
+                .collect(Collectors.toSet());
         Path usual = new ConfigOption().path(context.environment()).toAbsolutePath();
         Path target = output == null ? usual : output.toAbsolutePath();
         NodeFile.Locations paths = new PathOptions().at(target, members.get(0));
-        String content = new NodeFile(node.cluster(), node.id(), members, Map.of(), paths, node.own()).text();
+        String content =
+                new NodeFile(node.cluster(), node.id(), members, Map.of(), paths, node.own(), notLoadBalanced).text();
         check(target, content);
         if (members.size() == 1) {
-            warn(file + " does not list the other nodes: add them as arguments, for example n2=db2 n3=db3");
+            warn(
+                    file
+                            + " does not list the other nodes: add their files as arguments, or their names and hosts, for example n2=db2 n3=db3");
         }
         if (output == null) {
-            text.file(content);
+            text.file(content, target);
         } else if (!write(target, content)) {
             return false;
         }
-        text.bootstrapCommand(node, members, target.equals(usual) ? Optional.empty() : Optional.of(target));
+        text.nodes(members);
+        text.steps(node.cluster(), members, target.equals(usual) ? Optional.empty() : Optional.of(target));
         return true;
     }
 
@@ -182,33 +219,6 @@ final class ImportCommand implements Callable<Integer> {
 
     private void warn(String sentence) {
         spec.commandLine().getErr().println("warning: " + sentence);
-    }
-
-    /**
-     * Returns the members, with this node first. If this node is also named on the command line, that host overrides
-     * the imported one.
-     */
-    private List<Member> members(Imported.Node node, List<NamedHost> named) {
-        int port = node.postgres().port();
-        NamedHost self = named.stream()
-                .filter(each -> each.node().equals(node.id()))
-                .findFirst()
-                .orElse(new NamedHost(node.id(), node.postgres().host()));
-        List<Member> members = new ArrayList<>();
-        members.add(member(self, node.priority(), port));
-        named.stream()
-                .filter(each -> !each.node().equals(node.id()))
-                .forEach(each -> members.add(member(each, Member.DEFAULT_PRIORITY, port)));
-        return members;
-    }
-
-    private Member member(NamedHost named, int priority, int postgresPort) {
-        return named.member(
-                witnesses.contains(named.node().name()),
-                priority,
-                NamedHost.RAFT_PORT,
-                NamedHost.API_PORT,
-                postgresPort);
     }
 
     private boolean write(Path target, String content) throws IOException {

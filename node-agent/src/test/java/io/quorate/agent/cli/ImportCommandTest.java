@@ -46,20 +46,46 @@ class ImportCommandTest {
         assertThat(out.toString())
                 .contains(
                         "\ncluster: batman\nnode: pg1\n",
-                        "- {name: pg1, raft: \"10.0.0.1:7400\", api: \"10.0.0.1:7401\", postgres: \"10.0.0.1:5433\"}",
+                        "- {name: pg1, raft: \"10.0.0.1:7400\", api: \"10.0.0.1:7401\", postgres: \"10.0.0.1:5433\", sync: false}",
                         "- {name: pg3, raft: \"10.0.0.3:7400\", api: \"10.0.0.3:7401\"}",
-                        "\nquorate-agent init batman pg1=10.0.0.1 pg2=10.0.0.2 pg3=10.0.0.3 --witness pg3 --postgres-port 5433\n",
-                        "\nclusterctl settings set \\\n  work_mem=64MB\nclusterctl member set pg1 --no-sync\n",
-                        "patroni.yml:3: bootstrap.dcs: Patroni reads this section only once");
+                        "\nquorate-agent init batman pg1=10.0.0.1 pg2=10.0.0.2 pg3=10.0.0.3 --witness pg3\n",
+                        "pg2: its file was not given",
+                        "PostgreSQL keeps running",
+                        "patroni.yml:3: bootstrap.dcs: Patroni reads this section only once")
+                .as("the adoption takes the settings over")
+                .doesNotContain("clusterctl settings set");
         assertThat(err.toString()).isEmpty();
         assertThat(root).isDirectoryNotContaining("glob:**.yaml");
+
+        assertThat(run("import", patroni.toString(), "pg2=10.0.0.2", "--settings-commands"))
+                .isZero();
+        assertThat(out.toString()).contains("\nclusterctl settings set \\\n  work_mem=64MB\n");
     }
 
     /** What is written is what 'init' goes on with, and what 'check' accepts as soon as there are secrets. */
     @Test
     void init_uses_the_generated_file() throws IOException {
-        assertThat(run("import", patroni.toString(), "pg2=10.0.0.2", "pg3=10.0.0.3", "--output", output.toString()))
+        String other = "scope: batman\nname: %s\npostgresql: {connect_address: '%s', data_dir: /a}\ntags: {%s}\n";
+        Path second = Files.writeString(
+                root.resolve("pg2.yml"), other.formatted("pg2", "10.0.0.1:5434", "failover_priority: 2"));
+        Path third = Files.writeString(
+                root.resolve("pg3.yml"),
+                other.formatted("pg3", "10.0.0.3:5432", "nofailover: true, nosync: true, noloadbalance: true"));
+        assertThat(run(
+                        "import",
+                        patroni.toString(),
+                        second.toString(),
+                        "pg3=10.0.0.9",
+                        third.toString(),
+                        "--output",
+                        output.toString()))
+                .as(err.toString())
                 .isZero();
+        assertThat(output)
+                .content()
+                .contains(
+                        "{name: pg2, raft: \"10.0.0.1:7410\", api: \"10.0.0.1:7411\", postgres: \"10.0.0.1:5434\", priority: 51}",
+                        "postgres: \"10.0.0.9:5432\", priority: 0, sync: false, load_balance: false}");
         assertThat(out.toString())
                 .contains("created " + output, " --config " + output)
                 .doesNotContain("cluster: batman");
@@ -109,7 +135,7 @@ class ImportCommandTest {
                 .isEqualTo(AgentExit.USAGE.code());
         assertThat(err.toString()).contains("shown\" does not describe a node");
 
-        assertThat(run("import", patroni.toString(), "--show-config", shown.toString()))
+        assertThat(run("import", patroni.toString(), "--settings-commands", "--show-config", shown.toString()))
                 .isZero();
         assertThat(out.toString()).doesNotContain("work_mem=64MB");
     }
@@ -120,6 +146,8 @@ class ImportCommandTest {
         assertThat(err.toString()).contains("none: file does not exist");
         assertThat(run("import", patroni.toString(), "pg2")).isEqualTo(AgentExit.USAGE.code());
         assertThat(err.toString()).contains("invalid value \"pg2\" for NODE=HOST");
+        assertThat(run("import", patroni.toString(), "pg2.yml")).isEqualTo(AgentExit.CONFIGURATION.code());
+        assertThat(err.toString()).contains("pg2.yml: file does not exist");
         assertThat(run("import", patroni.toString(), "--cluster=X")).isEqualTo(AgentExit.USAGE.code());
         assertThat(err.toString()).contains("invalid value \"X\" for --cluster");
 

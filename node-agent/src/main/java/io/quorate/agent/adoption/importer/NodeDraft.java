@@ -19,7 +19,9 @@ final class NodeDraft {
     private Optional<String> name = Optional.empty();
     private Optional<Address> postgres = Optional.empty();
     private int priority = Member.DEFAULT_PRIORITY;
+    private int rank;
     private boolean mayAcknowledge = true;
+    private boolean isLoadBalanced = true;
 
     NodeDraft(ImportMessages notes) {
         this.notes = notes;
@@ -85,8 +87,13 @@ final class NodeDraft {
         }
     }
 
-    /** Sets the priority, capped at Quorate's maximum of 100. */
-    void priority(int number) {
+    /**
+     * Sets the priority, capped at Quorate's maximum of 100.
+     *
+     * @param original the priority on the scale of the imported file
+     */
+    void priority(int original, int number) {
+        rank = original;
         priority = Math.min(number, Member.MAX_PRIORITY);
     }
 
@@ -94,11 +101,22 @@ final class NodeDraft {
         mayAcknowledge = false;
     }
 
+    void excludeFromLoadBalancing() {
+        isLoadBalanced = false;
+    }
+
     /** Returns the node, or empty if a required setting is missing. That has already been recorded as a problem. */
     Optional<Imported.Node> node() {
         return cluster.isEmpty() || name.isEmpty() || postgres.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Imported.Node(
-                        cluster.get(), new NodeId(name.get()), postgres.get(), priority, mayAcknowledge, own));
+                        cluster.get(),
+                        new NodeId(name.get()),
+                        postgres.get(),
+                        rank,
+                        priority,
+                        mayAcknowledge,
+                        isLoadBalanced,
+                        own));
     }
 }

@@ -52,8 +52,9 @@ final class PatroniCluster {
      * Imports the parameters, replication slots, and pg_hba.conf and pg_ident.conf rules.
      *
      * @param nodes the Quorate names of the nodes, used to recognize their own replication slots
+     * @return the names of the parameters that Patroni sets only on standbys
      */
-    void readSettings(Set<String> nodes) {
+    Set<String> readSettings(Set<String> nodes) {
         slots(nodes);
         Map<String, Entry> parameters = new TreeMap<>();
         shared.takeBelow(PARAMETERS).forEach((name, entry) -> parameters.put(name.toLowerCase(Locale.ROOT), entry));
@@ -73,7 +74,9 @@ final class PatroniCluster {
                 parameters.put(lower, entry);
             }
         });
-        recovery().forEach(parameters::putIfAbsent);
+        Map<String, Entry> recovery = recovery();
+        recovery.keySet().removeAll(parameters.keySet());
+        parameters.putAll(recovery);
         parameters.forEach(settings::parameter);
         List<Entry> clients = lines("postgresql.pg_hba");
         clients.stream()
@@ -81,9 +84,10 @@ final class PatroniCluster {
                 .ifPresent(
                         first -> notes.remark(
                                 new Entry(first.source(), first.line(), "postgresql.pg_hba", ""),
-                                "connections that match none of these rules fall through to each node's pg_hba.user.conf. After an adoption that file has the same rules; with a new data directory it accepts every user with a valid password"));
+                                "in a cluster that does not adopt the server, connections that match none of these rules fall through to each node's pg_hba.user.conf, which accepts every user with a valid password"));
         settings.hbaLines(clients);
         settings.identLines(lines("postgresql.pg_ident"));
+        return recovery.keySet();
     }
 
     private Map<String, Entry> recovery() {

@@ -2,12 +2,15 @@ package io.quorate.agent.adoption.importer;
 
 import io.quorate.agent.config.ConfigException;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.PostgresSettings;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Converts Patroni's node and cluster configuration to a Quorate configuration. */
 final class PatroniImport {
@@ -62,11 +65,10 @@ final class PatroniImport {
                                         text.fileEntry("scope"),
                                         "setting is missing: expected the cluster name in the file, or the option --cluster NAME")));
         node.read();
-        new PatroniDurability(shared, notes, draft, options.standbys().size()).read();
-        Set<String> nodes =
-                options.standbys().stream().map(NodeId::name).collect(Collectors.toCollection(TreeSet::new));
-        draft.node().ifPresent(own -> nodes.add(own.id().name()));
-        return finish(draft.node(), shared, file, nodes);
+        Set<NodeId> standbys = new HashSet<>(options.dataNodes());
+        draft.node().ifPresent(own -> standbys.remove(own.id()));
+        new PatroniDurability(shared, notes, draft, standbys.size()).read();
+        return finish(draft.node(), shared, file, standbys);
     }
 
     /**
@@ -93,22 +95,27 @@ final class PatroniImport {
         if (CLUSTER_KEYS.stream().noneMatch(shared::has)) {
             throw new ConfigException(List.of(text.source() + ": " + Migration.UNRECOGNIZED_FORMAT));
         }
-        return finish(
-                Optional.empty(),
-                shared,
-                new Entries(Map.of()),
-                options.standbys().stream().map(NodeId::name).collect(Collectors.toSet()));
+        return finish(Optional.empty(), shared, new Entries(Map.of()), options.dataNodes());
     }
 
-    private Imported finish(Optional<Imported.Node> node, Entries shared, Entries file, Set<String> nodes)
+    private Imported finish(Optional<Imported.Node> node, Entries shared, Entries file, Set<NodeId> standbys)
             throws ConfigException {
-        ClusterSettingsDraft settings =
-                new ClusterSettingsDraft(options.standbys().size(), notes);
-        new PatroniCluster(shared, file, notes, settings).readSettings(nodes);
+        ClusterSettingsDraft settings = new ClusterSettingsDraft(standbys.size(), notes);
+        Set<String> nodes = Stream.concat(standbys.stream(), node.map(Imported.Node::id).stream())
+                .map(NodeId::name)
+                .collect(Collectors.toSet());
+        Set<String> standbyOnly = new PatroniCluster(shared, file, notes, settings).readSettings(nodes);
         for (Entries rest : List.of(shared, file)) {
             PatroniReplacements.ALL.addRemarks(rest.remaining(), notes);
         }
         notes.throwIfAnyProblem();
-        return new Imported(node, settings.settings(), notes.remarks());
+        Map<String, String> notOnPrimary = new TreeMap<>(settings.settings().parameters());
+        notOnPrimary.keySet().retainAll(standbyOnly);
+        return new Imported(
+                node.stream().toList(),
+                settings.settings(),
+                new PostgresSettings(notOnPrimary, List.of(), List.of()),
+                notes.remarks(),
+                List.of());
     }
 }

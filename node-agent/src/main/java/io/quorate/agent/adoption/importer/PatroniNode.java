@@ -110,21 +110,23 @@ final class PatroniNode {
                 });
     }
 
+    /** Reads the tags as Patroni does: an explicit nofailover or nosync overrides the corresponding priority. */
     private void tags() {
-        file.dropBelow("tags", entry -> entry.text().equalsIgnoreCase("false"));
-        Optional<Entry> priority = file.take("tags.failover_priority");
-        Optional<Boolean> never = file.take("tags.nofailover").flatMap(this::isTrue);
-        priority.flatMap(entry -> notes.read(entry, PatroniValues::number))
-                .ifPresent(number -> node.priority(number <= 0 ? 0 : number + Member.DEFAULT_PRIORITY - 1));
-        never.ifPresent(is -> node.priority(is ? 0 : Member.DEFAULT_PRIORITY));
-        boolean isNoSync = file.take("tags.nosync").flatMap(this::isTrue).orElse(false);
-        boolean isLast = file.take("tags.sync_priority")
-                .flatMap(entry -> notes.read(entry, PatroniValues::number))
-                .filter(number -> number <= 0)
-                .isPresent();
-        if (isNoSync || isLast) {
+        int rank = number("tags.failover_priority").orElse(1);
+        boolean isNever = file.take("tags.nofailover").flatMap(this::isTrue).orElse(rank <= 0);
+        node.priority(rank, isNever ? 0 : Math.max(0, rank) + Member.DEFAULT_PRIORITY - 1);
+        int syncRank = number("tags.sync_priority").orElse(1);
+        if (file.take("tags.nosync").flatMap(this::isTrue).orElse(syncRank <= 0)) {
             node.neverAcknowledges();
         }
+        if (file.take("tags.noloadbalance").flatMap(this::isTrue).orElse(false)) {
+            node.excludeFromLoadBalancing();
+        }
+        file.dropBelow("tags", entry -> entry.text().equalsIgnoreCase("false"));
+    }
+
+    private Optional<Integer> number(String name) {
+        return file.take(name).flatMap(entry -> notes.read(entry, PatroniValues::number));
     }
 
     private Optional<Boolean> isTrue(Entry entry) {

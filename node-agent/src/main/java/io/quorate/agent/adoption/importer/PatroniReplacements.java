@@ -41,7 +41,7 @@ final class PatroniReplacements {
             postgresql.bin_name = the PostgreSQL programs must have their standard names
             postgresql.use_unix_socket, postgresql.use_unix_socket_repl, postgresql.krbsrvname = no equivalent setting is needed
             tags.clonefrom, tags.replicatefrom, tags.nostream = all standbys stream from the primary and are cloned from it
-            tags = nodes have no tags: list in the load balancer only the nodes that it should check""");
+            tags = nodes have no custom tags: list in the load balancer only the nodes that it should check""");
 
     private PatroniReplacements() {}
 }

@@ -21,6 +21,11 @@ final class PatroniValues {
         return TRUE.contains(lower);
     }
 
+    /** Returns true if the text is a Boolean that is false. Any other text is accepted, too. */
+    static boolean isFalse(String text) {
+        return FALSE.contains(text.strip().toLowerCase(Locale.ROOT));
+    }
+
     static int number(String text) {
         String plain = text.strip();
         if (!plain.matches("-?[0-9]{1,9}")) {

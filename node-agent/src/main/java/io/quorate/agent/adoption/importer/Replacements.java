@@ -54,6 +54,11 @@ final class Replacements {
                 new Entry(entry.source(), entry.line(), joined(names.getOrDefault(sentence, Set.of())), ""), sentence));
     }
 
+    /** Returns what replaces a setting, or empty if the table does not have it. */
+    Optional<String> explanation(String name) {
+        return key(name).map(sentences::get);
+    }
+
     private static String joined(Set<String> names) {
         String first = names.stream().limit(MAX_NAMES).collect(Collectors.joining(", "));
         return names.size() <= MAX_NAMES ? first : first + " and " + (names.size() - MAX_NAMES) + " more";

@@ -11,6 +11,8 @@ final class RepmgrImport {
     /** The default cluster name. repmgr has no cluster name, and this is Debian's default name for a server. */
     private static final String CLUSTER = "main";
 
+    private static final int DEFAULT_PRIORITY = 100;
+
     private final ImportSource text;
     private final Migration.Options options;
     private final ImportMessages notes = new ImportMessages();
@@ -43,15 +45,36 @@ final class RepmgrImport {
                 .filter(entry -> !entry.text().isEmpty())
                 .ifPresent(entry -> node.set(entry, "postgres.binaries", entry.text()));
         // repmgr's priority defaults to 100 and has no maximum. Quorate's defaults to 50, with a maximum of 100.
-        file.take("priority")
+        int rank = file.take("priority")
                 .flatMap(entry -> notes.read(entry, PatroniValues::number))
-                .ifPresent(number -> node.priority((Math.max(0, number) + 1) / 2));
+                .orElse(DEFAULT_PRIORITY);
+        node.priority(rank, (Math.max(0, rank) + 1) / 2);
         notes.remark(
                 text.fileEntry("postgresql.conf"),
                 "the PostgreSQL parameters are in that file and not in repmgr's: the adoption takes them over");
         RepmgrReplacements.ALL.addRemarks(file.remaining(), notes);
         notes.throwIfAnyProblem();
-        return new Imported(node.node(), PostgresSettings.NONE, notes.remarks());
+        return new Imported(
+                node.node().stream().toList(),
+                PostgresSettings.NONE,
+                PostgresSettings.NONE,
+                notes.remarks(),
+                List.of());
+    }
+
+    /**
+     * Returns the nodes, with priority 0 for those that repmgrd would not promote. If no node has automatic failover,
+     * the setting says nothing about a node, and all remain candidates.
+     */
+    static List<Imported.Node> withFailoverModes(List<SourceNode> nodes) {
+        boolean isAnyAutomatic = nodes.stream().anyMatch(RepmgrImport::isAutomatic);
+        return nodes.stream()
+                .map(each -> isAnyAutomatic && !isAutomatic(each) ? each.node().withPriority(0) : each.node())
+                .toList();
+    }
+
+    private static boolean isAutomatic(SourceNode node) {
+        return node.value("failover").filter("automatic"::equalsIgnoreCase).isPresent();
     }
 
     private void cluster() {

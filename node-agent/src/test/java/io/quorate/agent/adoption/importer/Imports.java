@@ -22,6 +22,8 @@ final class Imports {
         Set<NodeId> others = Arrays.stream(standbys).map(NodeId::new).collect(Collectors.toSet());
         return Migration.of(
                 new ImportSource("FILE", text),
+                List.of(),
+                Set.of(),
                 new Migration.Options(
                         Optional.empty(), others, shown.map(each -> new ImportSource("SHOWN", each)), environment));
     }

@@ -106,6 +106,7 @@ class PatroniImportTest {
                         "wal_level", "logical",
                         "work_mem", "96MB"));
         assertThat(imported.settings().hbaLines()).containsExactly("hostssl app \"app user\" 10.0.0.0/8 scram-sha-256");
+        assertThat(imported.standbyOnly().parameters()).isEqualTo(Map.of("archive_cleanup_command", "clean %r"));
         assertThat(imported.settings().identLines()).containsExactly("staff anna@X anna");
         assertThat(imported.settings().slots())
                 .containsExactly(new PermanentSlot("backup", "", ""), new PermanentSlot("changes", "app", "pgoutput"));
@@ -126,7 +127,7 @@ class PatroniImportTest {
                         "restore_command cannot be set",
                         "'local all all peer': the Unix-domain socket is reserved for the agent",
                         "postgresql.parameters.max_connections: not imported, because Patroni ignores this value",
-                        "tags: nodes have no tags")
+                        "tags: nodes have no custom tags")
                 .doesNotContain("secret-", "clonefrom", "connect_address");
     }
 
@@ -224,6 +225,8 @@ class PatroniImportTest {
     void a_relative_data_directory_is_resolved_against_the_file() throws ConfigException {
         Imported imported = Migration.of(
                 new ImportSource("/etc/patroni/a.yml", NODE.replace("/data/pg", "data/pg")),
+                List.of(),
+                Set.of(),
                 new Migration.Options(Optional.of("ours"), Set.of(), Optional.empty(), Map.of()));
 
         assertThat(Imports.node(imported).own()).containsEntry("postgres.data", "/etc/patroni/data/pg");
