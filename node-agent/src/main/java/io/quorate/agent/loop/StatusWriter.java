@@ -109,6 +109,7 @@ final class StatusWriter {
                 Optional.empty(),
                 Optional.empty(),
                 LogFormats.FIRST,
+                true,
                 remarks(view, releasedEpoch, failure, serverRemarks));
     }
 
