@@ -278,6 +278,11 @@ final class LocalCluster implements AutoCloseable {
         return runAgent(agentCommand(name, "stop"));
     }
 
+    /** Runs {@code quorate-agent check} with the node's configuration file. */
+    ProgramRun check(String name) {
+        return runAgent(agentCommand(name, "check"));
+    }
+
     /** Runs {@code quorate-agent restore} with the configuration file of a stopped node. */
     ProgramRun restoreData(String name, String... options) {
         return runAgent(Stream.concat(agentCommand(name, "restore").stream(), Stream.of(options))

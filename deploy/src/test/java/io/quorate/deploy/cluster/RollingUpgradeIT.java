@@ -47,6 +47,11 @@ class RollingUpgradeIT {
                                 .anyMatch(problem ->
                                         problem.contains("to support format") && problem.contains(upgrade.primary())));
                 assertThat(events(cluster)).doesNotContain(NEXT_FORMAT);
+                for (String standby : upgrade.standbys()) {
+                    awaitSetting(cluster, standby, "primary_conninfo", ".*wal_sender_timeout=5s.*");
+                    // The old agent's standby will rely on this value after the switchover.
+                    awaitSetting(cluster, standby, "wal_sender_timeout", "5s");
+                }
 
                 cluster.succeed("clusterctl", "switchover", "--yes");
                 upgrade.awaitSuccessor(load);
@@ -57,6 +62,7 @@ class RollingUpgradeIT {
                         "the next format is used",
                         AGENT_TIMEOUT,
                         () -> cluster.run("clusterctl", "events").stdout().contains(NEXT_FORMAT));
+                cluster.names().forEach(node -> awaitSetting(cluster, node, "wal_sender_timeout", "1min"));
                 assertSessions(load, 2);
                 migrateToTls(cluster);
                 assertSessions(load, 2);
@@ -161,6 +167,16 @@ class RollingUpgradeIT {
 
     private static String events(LocalCluster cluster) {
         return cluster.succeed("clusterctl", "events").stdout();
+    }
+
+    private static void awaitSetting(LocalCluster cluster, String node, String name, String pattern) {
+        cluster.awaitThat(
+                name + " on " + node + " matches " + pattern,
+                AGENT_TIMEOUT,
+                () -> cluster.run("psql", node, "-Atc", "SHOW " + name)
+                        .stdout()
+                        .strip()
+                        .matches(pattern));
     }
 
     /** Restarts the agent, so that its supervisor starts the currently installed version. */

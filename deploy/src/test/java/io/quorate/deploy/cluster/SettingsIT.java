@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +82,45 @@ class SettingsIT {
             }
             assertThat(pendingRestarts(cluster)).isEmpty();
             cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
+        }
+    }
+
+    @Test
+    void a_setting_without_effect_is_refused_or_reported_as_a_note_with_the_active_value() throws IOException {
+        try (LocalCluster cluster = LocalCluster.up(1, Map.of())) {
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
+            int exitCode = cluster.run("clusterctl", "status").exitCode();
+            assertRejected(cluster, "lease.duration=15s", "cannot be changed afterwards");
+            cluster.succeed("psql", "n1", "-c", "ALTER SYSTEM SET work_mem = '5MB'");
+            cluster.succeed("clusterctl", "--timeout=60", "settings", "set", "work_mem=6MB", "wal_sender_timeout=0");
+            AgentLog log = AgentLog.of(cluster.node("n1"));
+            Files.writeString(
+                    cluster.node("n1").resolve("quorate-agent.yaml"),
+                    "max_lag_on_failover: 1GB\n",
+                    StandardOpenOption.APPEND);
+            cluster.restartAgent("n1");
+
+            String note = "but the active value is 16MB: the setting cannot be changed";
+            for (String text : List.of(note, "ALTER SYSTEM RESET work_mem")) {
+                cluster.awaitThat(
+                        "the status has the note " + text,
+                        Incident.STREAMS,
+                        () -> cluster.run("clusterctl", "status")
+                                .output()
+                                .replaceAll("\\s+", " ")
+                                .contains(text));
+            }
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
+            assertThat(cluster.run("clusterctl", "status").exitCode()).isEqualTo(exitCode);
+            assertThat(log.contains(note)).isTrue();
+            ProgramRun whileRunning = cluster.check("n1");
+            cluster.succeed("down");
+            assertThat(List.of(whileRunning, cluster.check("n1"))).allSatisfy(check -> {
+                assertThat(check.output())
+                        .contains("note: max_lag_on_failover is 1GB in ", note)
+                        .containsOnlyOnce("note: ");
+                assertThat(check.exitCode()).isZero();
+            });
         }
     }
 

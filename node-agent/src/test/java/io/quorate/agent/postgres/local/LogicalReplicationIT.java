@@ -8,6 +8,7 @@ import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -25,6 +26,8 @@ class LogicalReplicationIT {
     private static final int SILENT_SECONDS = 8;
 
     private static final String SENDERS = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'";
+
+    private static final Pattern TIMEOUT = Pattern.compile("due to (replication )?timeout");
 
     private TestServers servers;
     private TestServer publisher;
@@ -67,10 +70,10 @@ class LogicalReplicationIT {
 
     private void awaitRowsWithoutTimeout(TestServer subscriber, String rows) {
         servers.await(
-                () -> servers.logs().contains("timeout")
+                () -> TIMEOUT.matcher(servers.logs()).find()
                         || subscriber.query("SELECT count(*) FROM sent").contains(rows),
                 () -> "the subscriber has " + rows + " rows");
-        assertThat(servers.logs()).doesNotContain("timeout");
+        assertThat(servers.logs()).doesNotContainPattern(TIMEOUT);
     }
 
     @Test
