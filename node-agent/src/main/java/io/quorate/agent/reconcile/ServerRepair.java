@@ -14,6 +14,7 @@ import io.quorate.agent.postgres.monitor.ConfigFileCheck;
 import io.quorate.agent.postgres.monitor.PendingRestarts;
 import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.agent.postgres.repair.ClusterRoles;
+import io.quorate.agent.postgres.repair.ExternalPidFile;
 import io.quorate.agent.postgres.repair.PreloadedLibraries;
 import io.quorate.agent.postgres.repair.RepairResult;
 import io.quorate.agent.postgres.repair.ServerTlsReconciler;
@@ -167,6 +168,9 @@ public final class ServerRepair {
             lateSync.run(session, !isInRecovery);
             lateArchiving.poll(session).stream().map(this::log).forEach(done::add);
             tls.reconcile(session, deadline);
+            ExternalPidFile.restore(session, context.files().data())
+                    .map(this::log)
+                    .ifPresent(done::add);
             return done;
         } catch (SQLException | OperationFailed e) {
             throw new IOException(
