@@ -28,12 +28,14 @@ public final class DetachText {
                 + "1. PostgreSQL on " + holder
                 + " is stopped. Until then, you can cancel with 'clusterctl detach --cancel'.\n" + "2. Its data"
                 + in(directory)
-                + " becomes an ordinary PostgreSQL data directory. Run 'quorate-agent stop' there to wait for that. Then start the server"
-                + " as you would without Quorate; it is writable.\n"
+                + " becomes an ordinary PostgreSQL data directory. Run 'quorate-agent stop' there to wait for that. It prints"
+                + " the commands that start the writable server and drop the roles quorate_agent and quorate_replication.\n"
                 + (others.isEmpty()
                         ? ""
                         : "3. PostgreSQL on " + others
                                 + " is stopped too, and that data stays read-only. Remove it when you no longer need it.\n")
+                + "Quorate's WAL archiving, backups and dumps end, and so do the cluster-wide settings. An adopted server"
+                + " returns to its own configuration, including what ALTER SYSTEM had set.\n"
                 + "The only way back is to create a new cluster from the detached data.\n";
     }
 
@@ -47,7 +49,7 @@ public final class DetachText {
         return release.getIsFinished()
                 ? "detached" + after + ": on " + release.getHolder()
                         + ", run 'quorate-agent stop', which waits until the data" + in(directory)
-                        + " is ready. Then start PostgreSQL there as you would without Quorate; the agent log ends with a command for that\n"
+                        + " is ready, and prints the commands that start PostgreSQL and drop Quorate's roles\n"
                 : "not detached yet" + after + ": PostgreSQL on " + release.getHolder()
                         + " has not stopped; run 'clusterctl status' for details, or 'clusterctl detach --cancel' to keep the cluster running\n";
     }

@@ -70,11 +70,12 @@ class DetachCommandTest {
         assertThat(result.err())
                 .contains("This detaches cluster demo from Quorate. Clients cannot write from then on.")
                 .contains("Its data in /srv/data becomes an ordinary PostgreSQL data directory")
+                .contains("WAL archiving, backups and dumps end")
                 .contains("PostgreSQL on n2, n3 is stopped too, and that data stays read-only");
         assertThat(result.out())
                 .startsWith("detached after ")
                 .contains("run 'quorate-agent stop', which waits until the data in /srv/data is ready")
-                .contains("the agent log ends with a command");
+                .contains("prints the commands that start PostgreSQL and drop Quorate's roles");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
     }
 

@@ -71,7 +71,7 @@ class ReleaseIT {
 
     private static void startAgents(LocalCluster cluster, String primary, String standby, String absent)
             throws IOException {
-        assertRefusal(cluster, primary, "is now an ordinary PostgreSQL data directory");
+        assertRefusal(cluster, primary, "to start the server, run as root:");
         assertRefusal(cluster, standby, "the current data is on " + primary);
         cluster.start(absent);
         cluster.awaitThat(

@@ -21,7 +21,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +38,8 @@ public final class DataDetach {
     private final ServerContext context;
     private final Guard guards;
     private final DetachRecord record;
+    private final DetachChanges changes;
+    private final Path debianRoot;
 
     /** Performs either the detach or its undo. */
     @FunctionalInterface
@@ -47,9 +48,26 @@ public final class DataDetach {
     }
 
     public DataDetach(ServerConfig settings, ServerAccount account, ServerProcesses processes, Guard guards) {
+        // Debian's tools use the same variable.
+        this(
+                settings,
+                account,
+                processes,
+                guards,
+                Path.of(System.getenv().getOrDefault("PG_CLUSTER_CONF_ROOT", "/etc/postgresql")));
+    }
+
+    DataDetach(ServerConfig settings, ServerAccount account, ServerProcesses processes, Guard guards, Path debianRoot) {
         this.context = ServerContext.of(settings, account, processes);
         this.guards = guards;
         this.record = new DetachRecord(context.files(), context.writer());
+        this.changes = new DetachChanges(context);
+        this.debianRoot = debianRoot;
+    }
+
+    /** Returns the messages of the last detach, or none if an earlier version of Quorate performed it. */
+    public List<String> lastReport() throws IOException {
+        return changes.savedReport();
     }
 
     /** Detaches the data directory, and returns messages that describe what was done. The operation is idempotent. */
@@ -107,6 +125,7 @@ public final class DataDetach {
         if (isDetached) {
             requireUntouched(deadline);
         }
+        changes.revert();
         context.fence().restore();
         if (isDetached) {
             record.restoreIncarnation();
@@ -168,10 +187,13 @@ public final class DataDetach {
             done.add("removed the empty history files of timelines " + orphans);
         }
         forgetLastStart();
-        retainSettingsCopy(done);
         recordDetach(control);
-        context.fence().removePermanently();
+        List<String> standalone = new StandaloneServer(context, changes, debianRoot).prepare(deadline);
         reportResult(control, done);
+        done.addAll(standalone);
+        // The operator may ask for the report after this process has exited.
+        changes.saveReport(done);
+        context.fence().removePermanently();
         return done;
     }
 
@@ -254,26 +276,9 @@ public final class DataDetach {
         }
     }
 
-    /**
-     * Renames the copy of the cluster-wide settings, so that the operator can still read it but a later bootstrap does
-     * not use it.
-     */
-    private void retainSettingsCopy(List<String> done) throws IOException {
-        Path copy = context.files().settingsCopy();
-        if (Files.exists(copy)) {
-            Path retained = Files.move(
-                    copy, copy.resolveSibling(copy.getFileName() + ".released"), StandardCopyOption.REPLACE_EXISTING);
-            done.add("the cluster-wide settings from 'clusterctl settings' are saved in " + retained
-                    + " and no longer in effect; copy any that the server still needs into its own configuration");
-        }
-    }
-
     private void reportResult(ControlData control, List<String> done) {
         done.add("removed the standing fence from " + context.files().data()
                 + "; the next start accepts writes, on the same timeline");
-        done.add("the server now uses postgresql.conf and pg_hba.conf in the data directory (or wherever your service"
-                + " keeps them); changes made under Quorate are in "
-                + context.settings().userConfig() + " and " + context.settings().userHba());
         boolean isDown = context.processes().all().isEmpty();
         if (isDown && !control.isShutDownAsPrimary()) {
             done.add("the server was not shut down as a primary (its state is '" + control.state()

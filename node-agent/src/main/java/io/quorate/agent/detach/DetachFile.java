@@ -44,6 +44,11 @@ public final class DetachFile {
         }
     }
 
+    /** Returns the settings that a detach of this node's server returns to. */
+    AdoptionSettings adoptionSettings() {
+        return new AdoptionSettings(file.resolveSibling("postgres"));
+    }
+
     /** Returns true if the file may exist. The file is not read. */
     public boolean exists() {
         return !Files.notExists(file);

@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes the agent exit after its cluster has been detached. Runs on the thread {@code release}. The detach is first
  * recorded for the next agent. The agent then keeps running for a while, because the other nodes can learn of the
- * detach only while a majority is running, and clients may ask for the result.
+ * detach only while a majority is running, and clients may ask for the result. Until then, it saves the settings that
+ * the adoption recorded, while the Raft log still has them.
  */
 public final class DetachWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DetachWatch.class);
@@ -58,12 +59,13 @@ public final class DetachWatch implements AutoCloseable {
     }
 
     private static void logFailure(Exception e) {
-        LOG.atError().setCause(e).log("could not record that the cluster was detached; will retry");
+        LOG.atError().setCause(e).log("could not write the state that a detach needs; will retry");
     }
 
     synchronized void poll() throws IOException {
         recordDetach();
         if (since.isEmpty()) {
+            file.adoptionSettings().saveFrom(log.get().state().settingsVersions());
             return;
         }
         boolean isHere = log.get().state().release().orElseThrow().holder().equals(self);

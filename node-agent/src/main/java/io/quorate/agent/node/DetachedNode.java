@@ -49,10 +49,11 @@ public final class DetachedNode {
             return Optional.empty();
         }
         if (note.get().isDone()) {
-            messages.accept(describe(note.get())
-                    + ". This node no longer needs an agent: disable its service. To create a new cluster, first remove "
-                    + config.directories().state() + " and "
-                    + config.directories().raft());
+            report(
+                    note.get(),
+                    ". This node no longer needs an agent: disable its service. To create a new cluster, first remove "
+                            + config.directories().state() + " and "
+                            + config.directories().raft());
             return Optional.of(AgentExit.NOT_FOUNDED);
         }
         Optional<String> failure = note.get().isHere()
@@ -64,47 +65,40 @@ public final class DetachedNode {
             return Optional.of(AgentExit.PRECONDITION);
         }
         file.write(note.get().done());
-        messages.accept(describe(note.get()));
+        report(note.get(), "");
         return Optional.of(AgentExit.STOPPED);
     }
 
     /** Detaches this node's data directory. Returns the reason for a failure, or empty on success. */
     private Optional<String> detachData() {
-        ActionResult<List<String>> detached =
-                LocalDataDirectories.detachOperation(config).detachWithRunningServer(LIMIT);
-        if (detached instanceof ActionResult.Failed<List<String>> failed) {
-            return Optional.of(failed.reason());
-        }
-        ((ActionResult.Done<List<String>>) detached).value().forEach(DetachedNode::logStep);
-        return Optional.empty();
+        return LocalDataDirectories.detachOperation(config).detachWithRunningServer(LIMIT)
+                        instanceof ActionResult.Failed<List<String>> failed
+                ? Optional.of(failed.reason())
+                : Optional.empty();
     }
 
     private static void logStep(String what) {
         LOG.atInfo().log("detach: {}", what);
     }
 
-    private String describe(DetachFile.Note note) {
+    /**
+     * Reports the outcome, followed by the operator's next steps. These are repeated at every call, because the agent
+     * usually finishes the detach before the operator runs {@code quorate-agent stop}.
+     */
+    private void report(DetachFile.Note note, String suffix) throws IOException {
         String prefix = "cluster " + config.cluster() + " was detached by " + note.requestedBy() + ": ";
         String data = config.postgres().map(each -> each.data().toString()).orElse("");
-        if (note.isHere()) {
-            return prefix + data
-                    + " is now an ordinary PostgreSQL data directory. Start the server as you would without Quorate, for example with '"
-                    + program() + " -D " + data + " start' as user " + System.getProperty("user.name");
+        if (!note.isHere()) {
+            String copy = ". The copy in " + data + " stays read-only; remove it when you no longer need it";
+            messages.accept(prefix + "the current data is on " + note.holder() + (data.isEmpty() ? "" : copy) + suffix);
+            return;
         }
-        return prefix + "the current data is on " + note.holder()
-                + (data.isEmpty()
-                        ? ""
-                        : ". The copy in " + data + " stays read-only; remove it when you no longer need it");
-    }
-
-    /**
-     * Returns the command for pg_ctl, with its directory if one is configured, because Linux distributions do not put
-     * it on the PATH.
-     */
-    private String program() {
-        return config.postgres()
-                .flatMap(AgentConfig.PostgresConfig::binaries)
-                .map(directory -> directory.resolve("pg_ctl").toString())
-                .orElse("pg_ctl");
+        List<String> steps =
+                config.postgres().flatMap(AgentConfig.PostgresConfig::binaries).isPresent()
+                        ? LocalDataDirectories.detachOperation(config).lastReport()
+                        : List.of();
+        messages.accept(prefix + data + " is now an ordinary PostgreSQL data directory"
+                + (steps.isEmpty() ? ". Start the server as you would without Quorate" : "") + suffix);
+        steps.forEach(messages);
     }
 }

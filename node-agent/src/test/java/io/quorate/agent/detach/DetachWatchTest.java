@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.command.ClusterCommand.ChangeSettings;
 import io.quorate.consensus.command.ClusterCommand.FinishClusterRelease;
 import io.quorate.consensus.command.ClusterCommand.ReleaseCluster;
 import io.quorate.consensus.command.ClusterCommand.UseFormat;
@@ -11,11 +12,15 @@ import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.PostgresSettings;
+import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.statemachine.ClusterStateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -48,6 +53,24 @@ class DetachWatchTest {
 
     private void pass(Duration time) {
         nanos.addAndGet(time.toNanos());
+    }
+
+    @Test
+    void the_adopted_settings_outlast_their_version_in_the_raft_log() throws IOException {
+        PostgresSettings adopted = new PostgresSettings(Map.of("work_mem", "9MB"), List.of(), List.of());
+        Path directory = Files.createDirectory(state.resolve("postgres"));
+        try (DetachWatch watch = watch(ClusterStates.NODE_A)) {
+            apply(
+                    new UseFormat(ClusterState.FORMAT_VERSION),
+                    new ChangeSettings(new SettingsVersion(1, adopted, "adoption of node-a", 1)));
+            watch.poll();
+            applied = applied.change()
+                    .settingsVersions(List.of(new SettingsVersion(2, PostgresSettings.NONE, "adoption of node-a", 2)))
+                    .build();
+            watch.poll();
+        }
+
+        assertThat(new AdoptionSettings(directory).read()).contains(adopted);
     }
 
     @Test

@@ -18,9 +18,9 @@ class DetachedNodeTest {
     @TempDir
     private Path root;
 
-    /** On Debian, pg_ctl is not on the PATH. */
+    /** The agent usually finishes the detach before the operator runs the command that waits for it. */
     @Test
-    void logs_a_start_command_that_works_unchanged() throws Exception {
+    void repeats_the_report_of_a_finished_detach() throws Exception {
         Path file = Files.writeString(
                 root.resolve("agent.yaml"),
                 "cluster: demo\nnode: a\nstate_directory: " + root + "/state\nraft_directory: " + root
@@ -30,10 +30,13 @@ class DetachedNodeTest {
         AgentConfig config = ConfigFile.read(file, Map.of()).config();
         Files.createDirectories(config.directories().state());
         new DetachFile(config.directories().state()).write(new DetachFile.Note(new NodeId("a"), "olga", true, true));
+        Path report = Files.createDirectories(config.directories().postgres().resolve("detach"));
+        Files.writeString(report.resolve("report.txt"), "to start the server, run as root:\n  systemctl start x\n");
         List<String> messages = new ArrayList<>();
 
         assertThat(new DetachedNode(config, messages::add).finish()).isPresent();
 
-        assertThat(messages).singleElement().asString().contains("'/opt/pg/bin/pg_ctl -D /srv/main start' as user ");
+        assertThat(messages).hasSize(3).endsWith("to start the server, run as root:", "  systemctl start x");
+        assertThat(messages.get(0)).contains("/srv/main is now an ordinary PostgreSQL data directory");
     }
 }

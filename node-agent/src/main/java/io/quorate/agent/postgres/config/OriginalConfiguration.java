@@ -1,11 +1,17 @@
 package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Saves the parts of a server's configuration that adoption changes, so that a detach can restore them. The copy of
@@ -37,10 +43,12 @@ public final class OriginalConfiguration {
      */
     public void save() throws IOException {
         boolean wasManaged = DataDirectoryProbe.exists(files.settingsCopy());
-        if (!wasManaged || autoConfig().isEmpty()) {
-            String text = read(files.data().resolve(ServerFiles.AUTO_CONFIG)).orElse("");
-            context.writer().write(files.data().resolve(AUTO_CONFIG_COPY), RawText.bytes(text));
-        }
+        String current = read(files.data().resolve(ServerFiles.AUTO_CONFIG)).orElse("");
+        String text = autoConfig()
+                .filter(earlier -> wasManaged)
+                .map(earlier -> merge(earlier, AutoConfig.clean(current).kept()))
+                .orElse(current);
+        context.writer().write(files.data().resolve(AUTO_CONFIG_COPY), RawText.bytes(text));
         PreviousConfigFiles.Source config = new PreviousConfigFiles(files).config();
         Optional<String> commandLine = read(files.data().resolve("postmaster.opts"));
         if (!wasManaged && config.isReadable() && commandLine.isPresent()) {
@@ -49,6 +57,36 @@ public final class OriginalConfiguration {
                     .write(files.state().resolve(CONFIG_LOCATION), config.file().toString());
             context.writer().write(files.state().resolve(COMMAND_LINE), RawText.bytes(commandLine.get()));
         }
+    }
+
+    /**
+     * Returns the original text of postgresql.auto.conf with the settings that were made since. The original is returned
+     * unchanged if there are none. A reserved parameter keeps its original value. All texts are raw.
+     */
+    public static String merge(String original, String current) {
+        Map<String, String> before = values(original);
+        Map<String, String> now = values(current);
+        now.entrySet()
+                .removeIf(setting -> setting.getValue().equals(before.get(setting.getKey()))
+                        || (OwnedSettings.includes(setting.getKey()) && before.containsKey(setting.getKey())));
+        if (now.isEmpty()) {
+            return original;
+        }
+        Predicate<String> isChanged =
+                line -> ConfigText.nameIn(line).filter(now::containsKey).isPresent();
+        return Stream.concat(
+                        ConfigText.lines(original).stream().filter(isChanged.negate()),
+                        ConfigText.lines(current).stream().filter(isChanged))
+                .map(line -> line.endsWith("\n") ? line : line + "\n")
+                .collect(Collectors.joining());
+    }
+
+    private static Map<String, String> values(String raw) {
+        Map<String, String> values = new HashMap<>();
+        for (String line : ConfigText.lines(raw)) {
+            ConfigText.nameIn(line).ifPresent(name -> values.put(name, ConfigText.valueIn(line)));
+        }
+        return values;
     }
 
     /** Returns the raw text of postgresql.auto.conf before the adoption, or empty if no copy was saved. */

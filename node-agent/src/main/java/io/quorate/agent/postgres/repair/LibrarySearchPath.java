@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -14,7 +15,7 @@ import java.util.stream.Stream;
  * @param libdir the directory that PostgreSQL calls {@code $libdir}
  * @param path the value of {@code dynamic_library_path}, which may contain {@code $libdir}
  */
-record LibrarySearchPath(String libdir, String path) {
+public record LibrarySearchPath(String libdir, String path) {
     private static final String LIBDIR = "$libdir";
     private static final String SUFFIX = ".so";
     private static final String RESTRICTED = "local_preload_libraries";
@@ -26,12 +27,26 @@ record LibrarySearchPath(String libdir, String path) {
     }
 
     /**
+     * Finds {@code $libdir} without a running server, in the layouts of Debian, of the RPM packages and of a build from
+     * source. Returns empty for any other layout.
+     *
+     * @param programs the directory of PostgreSQL's programs
+     */
+    public static Optional<LibrarySearchPath> beside(Path programs, String path) {
+        return Stream.of("lib", "lib/postgresql", "lib64/pgsql")
+                .map(programs::resolveSibling)
+                .filter(directory -> Files.isRegularFile(directory.resolve("plpgsql" + SUFFIX)))
+                .findFirst()
+                .map(directory -> new LibrarySearchPath(directory.toString(), path));
+    }
+
+    /**
      * Returns the libraries in the value that the server would not find. SET with an empty string stores a pair of
      * quotes, which PostgreSQL treats as a library name.
      *
      * @param setting the name of a parameter that lists libraries
      */
-    List<String> missing(String setting, String value) {
+    public List<String> missing(String setting, String value) {
         return Stream.of(value.split(","))
                 .map(String::strip)
                 .filter(name -> !name.isEmpty() && !isInstalled(setting, name.replace("\"", "")))

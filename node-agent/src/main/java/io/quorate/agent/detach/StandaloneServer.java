@@ -1,0 +1,101 @@
+package io.quorate.agent.detach;
+
+import io.quorate.agent.detach.ConfigurationRestore.ClusterSettings;
+import io.quorate.agent.postgres.config.OriginalConfiguration;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.SettingsCopy;
+import io.quorate.consensus.model.PostgresSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Prepares a data directory that is being detached to run as a standalone server, and tells the operator how. */
+final class StandaloneServer {
+    private final ServerContext context;
+    private final DetachChanges changes;
+    private final Path debianRoot;
+    private final List<String> report = new ArrayList<>();
+
+    StandaloneServer(ServerContext context, DetachChanges changes, Path debianRoot) {
+        this.context = context;
+        this.changes = changes;
+        this.debianRoot = debianRoot;
+    }
+
+    /** Restores the configuration, and returns the report for the operator. Must be called only once. */
+    List<String> prepare(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        changes.begin();
+        OwnConfiguration own = OwnConfiguration.find(context, debianRoot);
+        ClusterSettings cluster = clusterSettings();
+        RoleRemoval roles =
+                new RoleRemoval(new OriginalConfiguration(context).autoConfig().isPresent());
+        ParameterValues values = new ConfigurationRestore(context, changes, own, cluster, report).run(deadline);
+        report.add("the server now uses " + own.file() + " and its own pg_hba.conf. The cluster-wide settings, this"
+                + " node's " + context.settings().userConfig() + " and "
+                + context.settings().userHba()
+                + ", and the TLS certificate that the agent provided no longer apply");
+        report.addAll(EndedSettings.report(cluster, values));
+        retainSettingsCopy();
+        reportRetainedData();
+        Path script = changes.file(RoleRemoval.SCRIPT);
+        context.writer().write(script, roles.script());
+        NextSteps steps = new NextSteps(context, own, values, debianRoot);
+        report.addAll(steps.start());
+        report.addAll(roles.instructions(steps.psql(script)));
+        changes.delete(OriginalConfiguration.AUTO_CONFIG_COPY);
+        return report;
+    }
+
+    /** Reads the cluster-wide settings. A damaged copy is reported, but must not prevent a detach in an emergency. */
+    private ClusterSettings clusterSettings() throws IOException {
+        Path copy = context.files().settingsCopy();
+        Path last = DataDirectoryProbe.exists(copy) ? copy : retainedCopy();
+        Optional<PostgresSettings> adopted = Optional.empty();
+        try {
+            adopted = new AdoptionSettings(context.files().state()).read();
+            return new ClusterSettings(adopted, SettingsCopy.read(last).orElse(PostgresSettings.NONE));
+        } catch (IOException damaged) {
+            report.add("warning: the following report is incomplete: " + damaged.getMessage());
+            return new ClusterSettings(adopted, adopted.orElse(PostgresSettings.NONE));
+        }
+    }
+
+    private Path retainedCopy() {
+        Path copy = context.files().settingsCopy();
+        return copy.resolveSibling(copy.getFileName() + ".released");
+    }
+
+    /**
+     * Renames the copy of the cluster-wide settings, so that the operator can still read it but a later bootstrap does
+     * not use it.
+     */
+    private void retainSettingsCopy() throws IOException {
+        Path copy = context.files().settingsCopy();
+        if (Files.exists(copy)) {
+            changes.applyGroupAccess(Files.move(copy, retainedCopy(), StandardCopyOption.REPLACE_EXISTING));
+            report.add("the last cluster-wide settings are saved in " + retainedCopy()
+                    + "; copy any that the server still needs into its own configuration, and then delete that file");
+        }
+    }
+
+    private void reportRetainedData() throws IOException {
+        Path prefix = context.files().sibling(".moved-");
+        Path parent = prefix.resolveSibling("");
+        if (Files.isReadable(parent)) {
+            try (Stream<Path> siblings = Files.list(parent)) {
+                siblings.filter(path -> path.toString().startsWith(prefix.toString()))
+                        .sorted()
+                        .forEach(path -> report.add(path + " holds older data that a clone, restore or upgrade"
+                                + " retained; delete it when you no longer need it"));
+            }
+        }
+    }
+}
