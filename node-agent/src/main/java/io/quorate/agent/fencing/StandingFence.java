@@ -21,6 +21,8 @@ import java.nio.file.attribute.BasicFileAttributes;
  * {@code recovery.signal} is never lowered: while the other name is missing, it makes every start fail with FATAL
  * instead of producing a writable server.
  *
+ * <p>Both directories are missing only while the {@link StartLock} stands in for them, during the restart of a primary.
+ *
  * <p>Every change is durable when the method returns. This class is thread-safe. The fence may be restored during a
  * promotion, which then fails.
  */
@@ -31,10 +33,12 @@ public final class StandingFence {
 
     private final Path data;
     private final FileOwner owner;
+    private final StartLock lock;
 
     public StandingFence(Path data) {
         this.data = data;
         this.owner = FileOwner.of(data);
+        this.lock = new StartLock(data, owner);
     }
 
     /** Returns true if both fence directories exist. */
@@ -44,13 +48,14 @@ public final class StandingFence {
 
     /**
      * Returns true if Quorate has fenced this data directory and the fence has not been removed, whether it is raised
-     * or lowered. No other program creates directories with these names, so they distinguish the cluster's data from
+     * or lowered. No other program creates directories with these names or the start lock, so they distinguish the cluster's data from
      * foreign data.
      *
      * @throws IOException if this cannot be determined
      */
     public boolean isMarked() throws IOException {
-        return isMarkedBy(RECOVERY) || isMarkedBy(STANDBY);
+        // The last check covers a restart that restores the directories and removes the lock between the others.
+        return isMarkedBy(RECOVERY) || isMarkedBy(STANDBY) || lock.isSet() || isMarkedBy(RECOVERY);
     }
 
     private boolean isMarkedBy(String name) throws IOException {
@@ -116,11 +121,37 @@ public final class StandingFence {
         sync();
     }
 
+    /** Sets the start lock, and leaves the directories in place. This method is idempotent. */
+    public synchronized void lockStarts() throws IOException {
+        lock.set();
+    }
+
+    /** Removes both directories, so that the one start that passes the start lock skips recovery. */
+    public synchronized void removeBehindStartLock() throws IOException {
+        if (!lock.isSet()) {
+            throw new IOException("the start lock is missing from " + data);
+        }
+        removeDirectories();
+    }
+
+    /** Restores both directories durably and then removes the start lock. Does nothing if there is no start lock. */
+    public synchronized void unlockStarts() throws IOException {
+        if (lock.isPartlySet()) {
+            restore();
+            lock.remove();
+        }
+    }
+
     /**
      * Removes the fence permanently, so that the server starts writable without Quorate. This is used only to detach a
      * data directory. The second deletion completes the detachment, and every start fails until then.
      */
     public synchronized void removePermanently() throws IOException {
+        unlockStarts();
+        removeDirectories();
+    }
+
+    private void removeDirectories() throws IOException {
         Files.deleteIfExists(data.resolve(STANDBY));
         Files.deleteIfExists(data.resolve(RECOVERY));
         sync();

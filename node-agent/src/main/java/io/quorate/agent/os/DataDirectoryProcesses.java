@@ -352,7 +352,8 @@ public final class DataDirectoryProcesses implements ServerProcesses {
                 .min(Comparator.comparing(process -> !recorded.equals(Optional.of(process.pid()))));
     }
 
-    private static boolean isRenamed(long pid) {
+    /** Returns true for a child of a postmaster, which has changed its process title. */
+    static boolean isRenamed(long pid) {
         return ProcessStatus.argumentsOf(pid).stream()
                 .findFirst()
                 .filter(name -> name.startsWith("postgres: "))

@@ -105,6 +105,15 @@ public record ProcessStatus(String program, char state, long parent, long starte
         return Math.max(1, allowed);
     }
 
+    /**
+     * Returns true if the process has mapped a System V shared memory segment.
+     *
+     * @throws UncheckedIOException if its memory map cannot be read
+     */
+    static boolean hasSystemVSegment(long pid) {
+        return readText(pid, "maps").contains(" /SYSV");
+    }
+
     private static String readText(long pid, String name) {
         return new String(read(pid, name).orElse(new byte[0]), StandardCharsets.ISO_8859_1);
     }

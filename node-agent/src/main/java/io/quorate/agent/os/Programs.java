@@ -114,7 +114,15 @@ public final class Programs {
      * this process, so it leaves no zombie while the agent is running.
      */
     public Process startDetached(List<String> command, Map<String, String> environment, File log) throws IOException {
-        ProcessBuilder builder = builder(command, environment);
+        return startLogging(builder(command, environment), log);
+    }
+
+    /** Works like {@link #startDetached}, but the program's standard input is a pipe from this process. */
+    public Process startDetachedWithInput(List<String> command, File log) throws IOException {
+        return startLogging(builder(command, Map.of()).redirectInput(ProcessBuilder.Redirect.PIPE), log);
+    }
+
+    private static Process startLogging(ProcessBuilder builder, File log) throws IOException {
         builder.redirectErrorStream(true);
         builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log));
         return builder.start();

@@ -1,5 +1,6 @@
 package io.quorate.agent.backup.engine;
 
+import io.quorate.agent.fencing.StartLock;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.os.ProcessWork;
@@ -216,13 +217,13 @@ final class ScratchServer {
 
     /**
      * Removes everything but the recovery target from postgresql.auto.conf, because the backup's ALTER SYSTEM settings
-     * would override this configuration. They are restored when the server has stopped.
+     * would override this configuration. They are restored when the server has stopped, except for a start lock that the backup has copied.
      */
     private void keepOnlyRecovery() throws IOException {
         Path file = data.resolve(ServerFiles.AUTO_CONFIG);
         StringBuilder target = new StringBuilder();
         StringBuilder others = new StringBuilder();
-        for (String line : ConfigText.lines(RawText.read(file))) {
+        for (String line : ConfigText.lines(StartLock.without(RawText.read(file)))) {
             String name = ConfigText.nameIn(line).orElse("");
             if (name.startsWith("recovery_target")) {
                 target.append(line);

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.fencing.StartLock;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.pki.ServerCertificate;
@@ -213,7 +214,7 @@ final class TlsValidation {
     private void writeAutoConfig(TlsFaults faults) throws IOException {
         Path file = context.files().data().resolve(ServerFiles.AUTO_CONFIG);
         String text = Files.exists(file) ? RawText.read(file) : "";
-        AutoConfig kept = AutoConfig.without(text, setting -> faults.covers(setting.name()));
+        AutoConfig kept = AutoConfig.without(StartLock.without(text), setting -> faults.covers(setting.name()));
         context.writer().writeForThisRun(scratch.resolve(ServerFiles.AUTO_CONFIG), RawText.bytes(kept.kept()));
     }
 

@@ -5,6 +5,7 @@ import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -346,7 +347,22 @@ public final class PostgresPrograms {
      * @param libraries the libraries to preload instead of the configured ones
      */
     public Process startServer(boolean isLogPlain, Optional<String> libraries) throws OperationFailed {
+        return startServer(isLogPlain, libraries, false);
+    }
+
+    /**
+     * Works like {@link #startServer}, but the server passes the start lock, and its process waits until a line is
+     * written to its standard input; see {@link StartKeys}.
+     */
+    public Process startServerHeld(boolean isLogPlain, Optional<String> libraries) throws OperationFailed {
+        return startServer(isLogPlain, libraries, true);
+    }
+
+    private Process startServer(boolean isLogPlain, Optional<String> libraries, boolean isHeld) throws OperationFailed {
         List<String> command = new ArrayList<>(detached());
+        if (isHeld) {
+            command.addAll(new StartKeys(files).heldStartPrefix());
+        }
         command.addAll(
                 List.of(binary("postgres"), "-D", files.data().toString(), "-c", "config_file=" + files.config()));
         if (isLogPlain) {
@@ -354,7 +370,10 @@ public final class PostgresPrograms {
         }
         libraries.ifPresent(names -> command.addAll(List.of("-c", "shared_preload_libraries=" + names)));
         try {
-            return programs.startDetached(command, Map.of(), files.log().toFile());
+            File log = files.log().toFile();
+            return isHeld
+                    ? programs.startDetachedWithInput(command, log)
+                    : programs.startDetached(command, Map.of(), log);
         } catch (IOException e) {
             throw new OperationFailed("could not start postgres from " + directory(), e);
         }
@@ -371,6 +390,9 @@ public final class PostgresPrograms {
     private List<String> command(String tool, List<String> arguments) {
         List<String> command =
                 new ArrayList<>(isBrief(tool, arguments) ? account.commandPrefix() : account.workloadCommand());
+        if (tool.equals("postgres") && arguments.contains("-C")) {
+            command.addAll(new StartKeys(files).readingPrefix());
+        }
         command.add(binary(tool));
         command.addAll(arguments);
         return command;

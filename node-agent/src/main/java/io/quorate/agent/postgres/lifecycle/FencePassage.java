@@ -58,7 +58,7 @@ final class FencePassage {
     void requireGuarded() throws OperationFailed {
         if (context.processes().postmaster().isEmpty() || !context.processes().isKnownToGuards()) {
             throw new OperationFailed(
-                    "not promoted: could not register the server's processes with the guards; check that the lease directory is writable");
+                    "the server stays read-only: could not register the server's processes with the guards; check that the lease directory is writable");
         }
     }
 
@@ -154,7 +154,7 @@ final class FencePassage {
         if (!context.processes().killAll(KILL_TIMEOUT)) {
             LOG.atError()
                     .addKeyValue("node", context.settings().node())
-                    .log("could not kill the server after its promotion failed");
+                    .log("could not kill the server after it failed to become primary");
         }
     }
 }

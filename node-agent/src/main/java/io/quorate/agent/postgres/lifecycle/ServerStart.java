@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Starts the server behind the fence, and waits until it has replayed all its local WAL, except for intentionally
- * delayed WAL.
+ * delayed WAL. {@link PrimaryStart} uses the same preparation and retries for its start without recovery.
  */
 public final class ServerStart {
     private static final Logger LOG = LoggerFactory.getLogger(ServerStart.class);
@@ -107,11 +107,15 @@ public final class ServerStart {
      */
     private <T> T launch(Awaiting<T> awaiting, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        StartSettings settings = new StartSettings(context);
+        return launch(new StartSettings(context, true), this::launchFenced, awaiting, deadline);
+    }
+
+    private <T> T launch(StartSettings settings, Launcher launcher, Awaiting<T> awaiting, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
         PlainLogRetry plainLogRetry = new PlainLogRetry(context);
         while (true) {
             settings.begin(deadline);
-            Process server = launch(plainLogRetry.isRepeated(), settings.libraries());
+            Process server = launcher.launch(plainLogRetry.isRepeated(), settings.libraries());
             try {
                 T result = awaiting.of(server);
                 settings.succeeded();
@@ -140,7 +144,7 @@ public final class ServerStart {
         return false;
     }
 
-    private Process launch(boolean isLogPlain, Optional<String> libraries) throws OperationFailed {
+    private Process launchFenced(boolean isLogPlain, Optional<String> libraries) throws OperationFailed {
         Process process = context.programs().startServer(isLogPlain, libraries);
         passphrase = Optional.of(new PassphraseCommand(process.toHandle(), PassphraseCommand.TIMEOUT));
         LOG.atInfo()
@@ -148,6 +152,13 @@ public final class ServerStart {
                 .addKeyValue("pid", process.pid())
                 .log("started PostgreSQL behind the fence");
         return process;
+    }
+
+    /** Creates the server's process for one attempt. */
+    @FunctionalInterface
+    interface Launcher {
+        Process launch(boolean isLogPlain, Optional<String> libraries)
+                throws IOException, OperationFailed, InterruptedException;
     }
 
     /** Checks whether the server that is being awaited is still running. */
@@ -191,7 +202,7 @@ public final class ServerStart {
         new RequiredMinimums(context).waive();
         boolean unused = context.live().writeEpoch(epoch);
         long logSize = serverLog.size();
-        Process process = launch(false, Optional.empty());
+        Process process = launchFenced(false, Optional.empty());
         try (ServerWork work = ServerWork.of(context, "recovery")) {
             work.extend(deadline)
                     .await(
@@ -199,6 +210,56 @@ public final class ServerStart {
                             POLL,
                             () -> requireAlive(process, logSize)
                                     && StartPhase.isStandbyWithoutHotStandby(context.files()));
+        }
+    }
+
+    /**
+     * Starts the server without recovery, and waits until the agent can connect. The start lock must be set, and stays.
+     *
+     * @param launcher removes the fence; it is restored as soon as the server is ready or has exited
+     */
+    void runAsPrimary(Launcher launcher, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        requireCompleteData();
+        killOrphans(deadline);
+        prepareFiles(deadline);
+        // Commits wait only after the checkpointer has read the list, which without recovery can be after the first
+        // connection. The next change of the list therefore has to confirm it with a checkpoint.
+        boolean unused = context.live().writeStandbys(SyncList.blocked(), false);
+        long logSize = serverLog.size();
+        launch(
+                new StartSettings(context, false),
+                launcher,
+                process -> awaitPrimary(process, logSize, deadline),
+                deadline);
+    }
+
+    private boolean awaitPrimary(Process process, long logSize, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        passphrase = Optional.of(new PassphraseCommand(process.toHandle(), PassphraseCommand.TIMEOUT));
+        try {
+            deadline.await(
+                    "for PostgreSQL to start",
+                    POLL,
+                    () -> requireAlive(process, logSize) && StartPhase.isReady(context.files()));
+        } finally {
+            context.fence().restore();
+        }
+        Deadline rejectionTimeout = deadline.atMost(REJECTION_TIMEOUT);
+        while (true) {
+            try (ServerSession session = open(deadline)) {
+                if (SessionObservation.of(session).isInRecovery()) {
+                    throw new OperationFailed(
+                            "the fence was restored during the start, so PostgreSQL entered recovery");
+                }
+                requireClientSessions(deadline);
+                return true;
+            } catch (SQLException e) {
+                if (deadline.hasPassed() || (e instanceof RefusedByServer && rejectionTimeout.hasPassed())) {
+                    throw new OperationFailed("PostgreSQL has started, but the agent could not connect", e);
+                }
+            }
+            boolean unused = requireAlive(process, logSize);
+            Thread.sleep(BETWEEN_REFUSALS.toMillis());
         }
     }
 
@@ -283,7 +344,13 @@ public final class ServerStart {
         }
     }
 
+    /** Prepares a fenced start. A start lock may be left over, or may have been copied from another node. */
     private void prepare(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        new StartLocking(context).unlock();
+        prepareFiles(deadline);
+    }
+
+    private void prepareFiles(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         context.fence().restore();
         ControlData control = readControl(deadline);
         context.history().removeOrphans(control.checkpoint().timeline());

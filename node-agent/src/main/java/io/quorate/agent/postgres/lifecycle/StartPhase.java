@@ -43,6 +43,11 @@ public final class StartPhase {
         return status(files).filter(STARTING::equals).isPresent();
     }
 
+    /** Returns true if the server accepts connections, so it has decided whether to enter recovery. */
+    static boolean isReady(ServerFiles files) {
+        return status(files).filter("ready"::equals).isPresent();
+    }
+
     /** Returns true if the server was asked to stop and has not exited yet. */
     static boolean isStopping(ServerFiles files) {
         return status(files).filter("stopping"::equals).isPresent();

@@ -33,13 +33,20 @@ final class StartSettings {
             Pattern.compile("could not access file \"(?:[^\"]*/)?([^\"/]+)\": No such file");
 
     private final ServerContext context;
+    private final boolean entersRecovery;
     private Optional<String> libraries = Optional.empty();
     private String used = "";
     private Optional<String> abandoned = Optional.empty();
     private String reason = "";
     private boolean isRaised;
 
-    StartSettings(ServerContext context) {
+    /**
+     * Creates the settings of one start.
+     *
+     * @param entersRecovery whether the server starts in recovery, where it needs the values that the primary had
+     */
+    StartSettings(ServerContext context, boolean entersRecovery) {
+        this.entersRecovery = entersRecovery;
         this.context = context;
     }
 
@@ -127,7 +134,7 @@ final class StartSettings {
     private boolean hasRaised(Deadline deadline) throws IOException, InterruptedException {
         try {
             boolean hasFloors = new ForeignSettings(context).enforceMinimumsForStart(deadline);
-            return new RequiredMinimums(context).raise(deadline) || hasFloors;
+            return (entersRecovery && new RequiredMinimums(context).raise(deadline)) || hasFloors;
         } catch (OperationFailed unreadable) {
             // In that case the server could not read its configuration either.
             return false;

@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.RejoinSteps;
+import io.quorate.agent.postgres.RestartSteps;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.ServerStatistics;
@@ -24,10 +25,12 @@ import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
 import io.quorate.agent.postgres.lifecycle.Attempts;
 import io.quorate.agent.postgres.lifecycle.ClientAdmission;
 import io.quorate.agent.postgres.lifecycle.CommitWaits;
+import io.quorate.agent.postgres.lifecycle.LocalRestartSteps;
 import io.quorate.agent.postgres.lifecycle.LocalSuspicionSteps;
 import io.quorate.agent.postgres.lifecycle.PromotionRun;
 import io.quorate.agent.postgres.lifecycle.ServerStart;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
+import io.quorate.agent.postgres.lifecycle.StartLocking;
 import io.quorate.agent.postgres.lifecycle.UninterruptibleSessions;
 import io.quorate.agent.postgres.lifecycle.UpstreamProbe;
 import io.quorate.agent.postgres.lifecycle.UpstreamSwitch;
@@ -138,6 +141,11 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public Optional<RejoinSteps> rejoinSteps() {
         return Optional.of(new LocalRejoinSteps(context, this::beginChange));
+    }
+
+    @Override
+    public Optional<RestartSteps> restartSteps() {
+        return Optional.of(new LocalRestartSteps(context, own::requireOwned));
     }
 
     @Override
@@ -382,6 +390,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     }
 
     private ActionResult<Void> attemptVoid(String operation, Duration deadline, VoidStep step) {
+        removeLeftoverStartLock();
         return Attempts.runAndCatch(operation, deadline, limit -> {
             step.run(limit);
             return ActionResult.done();
@@ -389,7 +398,25 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     }
 
     private <T> ActionResult<T> attempt(String operation, Duration deadline, Attempts.Step<T> step) {
+        removeLeftoverStartLock();
         return Attempts.runAndCatch(operation, deadline, limit -> ActionResult.done(step.run(limit)));
+    }
+
+    /**
+     * Removes the start lock of a restart that was abandoned or whose agent died, because it also makes every reload of
+     * a running server fail. A failure must not prevent the operation, which may be a stop.
+     */
+    private void removeLeftoverStartLock() {
+        try {
+            if (!own.isForeign()) {
+                new StartLocking(context).unlock();
+            }
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("node", context.settings().node())
+                    .addKeyValue("reason", e.toString())
+                    .log("could not remove a leftover start lock from postgresql.auto.conf");
+        }
     }
 
     /** An operation that returns no value. */

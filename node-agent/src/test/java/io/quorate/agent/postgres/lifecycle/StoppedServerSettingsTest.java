@@ -116,7 +116,7 @@ class StoppedServerSettingsTest {
     void a_value_that_alter_system_keeps_too_low_is_raised_only_once() throws Exception {
         program("pg_controldata", CONTROL);
         program("postgres", "echo 50\n");
-        StartSettings settings = new StartSettings(context);
+        StartSettings settings = new StartSettings(context, true);
         settings.begin(Deadline.in(LIMIT));
 
         assertThat(settings.adjustAfterFailure(new OperationFailed("too low"), Deadline.in(LIMIT)))
@@ -131,7 +131,7 @@ class StoppedServerSettingsTest {
         program("postgres", "echo 50\n");
         context.shared().put("max_connections = '50'\n");
 
-        new StartSettings(context).begin(Deadline.in(LIMIT));
+        new StartSettings(context, true).begin(Deadline.in(LIMIT));
 
         assertThat(new RequiredMinimums(context).areRaised()).isTrue();
     }
