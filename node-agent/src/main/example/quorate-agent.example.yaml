@@ -84,12 +84,27 @@ listen:
   #api: 0.0.0.0:7401
   # The HTTP port serves Patroni-compatible health checks for load balancers, the status as JSON, and /metrics for
   # Prometheus. It is read-only and has no authentication: any client that reaches it can see node names, addresses and
-  # WAL positions. Each agent on a host needs its own port; the usual one is 8008.
+  # WAL positions. Each agent on a host needs its own port; the usual one is 8008. "quorate-agent init" writes
+  # 127.0.0.1:8008. If the port is in use, the agent runs without it, reports that and keeps trying.
   # Unit: host:port. Default: none, no HTTP.
   #http: 0.0.0.0:8008
   # A plain TCP port for scripts that use nc. It answers "MASTER", "STANDBY" or "OFFLINE", without authentication.
   # Unit: host:port. Default: none, the port is not opened.
   #role: 0.0.0.0:8009
+
+# HTTPS for the port of listen.http.
+http:
+  # Whether the port serves HTTPS instead of HTTP. Without cert_file it presents the node's own certificate, which
+  # clients verify with the file authority.pem from secrets_directory.
+  # Unit: true or false. Default: true if http.cert_file is set, otherwise false.
+  #tls: true
+  # A PEM file with your own certificate, followed by any intermediate certificates. The agent loads renewed files
+  # within seconds, without a restart.
+  # Unit: absolute path. Default: none, the node's own certificate is used.
+  #cert_file: /etc/quorate/https.crt
+  # A PEM file with the certificate's RSA, EC or EdDSA key, without a passphrase.
+  # Unit: absolute path. Default: none, the key is read from http.cert_file.
+  #key_file: /etc/quorate/https.key
 
 # With false, this node fails the health checks that select standbys, such as /replica, so that load balancers send it
 # no read-only traffic. It passes the checks for a primary as usual. This is the equivalent of Patroni's noloadbalance.
@@ -137,6 +152,17 @@ postgres:
   # A file with your own pg_hba.conf rules. They follow the agent's rules.
   # Unit: absolute path. Default: pg_hba.user.conf below state_directory.
   #hba: /etc/quorate/pg_hba.conf
+
+  # The file to which PostgreSQL's standard error is appended, or "journal" for the systemd journal. The file must be
+  # outside the data directory. If it cannot be opened, the default file is used. A change takes effect at the next start
+  # of PostgreSQL.
+  # Unit: absolute path, or journal. Default: postgres/log/postgresql.log below state_directory.
+  #log: /var/log/postgresql/postgresql-demo.log
+
+  # The size above which the agent copies the server log to a file with the suffix ".1" and truncates it. Do not set it
+  # for a file that logrotate rotates.
+  # Unit: size (kB, MB, GB, TB). Default: 16MB for the default file, and no limit for a file that postgres.log names.
+  #log_max_size: 256MB
 
   # The superuser as which the agent connects over the private Unix socket.
   # Unit: name. Default: postgres.

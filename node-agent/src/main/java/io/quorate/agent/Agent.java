@@ -26,6 +26,7 @@ import io.quorate.agent.health.RaftSpace;
 import io.quorate.agent.loop.AgentLoop;
 import io.quorate.agent.loop.LoopThreads;
 import io.quorate.agent.loop.NodeParts;
+import io.quorate.agent.node.ClientPorts;
 import io.quorate.agent.node.ClientRouting;
 import io.quorate.agent.node.LocalServer;
 import io.quorate.agent.node.NodeSnapshots;
@@ -171,9 +172,10 @@ public final class Agent implements AutoCloseable {
         TransportReconciler transportTask =
                 opened(TransportReconciler.start(transport, config, channels, () -> knowsMembers(log)));
         ConfigWatch configWatch = opened(ConfigWatch.start(source, log));
+        ClientPorts ports = new ClientPorts(config);
         StatusExchange exchange = opened(new StatusExchange(
                 self,
-                config.httpUrl(),
+                ports,
                 log,
                 board,
                 channels,
@@ -186,7 +188,7 @@ public final class Agent implements AutoCloseable {
         ReplicatedJournal journal = opened(ReplicatedJournal.start(self, log, router, InstantSource.system()));
         opened(DeadlineFence.start(clock, new ProcUptimeClock(), () -> fenceAtDeadline(journal, log)));
         opened(local);
-        ClientRouting clients = opened(new ClientRouting(config, log, exchange, journal));
+        ClientRouting clients = opened(new ClientRouting(config, log, exchange, ports, journal));
         AgentLoop loop = opened(new AgentLoop(parts(bootstrap, log, router, clock, clients, journal, board)));
         leftBehind.fenceWith(loop::killServer, loop::fence);
         board.subscribe(status -> wakeOnPeerStatus(status, loop));
@@ -271,8 +273,7 @@ public final class Agent implements AutoCloseable {
         opened(ApiServer.start(address, "listen.api", services, transport.connections()));
     }
 
-    private void openClientListeners(ClientRouting clients, Supplier<NodeSnapshots> snapshots, ClusterViews views)
-            throws ListenException {
+    private void openClientListeners(ClientRouting clients, Supplier<NodeSnapshots> snapshots, ClusterViews views) {
         clientSide = Optional.of(clients);
         opened(clients.listen(snapshots, identity(), views));
     }

@@ -108,6 +108,14 @@ public enum ProblemCode {
             Hint.of("check the address, and the network between this host and that node")),
     PEER_CONNECTION_FAILED(ProblemSeverity.NODE, "the agent cannot connect to another agent", Hints.AGENT_LOG),
     AGENT_TLS_SETUP_FAILED(ProblemSeverity.NODE, "the agent could not set up TLS", Hints.AGENT_LOG),
+    HTTP_PORT_UNAVAILABLE(
+            ProblemSeverity.NODE,
+            "could not open a port for load balancers",
+            Hint.of("stop the program that uses the port, or configure another address; the agent keeps trying")),
+    HTTP_CERTIFICATE_INVALID(
+            ProblemSeverity.NODE,
+            "the HTTPS certificate or its key is unusable",
+            Hint.of("replace the files; the agent reads them again within seconds")),
     RAFT_LOG_BEHIND(ProblemSeverity.NODE, "the agent has not caught up with the Raft log", Hints.AGENT_LOG),
     MAINTENANCE(
             ProblemSeverity.NODE,
@@ -160,6 +168,10 @@ public enum ProblemCode {
     PROMOTION_FAILED(ProblemSeverity.NODE, "could not promote PostgreSQL", Hints.RETRIED),
     OPERATION_FAILED(ProblemSeverity.NODE, "an operation of the agent failed", Hints.RETRIED),
     SERVER_LOG_UNREADABLE(ProblemSeverity.NODE, "could not read the server log", Hints.RETRIED),
+    SERVER_LOG_UNWRITABLE(
+            ProblemSeverity.NODE,
+            "the server log cannot be written or rotated",
+            Hint.of("correct the path or its permissions, or free disk space; PostgreSQL keeps running")),
     SERVER_LOG_REDIRECTED(ProblemSeverity.NODE, "the server log is redirected until the next restart", Hints.AGENT_LOG),
     DATA_REPLACED(
             ProblemSeverity.NODE,
@@ -422,6 +434,8 @@ public enum ProblemCode {
     OPERATION_IN_PROGRESS(ProblemSeverity.NOTE, "a long operation is in progress", Hint.NONE),
     POSTGRES_SLOW(ProblemSeverity.NOTE, "PostgreSQL is slow", Hint.NONE),
     LOAD_UNPROTECTED(ProblemSeverity.NOTE, "the agent is not protected from PostgreSQL's CPU load", Hint.NONE),
+    LOOPBACK_PORT_UNAVAILABLE(ProblemSeverity.NOTE, "could not open a local port for health checks", Hint.NONE),
+    SERVER_LOG_MOVE_PENDING(ProblemSeverity.NOTE, "the server log moves at the next restart of PostgreSQL", Hint.NONE),
     WAL_DISCARDED(ProblemSeverity.NOTE, "a rewind or clone discarded WAL, and a copy is retained", Hint.NONE),
     DATA_DIRECTORY_RETAINED(ProblemSeverity.NOTE, "a previous data directory is retained", Hint.NONE),
     UNCONFIRMED_WAL_RETAINED(

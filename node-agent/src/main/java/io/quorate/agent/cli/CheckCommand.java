@@ -6,9 +6,11 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.config.LoadedConfig.EffectiveValue;
+import io.quorate.agent.config.StartChecks;
 import io.quorate.consensus.ratis.RaftDirectory;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -69,8 +71,13 @@ final class CheckCommand implements Callable<Integer> {
                             .collect(Collectors.joining()));
         }
         differences.forEach(difference -> err.println("note: " + difference.message()));
-        List<String> failures =
-                machine ? context.startChecks().apply(loaded.get().config()) : List.of();
+        AgentConfig checked = loaded.get().config();
+        List<String> failures = new ArrayList<>();
+        StartChecks.certificateFailure(checked).ifPresent(failures::add);
+        if (machine) {
+            failures.addAll(context.startChecks().apply(checked));
+            StartChecks.warnings(checked).forEach(warning -> err.println("warning: " + warning));
+        }
         failures.forEach(err::println);
         return (failures.isEmpty() ? AgentExit.OK : AgentExit.PRECONDITION).code();
     }

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -46,6 +47,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         footer = {
             "  quorate-agent init demo n1=db1 n2=db2 n3=db3",
+            "  quorate-agent init demo n1=db1 n2=db2 n3=db3 --http 0.0.0.0",
             "  quorate-agent init demo n1=db1 n2=db2 n3=db3 --witness n3"
         })
 final class InitCommand implements Callable<Integer> {
@@ -56,6 +58,9 @@ final class InitCommand implements Callable<Integer> {
 
     @Mixin
     private PathOptions paths = new PathOptions();
+
+    @Mixin
+    private HttpOptions http = new HttpOptions();
 
     @Parameters(index = "0", paramLabel = "CLUSTER", description = "Name of the cluster.")
     private String cluster = "";
@@ -141,7 +146,11 @@ final class InitCommand implements Callable<Integer> {
     private AgentExit checkAndInitialize(Path file, List<Member> named)
             throws ConfigException, JoinRefusal, NewSecrets.RefusedException, IdentityException, IOException {
         PrintWriter err = spec.commandLine().getErr();
-        Map<String, String> own = adopts ? Map.of("postgres.adopt", "true") : Map.of();
+        Map<String, String> own = new TreeMap<>(HttpOptions.defaults(named.get(0)));
+        own.putAll(http.settings());
+        if (adopts) {
+            own.put("postgres.adopt", "true");
+        }
         NodeFile wanted = new NodeFile(cluster, named.get(0).id(), named, Map.of(), paths.at(file, named.get(0)), own);
         NodeFilePlan plan = NodeFilePlan.of(file, wanted, context.environment());
         boolean hasPorts = Stream.of("--raft-port", "--api-port", "--postgres-port")
@@ -149,7 +158,9 @@ final class InitCommand implements Callable<Integer> {
         List<Member> members =
                 hasPorts ? named : named.stream().map(plan::withConfiguredPorts).toList();
         plan.requireMembers(members);
-        plan.warnings().forEach(warning -> err.println("warning: " + warning));
+        Stream.of(plan.warnings(), plan.machineWarnings(), http.warnings(plan.config()))
+                .flatMap(List::stream)
+                .forEach(warning -> err.println("warning: " + warning));
         new FirstStart(plan.config()).check();
         // Skip the checks if the configuration file exists. The agent may then be running and waiting for the other
         // nodes, and the operator only wants new join commands.

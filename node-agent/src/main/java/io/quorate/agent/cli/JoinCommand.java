@@ -48,6 +48,9 @@ final class JoinCommand implements Callable<Integer> {
     @Mixin
     private PathOptions paths = new PathOptions();
 
+    @Mixin
+    private HttpOptions http = new HttpOptions();
+
     @Parameters(
             index = "0",
             arity = "0..1",
@@ -126,6 +129,7 @@ final class JoinCommand implements Callable<Integer> {
             return new TokenJoin(
                             context,
                             paths,
+                            http,
                             file,
                             spec.commandLine().getOut(),
                             spec.commandLine().getErr())
@@ -160,7 +164,7 @@ final class JoinCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "Missing required arguments: specify either HOST:PORT and a join token, or '--endpoints=HOST:PORT'");
         }
-        if (!paths.isEmpty()) {
+        if (!paths.isEmpty() || !http.isEmpty()) {
             throw new ParameterException(
                     spec.commandLine(),
                     "--endpoints cannot be combined with path or listen options: these settings come from the agent configuration file (see --config)");

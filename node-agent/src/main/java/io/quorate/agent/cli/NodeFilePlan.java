@@ -6,6 +6,7 @@ import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.config.NodeFile;
+import io.quorate.agent.config.StartChecks;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -97,6 +98,11 @@ final class NodeFilePlan {
 
     List<String> warnings() {
         return loaded.warnings();
+    }
+
+    /** Returns the warnings about this machine. An existing file has none, because its agent may be using the ports. */
+    List<String> machineWarnings() {
+        return isNew() ? StartChecks.warnings(config()) : List.of();
     }
 
     boolean isNew() {

@@ -30,6 +30,7 @@ import java.util.stream.Stream;
 final class TokenJoin {
     private final CliContext context;
     private final PathOptions paths;
+    private final HttpOptions http;
     private final Path file;
     private final PrintWriter out;
     private final PrintWriter err;
@@ -39,9 +40,10 @@ final class TokenJoin {
      *
      * @param file the agent configuration file, which may already exist
      */
-    TokenJoin(CliContext context, PathOptions paths, Path file, PrintWriter out, PrintWriter err) {
+    TokenJoin(CliContext context, PathOptions paths, HttpOptions http, Path file, PrintWriter out, PrintWriter err) {
         this.context = context;
         this.paths = paths;
+        this.http = http;
         this.file = file;
         this.out = out;
         this.err = err;
@@ -60,7 +62,7 @@ final class TokenJoin {
                     offer.members(),
                     shared.values(),
                     locations,
-                    Map.of(),
+                    http.settings(),
                     offer.notLoadBalanced());
             NodeFilePlan plan = NodeFilePlan.of(file, wanted, context.environment());
             AgentConfig node = plan.config();
@@ -82,7 +84,7 @@ final class TokenJoin {
             }
             offer.apply(node);
             out.println(plan.write());
-            report(offer, shared, node);
+            report(offer, shared, plan);
             out.println(node.node() + " is ready to join cluster " + node.cluster() + ": start its agent");
             return AgentExit.OK;
         } catch (ConfigException e) {
@@ -95,9 +97,12 @@ final class TokenJoin {
     }
 
     /** Prints which settings were copied, and warns about those that need the operator's attention. */
-    private void report(JoinOffer offer, SharedSettings shared, AgentConfig node) {
+    private void report(JoinOffer offer, SharedSettings shared, NodeFilePlan plan) {
+        AgentConfig node = plan.config();
         shared.report(node).forEach(out::println);
         List<String> warnings = new ArrayList<>(shared.warnings(node));
+        warnings.addAll(plan.machineWarnings());
+        warnings.addAll(http.warnings(node));
         String compare = ": compare " + file + " with the file of ";
         if (offer.source().isEmpty()) {
             warnings.add(

@@ -6,6 +6,7 @@ import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -72,8 +73,8 @@ public record AgentConfig(
      */
     public Optional<String> httpUrl() {
         Address api = Address.parse(self().apiAddress());
-        return listen.http()
-                .map(address -> "http://" + (address.isWildcard() ? api.withPort(address.port()) : address));
+        String scheme = listen.httpTls().isPresent() ? "https://" : "http://";
+        return listen.http().map(address -> scheme + (address.isWildcard() ? api.withPort(address.port()) : address));
     }
 
     /** Returns a copy of this configuration with a different lease directory. */
@@ -130,7 +131,8 @@ public record AgentConfig(
                 new ReservedSpace(directories.raft(), raft.minFreeSpaceBytes()),
                 certificate(),
                 server.timeouts(),
-                hooks.onRoleChange());
+                hooks.onRoleChange(),
+                server.log());
     }
 
     /**
@@ -179,8 +181,13 @@ public record AgentConfig(
      *     interface
      * @param role the address that sends the node's role as one word to every connecting client; empty if there is no
      *     such port
+     * @param httpTls the files with which the HTTP interface serves HTTPS; empty for plain HTTP
      */
-    public record ListenAddresses(Address raft, Address api, Optional<Address> http, Optional<Address> role) {}
+    public record ListenAddresses(
+            Address raft, Address api, Optional<Address> http, Optional<Address> role, Optional<HttpTls> httpTls) {}
+
+    /** The PEM files of the HTTPS port. They may be the same file, and need not exist yet. */
+    public record HttpTls(Path certificate, Path key) {}
 
     /**
      * The hook programs that the operator has configured. They always come from this node's own configuration file,
@@ -220,5 +227,6 @@ public record AgentConfig(
             boolean adopt,
             SlotLists adoptedSlots,
             long divergentWalQuota,
-            ResponseTimeouts timeouts) {}
+            ResponseTimeouts timeouts,
+            ServerLogConfig log) {}
 }

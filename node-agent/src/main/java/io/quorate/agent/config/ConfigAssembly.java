@@ -6,11 +6,14 @@ import io.quorate.agent.config.AgentConfig.PostgresConfig;
 import io.quorate.agent.config.AgentConfig.RaftSettings;
 import io.quorate.agent.config.LoadedConfig.EffectiveValue;
 import io.quorate.agent.observation.CrashPolicy;
+import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.agent.postgres.ResponseTimeouts;
+import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -50,6 +53,7 @@ final class ConfigAssembly {
 
     LoadedConfig assemble() throws ConfigException {
         deriveDirectories();
+        values.derive(Schema.HTTP_TLS, !values.isMissing(Schema.HTTP_CERT_FILE));
         peerRules.own().ifPresent(this::deriveFromOwnEntry);
         peerRules.check();
         long dataPeers = peers.stream()
@@ -103,7 +107,8 @@ final class ConfigAssembly {
                         values.get(Schema.LISTEN_RAFT),
                         values.get(Schema.LISTEN_API),
                         values.find(Schema.LISTEN_HTTP),
-                        values.find(Schema.LISTEN_ROLE)),
+                        values.find(Schema.LISTEN_ROLE),
+                        httpTls()),
                 isWitness() ? Optional.empty() : Optional.of(postgres()),
                 new AgentConfig.Hooks(values.find(Schema.HOOKS_ON_ROLE_CHANGE), values.get(Schema.HOOKS_TIMEOUT)),
                 crashPolicy(),
@@ -136,6 +141,16 @@ final class ConfigAssembly {
                 .collect(Collectors.toSet());
     }
 
+    private Optional<AgentConfig.HttpTls> httpTls() {
+        if (!values.get(Schema.HTTP_TLS)) {
+            return Optional.empty();
+        }
+        Path certificate = values.find(Schema.HTTP_CERT_FILE)
+                .orElseGet(() -> NodeIdentity.fileIn(directories().tls()));
+        return Optional.of(new AgentConfig.HttpTls(
+                certificate, values.find(Schema.HTTP_KEY_FILE).orElse(certificate)));
+    }
+
     private CrashPolicy crashPolicy() {
         return new CrashPolicy(
                 values.get(Schema.PRIMARY_CRASH_ACTION),
@@ -166,8 +181,8 @@ final class ConfigAssembly {
                 SlotLists.of(values),
                 values.get(Schema.POSTGRES_DIVERGENT_WAL_QUOTA),
                 new ResponseTimeouts(
-                        values.get(Schema.POSTGRES_UNRESPONSIVE_TIMEOUT),
-                        values.get(Schema.POSTGRES_OVERLOAD_TIMEOUT)));
+                        values.get(Schema.POSTGRES_UNRESPONSIVE_TIMEOUT), values.get(Schema.POSTGRES_OVERLOAD_TIMEOUT)),
+                ServerLogConfig.of(values.find(Schema.POSTGRES_LOG), values.find(Schema.POSTGRES_LOG_MAX_SIZE)));
     }
 
     private List<EffectiveValue> effective() {
@@ -190,6 +205,9 @@ final class ConfigAssembly {
         }
         if (peers.size() == 1) {
             warnings.add("peers: the cluster has only one voter, so failover is not possible");
+        }
+        if (values.get(Schema.HTTP_TLS) && values.isMissing(Schema.LISTEN_HTTP)) {
+            warnings.add("http.tls: HTTPS has no effect, because listen.http is not set");
         }
         // This is only a warning, because a running agent matters more to the cluster than the hook does.
         values.find(Schema.HOOKS_ON_ROLE_CHANGE)

@@ -2,6 +2,7 @@ package io.quorate.agent.config;
 
 import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.LeaseArithmetic;
@@ -46,6 +47,7 @@ final class ConfigRules {
         postgres();
         transport(Schema.LISTEN_RAFT);
         transport(Schema.LISTEN_API);
+        https();
         ports();
         directories();
     }
@@ -159,13 +161,16 @@ final class ConfigRules {
                 .ifPresent(slot -> values.reportError(
                         Schema.POSTGRES_DROP_SLOTS,
                         "slot \"" + slot + "\" is also listed in postgres.keep_slots: expected it in one list only"));
-        outsideData(Schema.POSTGRES_CONFIG);
-        outsideData(Schema.POSTGRES_HBA);
+        outsideData(Schema.POSTGRES_CONFIG, values.find(Schema.POSTGRES_CONFIG));
+        outsideData(Schema.POSTGRES_HBA, values.find(Schema.POSTGRES_HBA));
+        outsideData(
+                Schema.POSTGRES_LOG,
+                ServerLogConfig.of(values.find(Schema.POSTGRES_LOG), Optional.empty())
+                        .file());
     }
 
-    private void outsideData(Setting<Path> setting) {
+    private void outsideData(Setting<?> setting, Optional<Path> file) {
         Optional<Path> data = values.find(Schema.POSTGRES_DATA);
-        Optional<Path> file = values.find(setting);
         if (data.isPresent() && file.isPresent() && file.get().startsWith(data.get())) {
             values.reportError(
                     setting,
@@ -176,20 +181,43 @@ final class ConfigRules {
 
     private void transport(Setting<Address> setting) {
         Optional<Address> address = values.find(setting);
-        boolean isProtected = expectsCertificateAuthority
-                || values.find(Schema.SECRETS_DIRECTORY)
-                        .filter(secrets -> values.find(Schema.STATE_DIRECTORY)
-                                .filter(state -> CertificateAuthority.isNeeded(secrets, state))
-                                .isPresent())
-                        .isPresent();
         if (address.isPresent()
                 && !address.get().isLoopback()
-                && !isProtected
+                && !hasCertificateAuthority()
                 && values.find(Schema.TRANSPORT).isEmpty()) {
             values.reportError(
                     setting,
                     "address " + address.get()
                             + " is reachable from other machines without encryption or authentication, and anyone who can reach this port can promote a node. Use a loopback address; or enable TLS (create a certificate authority once with 'quorate-agent secrets --directory DIR', and copy DIR to the secrets_directory of every node); or set 'transport: plaintext' if only the nodes can reach this network");
+        }
+    }
+
+    private boolean hasCertificateAuthority() {
+        return expectsCertificateAuthority
+                || values.find(Schema.SECRETS_DIRECTORY)
+                        .filter(secrets -> values.find(Schema.STATE_DIRECTORY)
+                                .filter(state -> CertificateAuthority.isNeeded(secrets, state))
+                                .isPresent())
+                        .isPresent();
+    }
+
+    private void https() {
+        boolean hasCertificate = !values.isMissing(Schema.HTTP_CERT_FILE);
+        if (!hasCertificate && !values.isMissing(Schema.HTTP_KEY_FILE)) {
+            values.reportError(Schema.HTTP_KEY_FILE, "the key has no certificate: also set http.cert_file");
+        }
+        Optional<Boolean> isTls = values.find(Schema.HTTP_TLS);
+        if (hasCertificate && isTls.equals(Optional.of(false))) {
+            values.reportError(
+                    Schema.HTTP_TLS,
+                    "invalid value \"false\" with http.cert_file, which would have no effect: remove one of the two settings");
+        }
+        boolean hasOwnCertificate =
+                hasCertificateAuthority() && values.find(Schema.TRANSPORT).isEmpty();
+        if (!hasCertificate && !hasOwnCertificate && isTls.equals(Optional.of(true))) {
+            values.reportError(
+                    Schema.HTTP_TLS,
+                    "this node has no certificate of its own, because the agents do not use TLS: set http.cert_file, or enable TLS between the agents");
         }
     }
 

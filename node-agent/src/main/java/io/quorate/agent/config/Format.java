@@ -1,6 +1,7 @@
 package io.quorate.agent.config;
 
 import io.quorate.agent.observation.CrashPolicy;
+import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.common.Durations;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.MemberKind;
@@ -31,6 +32,11 @@ record Format<T>(Class<T> type, String unit, String expected, Function<String, T
     static final Format<Address> ADDRESS = new Format<>(Address.class, "host:port", Address.RULE, Address::parse);
     static final Format<Path> PATH =
             new Format<>(Path.class, "absolute path", "an absolute path, such as /var/lib/quorate", Format::path);
+    static final Format<String> LOG = new Format<>(
+            String.class,
+            "absolute path, or journal",
+            "journal or the absolute path of a file, such as /var/log/postgresql/postgresql-demo.log",
+            text -> text.equals(ServerLogConfig.JOURNAL) ? text : path(text).toString());
     static final Format<Boolean> SWITCH = choice("true or false", Boolean.class, Map.of("true", true, "false", false));
     static final Format<MemberKind> KIND =
             choice("data or witness", MemberKind.class, Map.of("data", MemberKind.DATA, "witness", MemberKind.WITNESS));

@@ -39,6 +39,12 @@ final class Schema {
             Setting.optional("listen.http", Scope.LISTENER, Format.ADDRESS, "none, no HTTP");
     static final Setting<Address> LISTEN_ROLE =
             Setting.optional("listen.role", Scope.LISTENER, Format.ADDRESS, "none, the port is not opened");
+    static final Setting<Boolean> HTTP_TLS =
+            Setting.derived("http.tls", Scope.SHARED, Format.SWITCH, "true if http.cert_file is set, otherwise false");
+    static final Setting<Path> HTTP_CERT_FILE =
+            Setting.optional("http.cert_file", Scope.FILE, Format.PATH, "none, the node's own certificate is used");
+    static final Setting<Path> HTTP_KEY_FILE =
+            Setting.optional("http.key_file", Scope.FILE, Format.PATH, "none, the key is read from http.cert_file");
     static final Setting<Boolean> LOAD_BALANCE =
             Setting.derived("load_balance", Scope.NODE, Format.SWITCH, "load_balance of this node's entry in peers");
     static final Setting<String> TRANSPORT = Setting.optional(
@@ -60,6 +66,13 @@ final class Schema {
             Setting.derived("postgres.config", Scope.FILE, Format.PATH, "postgresql.user.conf below state_directory");
     static final Setting<Path> POSTGRES_HBA =
             Setting.derived("postgres.hba", Scope.FILE, Format.PATH, "pg_hba.user.conf below state_directory");
+    static final Setting<String> POSTGRES_LOG = Setting.optional(
+            "postgres.log", Scope.NODE, Format.LOG, "postgres/log/postgresql.log below state_directory");
+    static final Setting<Long> POSTGRES_LOG_MAX_SIZE = Setting.optional(
+            "postgres.log_max_size",
+            Scope.NODE,
+            Format.size(64L << 10),
+            "16MB for the default file, and no limit for a file that postgres.log names");
     static final Setting<String> POSTGRES_SUPERUSER =
             Setting.defaulted("postgres.superuser", Scope.SHARED, Format.IDENTIFIER, "postgres");
     static final Setting<String> POSTGRES_APPLICATION_ROLE =
@@ -171,6 +184,9 @@ final class Schema {
             LISTEN_API,
             LISTEN_HTTP,
             LISTEN_ROLE,
+            HTTP_TLS,
+            HTTP_CERT_FILE,
+            HTTP_KEY_FILE,
             LOAD_BALANCE,
             TRANSPORT,
             POSTGRES_DATA,
@@ -178,6 +194,8 @@ final class Schema {
             POSTGRES_LISTEN,
             POSTGRES_CONFIG,
             POSTGRES_HBA,
+            POSTGRES_LOG,
+            POSTGRES_LOG_MAX_SIZE,
             POSTGRES_SUPERUSER,
             POSTGRES_APPLICATION_ROLE,
             POSTGRES_APPLICATION_DATABASE,

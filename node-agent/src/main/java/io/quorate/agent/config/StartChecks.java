@@ -4,9 +4,11 @@ import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
 import io.quorate.agent.os.LockFile;
 import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.pki.HttpsCertificate;
 import io.quorate.agent.pki.IdentityException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -75,8 +77,41 @@ public final class StartChecks {
         config.postgres().ifPresent(this::serverAddress);
         listening(Schema.LISTEN_RAFT, config.listen().raft());
         listening(Schema.LISTEN_API, config.listen().api());
+    }
+
+    /**
+     * Returns a message for each port for load balancers that cannot be opened now. These do not prevent a start,
+     * because the database matters more than its health checks.
+     */
+    public static List<String> warnings(AgentConfig config) {
+        return new StartChecks(config, new ThisMachine()).clientPorts();
+    }
+
+    /**
+     * Returns what is wrong with the operator's HTTPS files. The agent starts regardless, and leaves the port closed
+     * until they are usable.
+     */
+    public static Optional<String> certificateFailure(AgentConfig config) {
+        Optional<AgentConfig.HttpTls> files =
+                config.listen().httpTls().filter(any -> config.specified().containsKey(Schema.HTTP_CERT_FILE.path()));
+        try {
+            return files.isEmpty()
+                    ? Optional.empty()
+                    : HttpsCertificate.read(
+                                    files.get().certificate(), files.get().key())
+                            .whyNotValidAt(Instant.now())
+                            .map(reason -> Schema.HTTP_CERT_FILE.path() + ": " + reason);
+        } catch (IdentityException e) {
+            return Optional.of(Schema.HTTP_CERT_FILE.path() + ": " + e.getMessage());
+        }
+    }
+
+    List<String> clientPorts() {
         config.listen().http().ifPresent(address -> listening(Schema.LISTEN_HTTP, address));
         config.listen().role().ifPresent(address -> listening(Schema.LISTEN_ROLE, address));
+        return failures.stream()
+                .map(failure -> failure + ". The agent runs without this port, and opens it as soon as it can")
+                .toList();
     }
 
     private void certificateAuthority() {

@@ -40,7 +40,10 @@ final class ClusterDocument {
         json.put("name", member.id().name());
         json.put("role", isLeader ? "leader" : standbyRole(member, snapshot));
         json.put("state", state(status));
-        status.flatMap(NodeStatus::httpUrl).ifPresent(url -> json.put("api_url", url + "/patroni"));
+        status.flatMap(NodeStatus::httpUrl)
+                .filter(url ->
+                        MemberUrls.leadsTo(member, url, snapshot.identity().node()))
+                .ifPresent(url -> json.put("api_url", url + "/patroni"));
         int colon = member.postgresAddress().lastIndexOf(':');
         json.put("host", member.postgresAddress().substring(0, colon).replaceAll("[\\[\\]]", ""));
         json.put("port", Integer.parseInt(member.postgresAddress().substring(colon + 1)));

@@ -1,6 +1,7 @@
 package io.quorate.agent.http;
 
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.SocketChannel;
@@ -9,10 +10,12 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 
 /**
  * Tracks the open connections, oldest first. A request takes milliseconds, so an old connection belongs to a slow
@@ -47,8 +50,8 @@ final class Connections extends ChannelInitializer<SocketChannel> {
         void install(ChannelPipeline pipeline, Runnable renew);
     }
 
-    Connections(HttpRouter answers) {
-        this(answers, MAX_CONNECTIONS, MAX_AGE);
+    Connections(HttpRouter answers, Optional<Supplier<SSLContext>> tls) {
+        this(answers, new HeldChecks(answers), tls, MAX_CONNECTIONS, MAX_AGE);
     }
 
     /**
@@ -59,12 +62,17 @@ final class Connections extends ChannelInitializer<SocketChannel> {
      *     web page
      */
     Connections(HttpRouter answers, int maxConnections, Duration maxAge) {
-        this(answers, new HeldChecks(answers), maxConnections, maxAge);
+        this(answers, new HeldChecks(answers), Optional.empty(), maxConnections, maxAge);
     }
 
-    private Connections(HttpRouter answers, HeldChecks checks, int maxConnections, Duration maxAge) {
+    Connections(
+            HttpRouter answers,
+            HeldChecks checks,
+            Optional<Supplier<SSLContext>> tls,
+            int maxConnections,
+            Duration maxAge) {
         this(
-                (pipeline, renew) -> installHttp(pipeline, answers, checks, renew),
+                (pipeline, renew) -> installHttp(pipeline, answers, checks, tls, renew),
                 checks::changed,
                 maxConnections,
                 maxAge);
@@ -116,15 +124,24 @@ final class Connections extends ChannelInitializer<SocketChannel> {
         }
     }
 
-    private static void installHttp(ChannelPipeline pipeline, HttpRouter answers, HeldChecks checks, Runnable renew) {
-        pipeline.addLast(new AgentCheck(checks, MAX_LINE_LENGTH))
-                .addLast(new HttpServerCodec(MAX_LINE_LENGTH, MAX_HEADER_SIZE, MAX_HEADER_SIZE))
+    private static void installHttp(
+            ChannelPipeline pipeline,
+            HttpRouter answers,
+            HeldChecks checks,
+            Optional<Supplier<SSLContext>> tls,
+            Runnable renew) {
+        // The agent check precedes TLS, because HAProxy cannot encrypt it.
+        pipeline.addLast(new AgentCheck(checks, MAX_LINE_LENGTH));
+        tls.ifPresent(context -> pipeline.addLast(new TlsGate(context)));
+        pipeline.addLast(new HttpServerCodec(MAX_LINE_LENGTH, MAX_HEADER_SIZE, MAX_HEADER_SIZE))
                 .addLast(new SiteRequest(answers.site(), renew))
                 .addLast(new SingleRequestHandler(answers));
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // There is no need to wait for the close to complete.
     private static void close(Channel channel) {
-        channel.close();
+        // Bypass the TLS handler, which would keep the connection while it waits for the client to read.
+        ChannelHandlerContext first = channel.pipeline().firstContext();
+        (first == null ? channel : first).close();
     }
 }

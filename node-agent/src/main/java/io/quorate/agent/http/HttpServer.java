@@ -12,10 +12,12 @@ import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.rpc.ListenException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 
 /**
  * The agent's HTTP server. A single thread, {@code http}, accepts connections, reads requests and writes responses. It
@@ -52,7 +54,18 @@ public final class HttpServer implements AutoCloseable {
      */
     public static HttpServer start(InetSocketAddress address, String setting, HttpRouter router)
             throws ListenException {
-        return start(address, setting, new Connections(router));
+        return start(address, setting, router, Optional.empty());
+    }
+
+    /**
+     * Starts the server, with HTTPS if {@code tls} is present.
+     *
+     * @param tls supplies the certificate for each new connection, and must not block
+     */
+    public static HttpServer start(
+            InetSocketAddress address, String setting, HttpRouter router, Optional<Supplier<SSLContext>> tls)
+            throws ListenException {
+        return start(address, setting, new Connections(router, tls));
     }
 
     /**

@@ -43,7 +43,7 @@ final class SingleRequestHandler extends SimpleChannelInboundHandler<HttpObject>
         }
         isAnswered = true;
         SocketChannel channel = (SocketChannel) context.channel();
-        context.writeAndFlush(response(answer(request))).addListener(sent -> channel.shutdownOutput());
+        context.writeAndFlush(response(answer(request))).addListener(sent -> TlsGate.endOutput(channel));
     }
 
     private HttpAnswer answer(HttpRequest request) {

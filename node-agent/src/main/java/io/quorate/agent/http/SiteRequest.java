@@ -78,13 +78,12 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
         return true;
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored")
     private void answered(SocketChannel channel) {
         if (isKeepAlive && channel.isActive()) {
             isBusy = false;
             onKeepAlive.run();
         } else {
-            channel.shutdownOutput();
+            TlsGate.endOutput(channel);
         }
     }
 

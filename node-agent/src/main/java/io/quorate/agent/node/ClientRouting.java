@@ -5,7 +5,6 @@ import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.http.HttpRouter;
-import io.quorate.agent.http.HttpServer;
 import io.quorate.agent.http.ui.Page;
 import io.quorate.agent.http.ui.PageModel;
 import io.quorate.agent.loop.StatusSink;
@@ -16,14 +15,11 @@ import io.quorate.agent.routing.Pools;
 import io.quorate.agent.routing.RoleHook;
 import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
-import io.quorate.agent.rpc.ListenException;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -40,13 +36,14 @@ public final class ClientRouting implements StatusSink, AutoCloseable {
     private final StatusSink agents;
     private final Pools pools;
     private final Optional<RoleHook> hook;
-    private final List<HttpServer> servers = new CopyOnWriteArrayList<>();
+    private final ClientPorts ports;
     private volatile Optional<Page> page = Optional.empty();
 
     /** The last published status. Only the control loop thread accesses this field. */
     private Optional<NodeStatus> last = Optional.empty();
 
-    public ClientRouting(AgentConfig config, ClusterLog log, StatusSink agents, Journal journal) {
+    public ClientRouting(AgentConfig config, ClusterLog log, StatusSink agents, ClientPorts ports, Journal journal) {
+        this.ports = ports;
         this.config = config;
         this.log = log;
         this.agents = agents;
@@ -68,19 +65,14 @@ public final class ClientRouting implements StatusSink, AutoCloseable {
      * @param snapshots creates a snapshot supplier for each listener thread
      * @return a handle that stops the listeners; it is closed before the control loop stops
      */
-    public AutoCloseable listen(Supplier<NodeSnapshots> snapshots, ApiIdentity identity, ClusterViews views)
-            throws ListenException {
+    public AutoCloseable listen(Supplier<NodeSnapshots> snapshots, ApiIdentity identity, ClusterViews views) {
         Optional<Address> http = config.listen().http();
         if (http.isPresent()) {
             Page shown = Page.start(identity, () -> PageModel.of(views.now(), views::answerSource), System::nanoTime);
             page = Optional.of(shown);
-            HttpRouter answers = new HttpRouter(snapshots.get(), shown);
-            servers.add(HttpServer.start(http.get().toSocketAddress(), "listen.http", answers));
+            ports.openHttp(http.get(), new HttpRouter(snapshots.get(), shown));
         }
-        Optional<Address> role = config.listen().role();
-        if (role.isPresent()) {
-            servers.add(HttpServer.startForRole(role.get().toSocketAddress(), "listen.role", snapshots.get()));
-        }
+        config.listen().role().ifPresent(role -> ports.openRole(role, snapshots.get()));
         return this::stopListening;
     }
 
@@ -90,7 +82,7 @@ public final class ClientRouting implements StatusSink, AutoCloseable {
         pools.update(status);
         hook.ifPresent(program -> program.update(status, log.applied().state().lastEpoch()));
         if (last.filter(before -> isSameForClients(before, status)).isEmpty()) {
-            servers.forEach(HttpServer::changed);
+            ports.changed();
         }
         last = Optional.of(status);
     }
@@ -123,8 +115,7 @@ public final class ClientRouting implements StatusSink, AutoCloseable {
 
     private void stopListening() {
         pools.close();
-        servers.forEach(HttpServer::close);
-        servers.clear();
+        ports.close();
         page.ifPresent(Page::close);
         page = Optional.empty();
     }

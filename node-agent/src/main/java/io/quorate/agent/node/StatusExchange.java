@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  */
 public final class StatusExchange implements StatusSink, AutoCloseable {
     private final NodeId self;
-    private final Optional<String> httpUrl;
+    private final ClientPorts ports;
     private final LogStorage storage;
     private final StatusBoard board;
     private final StatusReporter reporter;
@@ -44,7 +44,7 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
     /**
      * Creates the exchange without starting it.
      *
-     * @param httpUrl the URL of this node's HTTP interface; empty if it has none
+     * @param ports reports the URL and the problems of this node's HTTP interface
      * @param local reports whether PostgreSQL accepts TLS connections from other nodes, and the state of the WAL
      *     archive
      * @param problems supplies the problems of the agent itself, which the control loop does not know
@@ -52,7 +52,7 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
      */
     public StatusExchange(
             NodeId self,
-            Optional<String> httpUrl,
+            ClientPorts ports,
             LogStorage storage,
             StatusBoard board,
             PeerChannels channels,
@@ -67,7 +67,7 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
         this.problems = problems;
         this.storage = storage;
         this.self = self;
-        this.httpUrl = httpUrl;
+        this.ports = ports;
         this.board = board;
         this.reporter = new StatusReporter(board, channels, this::freshStatus, group);
     }
@@ -98,15 +98,18 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
         LogFormats formats = new LogFormats(ClusterState.FORMAT_VERSION, storage.format());
         NodeStatus complete = status.withHealth(health.get())
                 .withAgentInfo(
-                        httpUrl,
+                        ports.httpUrl(),
                         local.acceptsTls(),
                         local.archive().flatMap(ServerArchive::mark),
                         formats,
-                        Stream.concat(
+                        Stream.of(
                                         problems.get().stream().map(ProblemCode.AGENT_TLS_SETUP_FAILED::remark),
-                                        reporter.problems().stream().map(ProblemCode.PEER_CONNECTION_FAILED::remark))
+                                        reporter.problems().stream().map(ProblemCode.PEER_CONNECTION_FAILED::remark),
+                                        ports.problems().stream())
+                                .flatMap(remarks -> remarks)
                                 .toList());
-        for (Remark note : notes.get()) {
+        for (Remark note :
+                Stream.concat(ports.notes().stream(), notes.get().stream()).toList()) {
             complete = complete.withNote(note);
         }
         own = Optional.of(local.loadReport()

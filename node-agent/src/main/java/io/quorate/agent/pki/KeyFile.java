@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
@@ -20,8 +21,9 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.regex.Matcher;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
@@ -30,6 +32,10 @@ import java.util.regex.Pattern;
  * @param keys the unencrypted private keys
  */
 record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
+    /** The supported key algorithms, each with a signature algorithm that tests such a key. */
+    static final Map<String, String> SIGNATURES =
+            Map.of("EC", "SHA256withECDSA", "RSA", "SHA256withRSA", "EdDSA", "EdDSA");
+
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([A-Za-z0-9+/=\\s]*)-----END \\1-----");
     private static final Pattern BEGINNING = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----");
@@ -53,12 +59,20 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
      * @throws IdentityException if the file is missing or is not a valid PEM file
      */
     static KeyFile read(Path file) throws IdentityException {
+        return parse(readText(file), file.toString());
+    }
+
+    /** Reads the text of a PEM file, without parsing it. */
+    static String readText(Path file) throws IdentityException {
         try {
+            if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
+                throw new IdentityException("could not read file " + file + ": it is not a regular file");
+            }
             if (Files.size(file) > MAX_SIZE) {
                 throw new IdentityException(
                         "file " + file + " is larger than 1 MiB: expected a PEM file with keys and certificates");
             }
-            return parse(RawText.read(file), file.toString());
+            return RawText.read(file);
         } catch (AccessDeniedException e) {
             throw new IdentityException(
                     "the agent's user cannot read file " + file + ": make that user its owner (chown)");
@@ -89,8 +103,7 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
     static KeyFile parse(String text, String origin) throws IdentityException {
         List<PrivateKey> keys = new ArrayList<>();
         List<X509Certificate> certificates = new ArrayList<>();
-        int completeBlocks = 0;
-        for (Matcher block = BLOCK.matcher(text); block.find(); completeBlocks++) {
+        for (MatchResult block : blocks(text, origin)) {
             try {
                 byte[] content = Base64.getMimeDecoder().decode(block.group(2));
                 switch (block.group(1)) {
@@ -106,13 +119,19 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
                         origin + " contains an invalid PEM block '" + block.group(1) + "': " + e.getMessage());
             }
         }
-        if (BEGINNING.matcher(text).results().count() != completeBlocks) {
-            throw new IdentityException(origin + " is corrupt: it contains an incomplete PEM block");
-        }
         return new KeyFile(keys, certificates);
     }
 
-    private static X509Certificate certificate(byte[] content) throws GeneralSecurityException {
+    /** Returns the PEM blocks in the text, each with its type as group 1 and its Base64 content as group 2. */
+    static List<MatchResult> blocks(String text, String origin) throws IdentityException {
+        List<MatchResult> blocks = BLOCK.matcher(text).results().toList();
+        if (BEGINNING.matcher(text).results().count() != blocks.size()) {
+            throw new IdentityException(origin + " is corrupt: it contains an incomplete PEM block");
+        }
+        return blocks;
+    }
+
+    static X509Certificate certificate(byte[] content) throws GeneralSecurityException {
         return (X509Certificate)
                 CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(content));
     }
@@ -121,7 +140,7 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
     static boolean belongsTo(PrivateKey key, X509Certificate certificate) {
         try {
             byte[] sample = {1};
-            Signature signature = Signature.getInstance("SHA256withECDSA");
+            Signature signature = Signature.getInstance(SIGNATURES.getOrDefault(key.getAlgorithm(), "unknown"));
             signature.initSign(key);
             signature.update(sample);
             byte[] signed = signature.sign();

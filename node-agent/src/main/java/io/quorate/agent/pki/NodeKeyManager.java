@@ -13,19 +13,17 @@ final class NodeKeyManager extends X509ExtendedKeyManager {
     private static final String ALIAS = "node";
 
     private final PrivateKey key;
-    private final X509Certificate certificate;
-    private final X509Certificate authority;
+    private final X509Certificate[] chain;
 
     /**
      * Creates a key manager for the given key and certificate.
      *
-     * @param authority the CA certificate that signed it; it is sent in the chain, because a machine with a join token
-     *     knows only its hash
+     * @param chain the certificate, followed by those that signed it; a node sends its CA certificate, because a machine
+     *     with a join token knows only its hash
      */
-    NodeKeyManager(PrivateKey key, X509Certificate certificate, X509Certificate authority) {
+    NodeKeyManager(PrivateKey key, X509Certificate... chain) {
         this.key = key;
-        this.certificate = certificate;
-        this.authority = authority;
+        this.chain = chain.clone();
     }
 
     @Override
@@ -60,7 +58,7 @@ final class NodeKeyManager extends X509ExtendedKeyManager {
 
     @Override
     public X509Certificate[] getCertificateChain(String alias) {
-        return new X509Certificate[] {certificate, authority};
+        return chain.clone();
     }
 
     @Override

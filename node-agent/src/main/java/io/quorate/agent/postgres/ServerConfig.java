@@ -27,6 +27,7 @@ import java.util.Optional;
  * @param timeouts how long the server may take to respond
  * @param roleHook the program that the agent calls when the role of the node changes; the check before an upgrade reads
  *     it
+ * @param log the destination of the server's standard error
  */
 public record ServerConfig(
         String cluster,
@@ -47,7 +48,8 @@ public record ServerConfig(
         ReservedSpace reserved,
         Optional<Path> certificate,
         ResponseTimeouts timeouts,
-        Optional<Path> roleHook) {
+        Optional<Path> roleHook,
+        ServerLogConfig log) {
 
     /** Creates the configuration of an agent without TLS and with the default timeouts. */
     public ServerConfig(
@@ -85,7 +87,8 @@ public record ServerConfig(
                 reserved,
                 Optional.empty(),
                 ResponseTimeouts.DEFAULT,
-                Optional.empty());
+                Optional.empty(),
+                ServerLogConfig.DEFAULT);
     }
 
     /** Returns the host at which the agent reaches its own server over TCP, as the other nodes do. */

@@ -106,13 +106,23 @@ public final class LocalTransport {
     /** Returns the host names for this node's certificate, for clients that verify host names. */
     private static List<String> hosts(AgentConfig config) {
         Member self = config.self();
-        return Stream.concat(
+        return Stream.of(
                         Stream.of("node." + config.cluster() + ".quorate"),
                         Stream.of(self.apiAddress(), self.postgresAddress())
                                 .filter(address -> !address.isEmpty())
-                                .map(address -> Address.parse(address).host()))
+                                .map(address -> Address.parse(address).host()),
+                        config.listen().httpTls().flatMap(any -> config.listen().http()).stream()
+                                .flatMap(LocalTransport::httpsHosts))
+                .flatMap(hosts -> hosts)
                 .distinct()
                 .toList();
+    }
+
+    private static Stream<String> httpsHosts(Address address) {
+        if (address.isWildcard()) {
+            return Stream.of("localhost", "127.0.0.1", "::1");
+        }
+        return address.isLoopback() ? Stream.of("localhost", address.host()) : Stream.of(address.host());
     }
 
     public AgentTransport connections() {

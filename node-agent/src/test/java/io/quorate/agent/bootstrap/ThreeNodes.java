@@ -312,7 +312,8 @@ final class ThreeNodes {
                 new NodeId(name),
                 new Directories(own, own.resolve("raft"), own.resolve("secrets"), own.resolve("lease")),
                 NAMES.stream().map(this::member).toList(),
-                new ListenAddresses(new Address("127.0.0.1", 1), api, Optional.empty(), Optional.empty()),
+                new ListenAddresses(
+                        new Address("127.0.0.1", 1), api, Optional.empty(), Optional.empty(), Optional.empty()),
                 Optional.empty(),
                 new AgentConfig.Hooks(Optional.empty(), Duration.ofSeconds(10)),
                 CrashPolicy.DEFAULT,

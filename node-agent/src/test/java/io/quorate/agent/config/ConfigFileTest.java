@@ -51,6 +51,7 @@ class ConfigFileTest {
                         new Address("127.0.0.1", 7400),
                         new Address("127.0.0.1", 7401),
                         Optional.empty(),
+                        Optional.empty(),
                         Optional.empty()));
         assertThat(config.httpUrl()).isEmpty();
         assertThat(config.toClusterSettings()).isEqualTo(ClusterSettings.DEFAULT);

@@ -179,16 +179,15 @@ class StartChecksTest {
     }
 
     @Test
-    void a_busy_port_of_the_http_interface_is_named_too() throws ConfigException {
+    void a_busy_http_port_is_a_warning_and_does_not_prevent_the_start() throws ConfigException {
         machine.busy.add(8008);
+        AgentConfig config = text().with("listen: {http: \"127.0.0.1:8008\"}").load();
 
-        assertThat(failures()).isEmpty();
-        assertThat(new StartChecks(
-                                text().with("listen: {http: \"127.0.0.1:8008\"}")
-                                        .load(),
-                                machine)
-                        .run())
-                .containsExactly("listen.http: cannot listen on 127.0.0.1:8008: busy");
+        assertThat(new StartChecks(config, machine).run()).isEmpty();
+        assertThat(new StartChecks(config, machine).clientPorts())
+                .singleElement()
+                .asString()
+                .startsWith("listen.http: cannot listen on 127.0.0.1:8008: busy. The agent runs without this port");
     }
 
     @Test

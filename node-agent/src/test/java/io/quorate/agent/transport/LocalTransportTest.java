@@ -174,7 +174,11 @@ class LocalTransportTest {
                 new Directories(state, state.resolve("raft"), root.resolve("secrets"), state.resolve("lease")),
                 List.of(self),
                 new ListenAddresses(
-                        new Address("127.0.0.1", 1), new Address("127.0.0.1", 2), Optional.empty(), Optional.empty()),
+                        new Address("127.0.0.1", 1),
+                        new Address("127.0.0.1", 2),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty()),
                 Optional.empty(),
                 new AgentConfig.Hooks(Optional.empty(), Duration.ofSeconds(10)),
                 CrashPolicy.DEFAULT,

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.agent.decision.Wording;
+import io.quorate.agent.http.MemberUrls;
 import io.quorate.agent.http.Site;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
@@ -17,6 +18,7 @@ import io.quorate.common.status.DurabilitySummary;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Problem;
 import java.util.Optional;
@@ -45,7 +47,7 @@ final class NowDocument {
         // Problems that differ only in their withheld details are listed once.
         PageProblem.all(model).stream().map(NowDocument::problem).distinct().forEach(problems::add);
         ArrayNode nodes = json.putArray("nodes");
-        state.members().values().forEach(member -> node(nodes.addObject(), member, model.view()));
+        state.members().values().forEach(member -> node(nodes.addObject(), member, model.view(), identity.node()));
         state.lease().ifPresent(lease -> lease(json.putObject("lease"), lease, model.view()));
         DurabilitySummary durability = DurabilitySummary.of(status);
         json.putObject("commits")
@@ -76,7 +78,7 @@ final class NowDocument {
     /**
      * Describes one node. Only a recent status is used, because an old one does not show what the node is doing now.
      */
-    private static void node(ObjectNode json, Member member, ClusterView view) {
+    private static void node(ObjectNode json, Member member, ClusterView view, NodeId self) {
         Optional<NodeStatus> status = view.fresh(member.id());
         NodeRole role = member.isData() ? status.map(NodeStatus::role).orElse(NodeRole.UNKNOWN) : NodeRole.WITNESS;
         json.put("name", member.id().name())
@@ -89,6 +91,7 @@ final class NowDocument {
         }
         view.seen(member.id())
                 .flatMap(seen -> seen.status().httpUrl())
+                .filter(url -> MemberUrls.leadsTo(member, url, self))
                 .ifPresent(url -> json.put("page", url + Site.PATH));
         view.lagOf(member.id()).ifPresent(lag -> json.put("lag_bytes", lag));
         status.flatMap(NodeStatus::timeline).ifPresent(timeline -> json.put("timeline", timeline.number()));

@@ -1,6 +1,6 @@
 // One function for each section, from the agent's document to elements. `uptime` is the agent's, now.
 
-const hasPage = (node, now) => node.name !== now.node && /^http:\/\//.test(node.page ?? '');
+const hasPage = (node, now) => node.name !== now.node && /^https?:\/\//.test(node.page ?? '');
 const harmful = now => gathered(now.problems).filter(problem => problem.tone !== 'good');
 const heading = (title, now) => element('h2', title, !now.in_touch && ` (as last seen by ${now.node})`);
 

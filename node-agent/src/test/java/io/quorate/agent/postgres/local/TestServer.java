@@ -169,7 +169,8 @@ public final class TestServer {
                 settings.reserved(),
                 Optional.empty(),
                 ResponseTimeouts.DEFAULT,
-                settings.roleHook());
+                settings.roleHook(),
+                settings.log());
         server = new LocalPostgresServer(changed, account, processes, ownData());
         return server;
     }
@@ -196,7 +197,8 @@ public final class TestServer {
                 settings.reserved(),
                 settings.certificate(),
                 timeouts,
-                settings.roleHook());
+                settings.roleHook(),
+                settings.log());
         server = new LocalPostgresServer(changed, account, processes, ownData());
         return server;
     }

@@ -12,6 +12,7 @@ import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncSet;
@@ -274,7 +275,8 @@ public final class TestServers implements AutoCloseable {
                 new ReservedSpace(home, 1L << 20),
                 isEncrypted ? Optional.of(makeCertificate(home, node)) : Optional.empty(),
                 ResponseTimeouts.DEFAULT,
-                Optional.of(home.resolve("hook.sh")));
+                Optional.of(home.resolve("hook.sh")),
+                ServerLogConfig.DEFAULT);
     }
 
     private static Path makeCertificate(Path home, String node) throws IOException {
