@@ -9,6 +9,7 @@ left:
 - "n2"
 - "n3"
 - "n1"
+keeps_timeline: false
 elapsed_ms: 0
 ---
 command: "restart"
@@ -21,6 +22,7 @@ restarted:
 stopped_at: null
 reason: null
 left: []
+keeps_timeline: false
 elapsed_ms: 4210
 ---
 command: "restart"
@@ -32,4 +34,5 @@ stopped_at: "n3"
 reason: "it was stopped, and has not come back"
 left:
 - "n1"
+keeps_timeline: null
 elapsed_ms: 12100

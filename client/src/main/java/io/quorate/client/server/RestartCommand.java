@@ -61,7 +61,8 @@ public final class RestartCommand implements Callable<Integer> {
 
     @Option(
             names = "--in-place",
-            description = "Restart the primary without a switchover. Writes wait until it is running again.")
+            description =
+                    "Restart the primary without a switchover, which keeps its timeline and its unlogged tables. Writes wait until it is running again.")
     private boolean isInPlace;
 
     @Option(
@@ -111,17 +112,16 @@ public final class RestartCommand implements Callable<Integer> {
             RollingRestart roll = new RollingRestart(invocation, client, status, plan, mayWritesWait);
             ExitCode possible = roll.check();
             if (possible != ExitCode.OK || steps.isDryRun()) {
-                return possible == ExitCode.OK ? printPlan(plan) : possible;
+                return possible == ExitCode.OK ? printPlan(plan, roll.text()) : possible;
             }
             boolean isRefused = mustAsk
                     && !plan.nodes().isEmpty()
-                    && !Confirmation.isGiven(invocation, new RestartText(plan).question(status.getCluster()));
+                    && !Confirmation.isGiven(invocation, roll.text().question(status.getCluster()));
             return isRefused ? ExitCode.REFUSED : roll.run();
         });
     }
 
-    private ExitCode printPlan(RollingRestartPlan plan) {
-        RestartText text = new RestartText(plan);
+    private ExitCode printPlan(RollingRestartPlan plan, RestartText text) {
         String line = plan.nodes().isEmpty() ? text.result(0, 0) : text.possible();
         invocation.result(() -> text.json(true, 0, Optional.empty(), 0), () -> line);
         return ExitCode.OK;

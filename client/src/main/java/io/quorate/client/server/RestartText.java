@@ -9,18 +9,46 @@ import java.util.Optional;
 /** Formats the progress and the result of {@code clusterctl restart}. */
 public final class RestartText {
     private final RollingRestartPlan plan;
+    private final boolean keepsTimeline;
 
-    public RestartText(RollingRestartPlan plan) {
+    /**
+     * Creates the text for a plan.
+     *
+     * @param keepsTimeline whether the primary keeps, or has kept, its timeline and therefore its unlogged tables
+     */
+    public RestartText(RollingRestartPlan plan, boolean keepsTimeline) {
         this.plan = plan;
+        this.keepsTimeline = keepsTimeline;
     }
 
     public String question(String cluster) {
-        return "Restart PostgreSQL of cluster " + cluster + " on " + order() + "?";
+        return effectOnPrimary() + "Restart PostgreSQL of cluster " + cluster + " on " + order() + "?";
     }
 
-    /** Returns the result of a dry run as one line that ends with a line feed. */
+    /** Returns the result of a dry run as lines that end with a line feed. */
     public String possible() {
-        return "restart is possible: " + order() + " (dry run, nothing was changed)\n";
+        return "restart is possible: " + order() + " (dry run, nothing was changed)\n" + effectOnPrimary();
+    }
+
+    /** Returns a line about the timeline and the unlogged tables, or nothing if only standbys are restarted. */
+    private String effectOnPrimary() {
+        if (plan.primary().isEmpty()) {
+            return "";
+        }
+        String primary = plan.primary().get();
+        if (keepsTimeline) {
+            return primary + " keeps its timeline and its unlogged tables, provided that it shuts down cleanly\n";
+        }
+        return plan.isInPlace()
+                ? primary + " starts a new timeline and empties its unlogged tables\n"
+                : "the switchover starts a new timeline and empties unlogged tables; use --in-place to keep them\n";
+    }
+
+    /** Returns the end of the progress line for a primary that was restarted in place. */
+    String primaryIsBack() {
+        return keepsTimeline
+                ? " accepts writes again on the same timeline; unlogged tables are kept"
+                : " accepts writes again on a new timeline; unlogged tables are empty (see 'clusterctl events')";
     }
 
     private String order() {
@@ -67,6 +95,8 @@ public final class RestartText {
     public String json(boolean isDryRun, int restarted, Optional<String> obstacle, long elapsedMs) {
         List<String> nodes = plan.nodes();
         boolean isStopped = !isDryRun && restarted < nodes.size();
+        boolean includesPrimary = plan.primary().isPresent()
+                && (isDryRun || restarted > plan.before().size());
         return JsonText.of(json -> json.object(fields -> {
             fields.field("command", "restart");
             fields.field("dry_run", isDryRun);
@@ -75,6 +105,7 @@ public final class RestartText {
             fields.text("stopped_at", isStopped ? Optional.of(nodes.get(restarted)) : Optional.empty());
             fields.text("reason", obstacle);
             fields.texts("left", nodes.subList(isStopped ? restarted + 1 : restarted, nodes.size()));
+            fields.flag("keeps_timeline", includesPrimary ? Optional.of(keepsTimeline) : Optional.empty());
             fields.field("elapsed_ms", elapsedMs);
         }));
     }

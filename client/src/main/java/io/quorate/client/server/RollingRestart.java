@@ -13,6 +13,7 @@ import io.quorate.client.output.ProgressLine;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.PendingRestart;
+import io.quorate.proto.v1.RestartServerReply;
 import io.quorate.proto.v1.RestartServerRequest;
 import io.quorate.proto.v1.ServerFigures;
 import io.quorate.proto.v1.SwitchoverProgress;
@@ -40,6 +41,9 @@ final class RollingRestart {
     private final RollingRestartPlan plan;
     private final boolean mayWritesWait;
     private final Timeouts clock = Timeouts.of(TIMEOUT);
+
+    /** The primary's latest answer: a forecast after a check, and the result after its restart. */
+    private boolean keepsTimeline;
 
     /**
      * Creates a rolling restart for the given plan.
@@ -87,8 +91,13 @@ final class RollingRestart {
         return end;
     }
 
+    /** Returns the text for what is known so far. */
+    RestartText text() {
+        return new RestartText(plan, keepsTimeline);
+    }
+
     private void printResult(int restarted, Optional<String> obstacle) {
-        RestartText text = new RestartText(plan);
+        RestartText text = text();
         long elapsedMs = clock.elapsed().toMillis();
         invocation.result(
                 () -> text.json(false, restarted, obstacle, elapsedMs), () -> text.result(restarted, elapsedMs));
@@ -155,7 +164,14 @@ final class RollingRestart {
         return isSwitchedOver(node)
                 ? client.switchover(switchover(true), phase -> {}, queryTimeout())
                         .map(last -> DONE)
-                : client.restart(status, node, request(true), queryTimeout()).map(reply -> DONE);
+                : client.restart(status, node, request(true), queryTimeout()).map(reply -> noteReply(node, reply));
+    }
+
+    private String noteReply(String node, RestartServerReply reply) {
+        if (plan.primary().equals(Optional.of(node))) {
+            keepsTimeline = reply.getKeepsTimeline();
+        }
+        return DONE;
     }
 
     /**
@@ -176,12 +192,13 @@ final class RollingRestart {
         return invocation
                 .progressWaitOfEach(TIMEOUT)
                 .call(client, node, limit -> client.restart(status, node, request(false), limit))
-                .map(reply -> {
+                .map(reply -> noteReply(node, reply))
+                .map(done -> {
                     printProgress(
                             "restarted",
                             node
                                     + (plan.primary().equals(Optional.of(node))
-                                            ? " accepts writes again"
+                                            ? text().primaryIsBack()
                                             : " is streaming again"));
                     return DONE;
                 });
@@ -248,7 +265,10 @@ final class RollingRestart {
         if (!missing.isEmpty()) {
             return new Outcome.Refused<>("the switchover succeeded, but " + String.join("; ", missing));
         }
-        printProgress("restarted", node + " is streaming again, and " + last.getPrimary() + " is the primary");
+        printProgress(
+                "restarted",
+                node + " is streaming again, and " + last.getPrimary()
+                        + " is the primary on a new timeline; unlogged tables are empty");
         return new Outcome.Done<>(DONE);
     }
 

@@ -177,14 +177,16 @@ class GoldenTextTest {
     @Test
     void a_restart_reports_its_order_and_where_it_stopped() throws IOException {
         ClusterStatus status = Statuses.healthy().build();
-        RestartText all = new RestartText(RollingRestartPlan.of(status, node -> true, false, PendingSettings.NONE));
-        RestartText primary = new RestartText(RollingRestartPlan.of(status, "n1"::equals, true, PendingSettings.NONE));
+        RestartText all =
+                new RestartText(RollingRestartPlan.of(status, node -> true, false, PendingSettings.NONE), false);
+        RestartText primary =
+                new RestartText(RollingRestartPlan.of(status, "n1"::equals, true, PendingSettings.NONE), true);
         Optional<String> obstacle = Optional.of("it was stopped, and has not come back");
         String text = all.question("demo") + "\n" + all.possible() + primary.possible()
                 + ProgressLine.of(1_230, "restarted", "n2 streams again") + "\n"
                 + all.result(3, 4_210) + all.result(1, 12_100)
                 + primary.result(0, 900)
-                + new RestartText(RollingRestartPlan.of(status, node -> false, false, PendingSettings.NONE))
+                + new RestartText(RollingRestartPlan.of(status, node -> false, false, PendingSettings.NONE), false)
                         .result(0, 0);
 
         Golden.check("restart.txt", text);

@@ -232,6 +232,28 @@ class RestartCommandTest {
     }
 
     @Test
+    void reports_whether_the_primary_keeps_its_timeline() {
+        assertThat(run("restart", "n1", "--in-place", "--dry-run").out())
+                .as("an agent of an earlier version")
+                .endsWith("n1 starts a new timeline and empties its unlogged tables\n");
+        RestartServerReply keeps =
+                RestartServerReply.newBuilder().setKeepsTimeline(true).build();
+        n1.service().restart(with(keeps));
+        assertThat(run("restart", "n1", "--in-place", "--dry-run").out()).contains("n1 keeps its timeline");
+        assertThat(run("restart", "n1", "--in-place", "--yes", "-o", "json").out())
+                .contains("\"keeps_timeline\": true");
+
+        n1.service().restart(firstCheck -> {
+            n1.service().restart(secondCheck -> {
+                n1.service().restart(with(RestartServerReply.getDefaultInstance()));
+                with(keeps).accept(secondCheck);
+            });
+            with(keeps).accept(firstCheck);
+        });
+        assertThat(run("restart", "n1", "--in-place", "--yes").err()).contains("unlogged tables are empty");
+    }
+
+    @Test
     void restarts_only_the_primary_in_place_on_request() {
         assertThat(run("restart", "--role", "primary", "--in-place", "--yes").out())
                 .endsWith(": n1\n");

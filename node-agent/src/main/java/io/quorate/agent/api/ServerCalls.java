@@ -1,5 +1,6 @@
 package io.quorate.agent.api;
 
+import io.quorate.agent.decision.RestartTimeline;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.ReinitPreflight;
 import io.quorate.agent.decision.operator.RestartPreflight;
@@ -15,6 +16,7 @@ import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.proto.v1.ReinitServerReply;
 import io.quorate.proto.v1.ReinitServerRequest;
 import io.quorate.proto.v1.ReloadServerReply;
@@ -22,6 +24,7 @@ import io.quorate.proto.v1.ReloadServerRequest;
 import io.quorate.proto.v1.RestartServerReply;
 import io.quorate.proto.v1.RestartServerRequest;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -62,11 +65,19 @@ final class ServerCalls {
         List<String> refusals =
                 RestartPreflight.check(views.now(), self, request.getInPlace(), request.getLetWritesWait());
         require(OperatorRule.RESTART, refusals, request.getDryRun(), requestedBy);
+        Optional<Timeline> timeline = RestartTimeline.of(views.now().state(), self);
         if (request.getDryRun()) {
-            return CompletableFuture.completedFuture(RestartServerReply.getDefaultInstance());
+            return CompletableFuture.completedFuture(restartReply(timeline));
         }
         commands.recordRequest("restarting PostgreSQL", requestedBy);
-        return done(ServerRequest.RESTART).thenApply(waiting -> RestartServerReply.getDefaultInstance());
+        return done(ServerRequest.RESTART).thenApply(waiting -> restartReply(timeline));
+    }
+
+    /** Every recovery of a primary ends in a promotion, so an unchanged timeline shows that there was no recovery. */
+    private RestartServerReply restartReply(Optional<Timeline> before) {
+        boolean isKept = before.isPresent()
+                && before.equals(RestartTimeline.of(views.now().state(), self));
+        return RestartServerReply.newBuilder().setKeepsTimeline(isKept).build();
     }
 
     CompletableFuture<ReinitServerReply> reinit(ReinitServerRequest request) {
