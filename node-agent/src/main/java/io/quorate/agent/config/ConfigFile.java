@@ -83,8 +83,8 @@ public final class ConfigFile {
         problems.add(
                 file.toString(),
                 "",
-                "the file content is " + found
-                        + ": expected a YAML mapping of settings (see quorate-agent.example.yaml)");
+                "the file content is " + found + ": expected a YAML mapping of settings (see " + NodeFile.exampleFile()
+                        + ")");
         problems.throwIfAny();
         throw new IllegalStateException("unreachable: the problem added above should have caused an exception");
     }

@@ -72,6 +72,7 @@ final class ConfigurationRestore {
         if (!text.equals(current)) {
             changes.write(ServerFiles.AUTO_CONFIG, text);
         }
+        filter.reportUnusable(fromFiles.with(text), own.file(), report);
         ProgramRun check = context.programs().readConfiguration(own.file(), "wal_level", deadline);
         if (!check.isSuccess()) {
             report.add("warning: correct " + own.file() + " before you start the server: postgres " + check.summary());

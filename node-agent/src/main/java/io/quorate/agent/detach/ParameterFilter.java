@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -73,6 +74,18 @@ final class ParameterFilter {
             text.append(obstacle.isPresent() ? "# " : "").append(line);
         }
         return text.toString();
+    }
+
+    /**
+     * Adds a warning for each value in the server's own files that does not fit this host. A clone has the files of the
+     * adopted host if they were in the data directory. They are the user's, so they are not changed.
+     */
+    void reportUnusable(ParameterValues values, Path file, List<String> report) throws IOException {
+        for (Map.Entry<String, String> setting : values.values().entrySet()) {
+            missingOnHost(setting.getKey(), setting.getValue(), values)
+                    .ifPresent(reason -> report.add("warning: correct " + setting.getKey() + " in " + file
+                            + " before you start the server, because " + reason));
+        }
     }
 
     private boolean isAccepted(String raw) throws IOException, OperationFailed, InterruptedException {

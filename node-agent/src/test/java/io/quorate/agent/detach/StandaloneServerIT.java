@@ -179,10 +179,13 @@ class StandaloneServerIT {
         changeClusterWide(a, Map.of("work_mem", "32MB", "temp_buffers", "9MB"));
         a.done(a.server().stopFast(LIMIT));
         Files.delete(a.dataFile(OriginalConfiguration.AUTO_CONFIG_COPY));
+        Files.writeString(config, "ssl_ca_file = '/no/such'\n", StandardOpenOption.APPEND);
 
         List<String> report = a.done(detacher(a).detach(LIMIT));
 
-        assertThat(report).anyMatch(line -> line.contains("an earlier version of Quorate adopted this server"));
+        assertThat(report)
+                .anyMatch(line -> line.contains("an earlier version of Quorate adopted this server"))
+                .anyMatch(line -> line.startsWith("warning: correct ssl_ca_file in " + config));
         assertThat(ParameterValues.read(a.dataFile(AUTO)).values())
                 .isEqualTo(Map.of("work_mem", "11MB", "log_min_duration_statement", "2s"));
     }
