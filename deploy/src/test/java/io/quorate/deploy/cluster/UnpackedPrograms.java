@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * The distribution archive, unpacked once per test run into a directory from which the server user can run it. The
@@ -82,6 +83,20 @@ final class UnpackedPrograms {
      * writing class data archives in the background.
      */
     ProgramRun run(AgentHome home, Duration deadline, String program, String... arguments) {
+        return run(ServerAccount::command, home, deadline, program, arguments);
+    }
+
+    /** Runs a program as the user of the test, which may be root, instead of the server's user. */
+    ProgramRun runAsCaller(AgentHome home, Duration deadline, String program, String... arguments) {
+        return run(UnaryOperator.identity(), home, deadline, program, arguments);
+    }
+
+    private ProgramRun run(
+            UnaryOperator<List<String>> asUser,
+            AgentHome home,
+            Duration deadline,
+            String program,
+            String... arguments) {
         List<String> command =
                 new ArrayList<>(List.of(programs.resolve("bin").resolve(program).toString()));
         command.addAll(List.of(arguments));
@@ -89,6 +104,6 @@ final class UnpackedPrograms {
                 "JAVA_HOME", requireNonNull(System.getProperty("java.home")),
                 "HOME", home.directory().toString(),
                 "XDG_CACHE_HOME", "/dev/null");
-        return ProgramRun.of(environment, deadline, ServerAccount.command(command));
+        return ProgramRun.of(environment, deadline, asUser.apply(command));
     }
 }

@@ -49,6 +49,20 @@ class WrongInputIT {
         assertThat(run.exitCode()).as(run.output()).isZero();
     }
 
+    @Test
+    void root_runs_the_machine_check_as_the_agents_user() throws IOException {
+        home.write(home.yaml());
+        ProgramRun run = programs.runAsCaller(
+                home,
+                DEADLINE,
+                "quorate-agent",
+                "check",
+                "--machine",
+                "--config",
+                home.file().toString());
+        assertThat(run.exitCode()).as(run.output()).isZero();
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',

@@ -10,6 +10,7 @@ import io.quorate.agent.config.StartChecks;
 import io.quorate.consensus.ratis.RaftDirectory;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -52,15 +53,32 @@ final class CheckCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() {
+    public Integer call() throws InterruptedException {
         PrintWriter err = spec.commandLine().getErr();
         Optional<LoadedConfig> loaded = config.read(context.environment(), err);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
-        List<EffectiveValue> values = loaded.get().values();
+        if (!machine) {
+            return check(loaded.get(), err);
+        }
+        // The start checks depend on the user, so root runs them as the agent's user.
+        Path file = config.path(context.environment()).toAbsolutePath();
+        List<String> arguments = List.of(spec.name(), "--machine", "--config", file.toString());
+        try {
+            return new RunAsOwner(loaded.get().config())
+                    .runOnAnyNode(file, arguments, err)
+                    .orElseGet(() -> check(loaded.get(), err));
+        } catch (IOException e) {
+            err.println("could not determine the agent's user: run this command as that user (" + e + ")");
+            return AgentExit.PRECONDITION.code();
+        }
+    }
+
+    private int check(LoadedConfig loaded, PrintWriter err) {
+        List<EffectiveValue> values = loaded.values();
         int widest = values.stream().mapToInt(CheckCommand::width).max().orElse(0);
-        List<Difference> differences = differences(loaded.get(), err);
+        List<Difference> differences = differences(loaded, err);
         PrintWriter out = spec.commandLine().getOut();
         for (EffectiveValue value : values) {
             String padding = " ".repeat(widest - width(value));
@@ -71,7 +89,7 @@ final class CheckCommand implements Callable<Integer> {
                             .collect(Collectors.joining()));
         }
         differences.forEach(difference -> err.println("note: " + difference.message()));
-        AgentConfig checked = loaded.get().config();
+        AgentConfig checked = loaded.config();
         List<String> failures = new ArrayList<>();
         StartChecks.certificateFailure(checked).ifPresent(failures::add);
         if (machine) {

@@ -188,6 +188,8 @@ public final class DataDetach {
         }
         forgetLastStart();
         recordDetach(control);
+        // A start lock may be the only fence, and it is in a file that the next step rewrites.
+        context.fence().unlockStarts();
         List<String> standalone = new StandaloneServer(context, changes, debianRoot).prepare(deadline);
         reportResult(control, done);
         done.addAll(standalone);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.contentOf;
 import io.quorate.agent.adoption.AdoptedServer;
 import io.quorate.agent.adoption.SlotChoices;
 import io.quorate.agent.fencing.Guard;
+import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.os.BootId;
 import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.agent.os.ProgramRun;
@@ -179,6 +180,9 @@ class StandaloneServerIT {
         changeClusterWide(a, Map.of("work_mem", "32MB", "temp_buffers", "9MB"));
         a.done(a.server().stopFast(LIMIT));
         Files.delete(a.dataFile(OriginalConfiguration.AUTO_CONFIG_COPY));
+        StandingFence fence = new StandingFence(a.settings().data());
+        fence.lockStarts();
+        fence.removeBehindStartLock();
         Files.writeString(config, "ssl_ca_file = '/no/such'\n", StandardOpenOption.APPEND);
 
         List<String> report = a.done(detacher(a).detach(LIMIT));
@@ -188,6 +192,7 @@ class StandaloneServerIT {
                 .anyMatch(line -> line.startsWith("warning: correct ssl_ca_file in " + config));
         assertThat(ParameterValues.read(a.dataFile(AUTO)).values())
                 .isEqualTo(Map.of("work_mem", "11MB", "log_min_duration_statement", "2s"));
+        assertThat(fence.isMarked()).isFalse();
     }
 
     /** The data is in the state that a major upgrade leaves: Debian's directory has another version than the data. */
