@@ -39,10 +39,6 @@ public record SettingsDraft(
     private static final Pattern SLOT_FORM = Pattern.compile("([^:\\s]+)(?::([^:].*:[^:\\s]+))?");
     private static final Pattern HBA = Pattern.compile("(?:host|hostssl|hostnossl|hostgssenc|hostnogssenc|local)\\s.*");
 
-    /** Matches a pg_hba.conf rule that rejects all clients, or all clients of one address family. */
-    private static final Pattern REJECT_ALL = Pattern.compile(
-            "host\\s+(?:all|replication)\\s+all\\s+(?:all|0\\.0\\.0\\.0(?:/0|\\s+0\\.0\\.0\\.0)|::0?/0)\\s+reject");
-
     public SettingsDraft {
         parameters = Collections.unmodifiableSortedMap(new TreeMap<>(parameters));
         hbaLines = List.copyOf(hbaLines);
@@ -91,18 +87,10 @@ public record SettingsDraft(
         return new SettingsDraft(changed, hbaLines, identLines, slots);
     }
 
-    /**
-     * Returns a copy with the pg_hba.conf rule added. It is inserted before any trailing rules that reject all clients,
-     * because it would never match after them.
-     */
+    /** Returns a copy with the pg_hba.conf rule added at the {@linkplain HbaOrder#position position} where it has an effect. */
     public SettingsDraft withHba(String line) {
-        int end = hbaLines.size();
-        boolean isLast = REJECT_ALL.matcher(line.strip()).matches();
-        while (!isLast && end > 0 && REJECT_ALL.matcher(hbaLines.get(end - 1)).matches()) {
-            end--;
-        }
         List<String> changed = new ArrayList<>(hbaLines);
-        changed.add(end, line.strip());
+        changed.add(HbaOrder.position(hbaLines, line.strip()), line.strip());
         return new SettingsDraft(parameters, changed, identLines, slots);
     }
 

@@ -116,7 +116,9 @@ final class SettingsSetCommand implements Callable<Integer> {
             draft = draft.withoutHba(line);
         }
         for (String line : newLines) {
+            int position = HbaOrder.position(draft.hbaLines(), line.strip());
             draft = draft.withHba(line);
+            HbaOrder.remark(draft.hbaLines(), position).ifPresent(text -> invocation.progress("clusterctl: " + text));
         }
         for (String line : oldIdentLines) {
             draft = draft.withoutIdent(line);
