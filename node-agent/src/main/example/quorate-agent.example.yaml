@@ -139,10 +139,16 @@ postgres:
   # Unit: absolute path. Default: found in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin (the version of the data directory, else the newest).
   #binaries: /usr/lib/postgresql/15/bin
 
-  # The address on which PostgreSQL listens, in addition to a private Unix socket. By default PostgreSQL does not listen
-  # on localhost; use the host 0.0.0.0 to listen on all IPv4 addresses.
+  # The address on which PostgreSQL listens for the other nodes. Use the host 0.0.0.0 to listen on all IPv4 addresses.
+  # The cluster-wide parameter listen_addresses adds further addresses.
   # Unit: host:port. Default: postgres of this node's entry in peers.
   #listen: 0.0.0.0:5432
+
+  # Whether PostgreSQL also listens on localhost and offers the distribution's socket directory to all users. The
+  # cluster-wide parameters listen_addresses and unix_socket_directories take precedence. quorate-agent init writes true,
+  # except for a node with a loopback address and its own --directory, which may be one of several on the host.
+  # Unit: true or false. Default: false.
+  local_clients: false
 
   # A file with your own PostgreSQL parameters. It is read first, so the parameters that Quorate manages override it. It
   # must be outside the data directory, because a clone replaces that directory.

@@ -258,6 +258,10 @@ public enum ProblemCode {
             ProblemSeverity.NODE, "the cluster-wide settings are not in effect on this node", Hints.AGENT_LOG),
     SETTINGS_RAISED(ProblemSeverity.NODE, "parameters were raised to match the primary", Hints.AGENT_LOG),
     SETTING_IGNORED(ProblemSeverity.NODE, "a parameter in a configuration file has no effect", Hints.AGENT_LOG),
+    LISTENER_UNAVAILABLE(
+            ProblemSeverity.NODE,
+            "PostgreSQL was started without one of its sockets or listen addresses",
+            Hint.of("remove the cause, then restart PostgreSQL on that node")),
     SETTING_REVERTED(ProblemSeverity.NODE, "the agent reverted a parameter change", Hints.AGENT_LOG),
     SESSION_SETTING_UNSAFE(ProblemSeverity.NODE, "a role or database has an unsafe parameter", Hints.AGENT_LOG),
     CONFIGURATION_SUSPECT(ProblemSeverity.NODE, "a configuration file looks incomplete or malformed", Hints.AGENT_LOG),

@@ -57,7 +57,11 @@ final class AdoptedHbaRules {
                 lines.obstacles.add("could not determine which clients the server accepted: " + uncertainty);
             }
         }
-        lines.adoptMappings(former.ident());
+        PreviousConfigFiles.Source mappings = former.ident();
+        // Data that comes from a cluster has its mappings in the copy of the cluster-wide settings.
+        if (mappings.uncertainty().isEmpty() || Files.notExists(context.files().settingsCopy())) {
+            lines.adoptMappings(mappings);
+        }
         return lines;
     }
 
@@ -85,22 +89,14 @@ final class AdoptedHbaRules {
 
     private void adoptHbaRules() throws IOException {
         UserFiles.requireLines(file);
-        int localRules = 0;
         for (HbaLines.Line line : HbaLines.of(file)) {
             String text = RawText.readable(line.text());
             if (text.isEmpty()) {
                 skipped.add(
                         line.location() + ": the rule matches no client, because the file that it refers to is empty");
-            } else if (line.isLocalRule()) {
-                localRules++;
             } else {
                 adoptHbaRule(line, text);
             }
-        }
-        if (localRules > 0) {
-            skipped.add(
-                    file + ": " + localRules
-                            + " rules for Unix-domain sockets (local): the socket is reserved for the agent, and clients connect by TCP");
         }
         hba.addAll(HbaText.REJECT_ALL_RULES);
     }

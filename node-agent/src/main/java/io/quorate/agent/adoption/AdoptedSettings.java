@@ -3,6 +3,7 @@ package io.quorate.agent.adoption;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ConfigTree;
 import io.quorate.agent.postgres.config.HbaText;
+import io.quorate.agent.postgres.config.ListenerSettings;
 import io.quorate.agent.postgres.config.OwnedSettings;
 import io.quorate.agent.postgres.config.PreviousConfigFiles;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -79,6 +80,8 @@ public record AdoptedSettings(
         UserFiles.requireLines(config(context));
         Draft draft = new Draft(earlier);
         lines(context).forEach(draft::take);
+        draft.parameters.computeIfPresent(
+                ListenerSettings.ADDRESSES, (name, list) -> AdoptedListeners.withLoopback(list));
         earlier.parameters()
                 .forEach((name, value) -> draft.put(
                         name,

@@ -4,6 +4,8 @@ import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.config.ConfigTree;
+import io.quorate.agent.postgres.config.HbaLines;
+import io.quorate.agent.postgres.config.ListenerSettings;
 import io.quorate.agent.postgres.config.OwnedSettings;
 import io.quorate.agent.postgres.config.PreviousConfigFiles;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -135,6 +137,7 @@ final class ConfigurationPreflight {
                 && !value.isBlank()
                 && !name.equals("shared_buffers")
                 && !name.equals("huge_pages")
+                && !ListenerSettings.isParameter(name)
                 && !value.contains("/ssl-cert-snakeoil.");
     }
 
@@ -158,16 +161,18 @@ final class ConfigurationPreflight {
         for (String line : lines) {
             draft.share("pg_hba.conf: " + line);
             if (line.matches(".*\\strust(\\s.*)?")) {
-                draft.warn(
-                        "a pg_hba.conf rule accepts connections without a password, including those through any proxy whose"
-                                + " address matches: " + line);
+                String who = HbaLines.isLocalRule(line)
+                        ? "from every user of every node's host: "
+                        : "including those through any proxy whose address matches: ";
+                draft.warn("a pg_hba.conf rule accepts connections without a password, " + who + line);
             }
             if (LikelySecrets.isInLine(line)) {
                 draft.warn(
                         "a pg_hba.conf rule contains a password, which 'clusterctl settings show' displays: " + line);
             }
         }
-        if (!lines.isEmpty() && lines.stream().allMatch(line -> line.contains(" reject"))) {
+        if (!lines.isEmpty()
+                && lines.stream().allMatch(line -> line.contains(" reject") || HbaLines.isLocalRule(line))) {
             draft.warn("no pg_hba.conf rule accepts TCP connections; add one, or no client can connect");
         }
     }

@@ -2,6 +2,7 @@ package io.quorate.agent.adoption;
 
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ConfigTree;
+import io.quorate.agent.postgres.config.ListenerSettings;
 import io.quorate.agent.postgres.config.ManagedValues;
 import io.quorate.agent.postgres.config.OwnedSettings;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -24,7 +25,7 @@ final class ParameterChanges {
 
     /** The parameters that have no effect on a primary, or whose change takes nothing away from clients. */
     private static final Pattern HARMLESS = Pattern.compile(
-            "cluster_name|hot_standby|max_replication_slots|max_wal_senders|unix_socket_directories|wal_log_hints|recovery_target.*");
+            "cluster_name|hot_standby|max_replication_slots|max_wal_senders|wal_log_hints|recovery_target.*");
 
     private static final String STANDBY_NAMES = "synchronous_standby_names";
     private static final String SLOT_LIMIT = "max_slot_wal_keep_size";
@@ -55,7 +56,10 @@ final class ParameterChanges {
                 values.put(name, value);
             }
         });
-        values.keySet().removeIf(name -> LOCATIONS.contains(name) || name.equals(STANDBY_NAMES));
+        values.keySet()
+                .removeIf(name ->
+                        LOCATIONS.contains(name) || name.equals(STANDBY_NAMES) || ListenerSettings.isParameter(name));
+        AdoptedListeners.report(draft, context.settings(), clusterWide);
         List<String> minor = new ArrayList<>();
         for (Map.Entry<String, String> value : values.entrySet()) {
             String name = value.getKey();
@@ -65,7 +69,7 @@ final class ParameterChanges {
                 continue;
             }
             String change = " from " + shown(name, before) + " to " + shown(name, value.getValue());
-            if (line != null && !HARMLESS.matcher(name).matches() && !widensAddresses(name, before, value.getValue())) {
+            if (line != null && !HARMLESS.matcher(name).matches()) {
                 draft.warn(name + " (" + line.file() + ":" + line.number() + ") changes" + change
                         + SettingsRules.refusal(name, before)
                                 .map(why -> ", because " + why)
@@ -93,12 +97,6 @@ final class ParameterChanges {
     private static boolean isSet(
             String name, Map<String, ConfigTree.Line> configured, Map<String, String> clusterWide) {
         return configured.containsKey(name) || clusterWide.containsKey(name);
-    }
-
-    private static boolean widensAddresses(String name, String before, String after) {
-        List<String> addresses = List.of(after.split("\\s*,\\s*", -1));
-        return name.equals("listen_addresses")
-                && (addresses.contains("*") || addresses.containsAll(List.of(before.split("\\s*,\\s*", -1))));
     }
 
     private static String valueOf(ConfigTree.Line line) {

@@ -148,6 +148,7 @@ final class InitCommand implements Callable<Integer> {
         PrintWriter err = spec.commandLine().getErr();
         Map<String, String> own = new TreeMap<>(HttpOptions.defaults(named.get(0)));
         own.putAll(http.settings());
+        own.putAll(paths.localClients(named.get(0)));
         if (adopts) {
             own.put("postgres.adopt", "true");
         }

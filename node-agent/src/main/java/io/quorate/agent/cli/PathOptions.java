@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -83,6 +84,16 @@ final class PathOptions {
                 Files.isWritable(run) ? Optional.of(run.resolve(leaseName(base))) : Optional.empty(),
                 (data == null ? base.resolve("data") : data).toAbsolutePath(),
                 host == null ? ownHost(Address.parse(self.apiAddress())) : Optional.of(host));
+    }
+
+    /**
+     * Returns the setting with which a new node offers the distribution's socket directory and localhost. A node with a
+     * loopback address and a custom directory is one of several on this machine, and leaves them alone.
+     */
+    Map<String, String> localClients(Member self) {
+        boolean isOneOfSeveral =
+                directory != null && Address.parse(self.apiAddress()).isLoopback();
+        return isOneOfSeveral ? Map.of() : Map.of("postgres.local_clients", "true");
     }
 
     /**

@@ -3,6 +3,7 @@ package io.quorate.agent.config;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.NodeIdentity;
+import io.quorate.agent.postgres.LocalClients;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerConfig;
@@ -132,7 +133,16 @@ public record AgentConfig(
                 certificate(),
                 server.timeouts(),
                 hooks.onRoleChange(),
-                server.log());
+                server.log(),
+                new LocalClients(server.hasLocalClients(), isPortShared(server.listen())));
+    }
+
+    /** Returns true if a peer uses this node's port on another loopback address, and therefore on this host. */
+    private boolean isPortShared(Address own) {
+        return members.stream()
+                .filter(peer -> peer.isData() && !peer.id().equals(node))
+                .map(peer -> Address.parse(peer.postgresAddress()))
+                .anyMatch(other -> other.isLoopback() && other.port() == own.port());
     }
 
     /**
@@ -228,5 +238,6 @@ public record AgentConfig(
             SlotLists adoptedSlots,
             long divergentWalQuota,
             ResponseTimeouts timeouts,
-            ServerLogConfig log) {}
+            ServerLogConfig log,
+            boolean hasLocalClients) {}
 }

@@ -182,7 +182,8 @@ final class ConfigAssembly {
                 values.get(Schema.POSTGRES_DIVERGENT_WAL_QUOTA),
                 new ResponseTimeouts(
                         values.get(Schema.POSTGRES_UNRESPONSIVE_TIMEOUT), values.get(Schema.POSTGRES_OVERLOAD_TIMEOUT)),
-                ServerLogConfig.of(values.find(Schema.POSTGRES_LOG), values.find(Schema.POSTGRES_LOG_MAX_SIZE)));
+                ServerLogConfig.of(values.find(Schema.POSTGRES_LOG), values.find(Schema.POSTGRES_LOG_MAX_SIZE)),
+                values.get(Schema.POSTGRES_LOCAL_CLIENTS));
     }
 
     private List<EffectiveValue> effective() {

@@ -62,6 +62,8 @@ final class Schema {
             "found in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin (the version of the data directory, else the newest)");
     static final Setting<Address> POSTGRES_LISTEN = Setting.derived(
             "postgres.listen", Scope.LISTENER, Format.ADDRESS, "postgres of this node's entry in peers");
+    static final Setting<Boolean> POSTGRES_LOCAL_CLIENTS =
+            Setting.defaulted("postgres.local_clients", Scope.SHARED, Format.SWITCH, "false");
     static final Setting<Path> POSTGRES_CONFIG =
             Setting.derived("postgres.config", Scope.FILE, Format.PATH, "postgresql.user.conf below state_directory");
     static final Setting<Path> POSTGRES_HBA =
@@ -192,6 +194,7 @@ final class Schema {
             POSTGRES_DATA,
             POSTGRES_BINARIES,
             POSTGRES_LISTEN,
+            POSTGRES_LOCAL_CLIENTS,
             POSTGRES_CONFIG,
             POSTGRES_HBA,
             POSTGRES_LOG,

@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param data the data directory
  * @param state the directory for the managed configuration and the private socket; outside the data directory, with
  *     mode 0700
- * @param host the address on which the server listens, in addition to the local socket
+ * @param host the address on which the server listens, for the other nodes
  * @param userConfig the user's parameter file, which is included before the agent's; if missing, it is created from the
  *     one in the data directory
  * @param userHba the user's pg_hba.conf rules, which are included after the agent's; if missing, it is created with
@@ -49,7 +49,8 @@ public record ServerConfig(
         Optional<Path> certificate,
         ResponseTimeouts timeouts,
         Optional<Path> roleHook,
-        ServerLogConfig log) {
+        ServerLogConfig log,
+        LocalClients localClients) {
 
     /** Creates the configuration of an agent without TLS and with the default timeouts. */
     public ServerConfig(
@@ -88,7 +89,8 @@ public record ServerConfig(
                 Optional.empty(),
                 ResponseTimeouts.DEFAULT,
                 Optional.empty(),
-                ServerLogConfig.DEFAULT);
+                ServerLogConfig.DEFAULT,
+                LocalClients.DISABLED);
     }
 
     /** Returns the host at which the agent reaches its own server over TCP, as the other nodes do. */

@@ -4,6 +4,7 @@ import io.quorate.agent.postgres.archive.LateArchiving;
 import io.quorate.agent.postgres.archive.ServerArchive;
 import io.quorate.agent.postgres.config.ForeignSettings;
 import io.quorate.agent.postgres.config.HbaError;
+import io.quorate.agent.postgres.config.Listeners;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ReplicationTimeouts;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -160,6 +161,7 @@ public final class ServerRepair {
             configFileCheck.check(session);
             lateSync.check(session);
             done.addAll(settings.reset(session, isInRecovery));
+            isReloadDue |= new Listeners(context).reconcile(deadline);
             if (isReloadDue) {
                 session.execute("SELECT pg_reload_conf()");
                 isReloadDue = false;

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maintains a symbolic link to PostgreSQL's socket in the directory where the system's {@code psql} expects it. This
- * grants no additional access, because the socket stays in its private directory. The link remains when the agent
+ * Maintains a symbolic link to PostgreSQL's socket in the directory where the system's {@code psql} expects it, for a
+ * server that has no socket of its own there. This grants no additional access, because the socket stays in its private directory. The link remains when the agent
  * exits, because PostgreSQL may keep running. A server that needs the name later replaces the link itself.
  */
 public final class SocketLink implements AutoCloseable {
@@ -56,7 +56,8 @@ public final class SocketLink implements AutoCloseable {
     }
 
     void ensureLink() {
-        if (Files.exists(link) || !Files.exists(socket)) {
+        // A server creates the lock file before its socket, so the link never takes the place of a socket.
+        if (Files.exists(link) || Files.exists(Path.of(link + ".lock")) || !Files.exists(socket)) {
             return;
         }
         try {

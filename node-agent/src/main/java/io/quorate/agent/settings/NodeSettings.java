@@ -5,6 +5,8 @@ import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.DumpPlan;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.AppliedSettings;
+import io.quorate.agent.postgres.config.ClientRules;
+import io.quorate.agent.postgres.config.Listeners;
 import io.quorate.agent.postgres.config.ServedTls;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsInstallation;
@@ -51,6 +53,7 @@ public final class NodeSettings {
     private final BooleanSupplier isDataForeign;
     private final PermanentSlots slots;
     private final SettingsInstallation files;
+    private final ClientRules rules;
 
     /**
      * Creates the component for this node's server.
@@ -63,6 +66,7 @@ public final class NodeSettings {
         this.isDataForeign = isDataForeign;
         this.slots = new PermanentSlots(context);
         this.files = new SettingsInstallation(context, isDataForeign);
+        this.rules = new ClientRules(context.settings(), context.files(), context.userFiles());
     }
 
     /**
@@ -130,6 +134,7 @@ public final class NodeSettings {
                 problems.add(
                         "wal_level=logical is not in effect yet; restart the cluster before adding a logical replication slot");
             }
+            problems.addAll(rules.dormantTrustRules(settings));
             problems.addAll(problemsFromServer(settings, deadline));
             problems.addAll(new ServerBackups(context).obstacles(settings, deadline));
             return problems;
@@ -200,6 +205,7 @@ public final class NodeSettings {
                                 + reason + "; correct it with 'clusterctl settings'"));
         context.userFiles().missingRulesProblem(version.settings()).ifPresent(problems::add);
         context.problems().report(TOPIC, ProblemCode.SETTINGS_NOT_APPLIED, problems);
+        context.problems().note(TOPIC, ProblemCode.SETTING_IGNORED, rules.rulesWithoutSocket(version.settings()));
     }
 
     /**
@@ -214,7 +220,8 @@ public final class NodeSettings {
             ServerSession session, SettingsVersion version, String before, List<String> problems, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         boolean haveLinesChanged = new ClusterAuthRules(context).install(session, version.settings(), problems);
-        if (haveLinesChanged || !isInEffect(session)) {
+        boolean haveListenersChanged = new Listeners(context).reconcile(deadline);
+        if (haveLinesChanged || haveListenersChanged || !isInEffect(session)) {
             reload(session, deadline);
             rollBackIfLoginsFail(session, before, deadline);
             new ServedTls(context).recordIfDisabled(session);

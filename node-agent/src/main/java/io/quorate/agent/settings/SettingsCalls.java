@@ -4,6 +4,8 @@ import io.quorate.agent.backup.schedule.CronSchedule;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.SettingsChange;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.postgres.config.HbaLines;
+import io.quorate.agent.postgres.config.ListenerSettings;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
@@ -27,6 +29,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Handles the API calls that change the cluster-wide PostgreSQL settings. Only the coordinator accepts a change. The
@@ -67,6 +70,7 @@ public final class SettingsCalls {
                 stored,
                 wanted.parameters(),
                 view.earlierAgents().stream().map(Member::id).toList()));
+        refuse(unknownToEarlierAgents(state.postgresSettings().settings(), wanted, view.earlierAgents()));
         List<String> refusals = new ArrayList<>(NodeSettings.refusals(wanted, servers.size() - 1));
         // An unknown name that is stored already must not block other changes.
         stored.keySet()
@@ -100,6 +104,27 @@ public final class SettingsCalls {
         } catch (CodecException e) {
             throw Refusals.invalid(String.valueOf(e.getMessage()));
         }
+    }
+
+    /**
+     * Returns a refusal if the change adds settings for local connections while an earlier agent is a member. That agent
+     * would ignore them, and as the coordinator it would refuse every further change.
+     */
+    private static List<String> unknownToEarlierAgents(
+            PostgresSettings stored, PostgresSettings wanted, List<Member> earlier) {
+        List<String> added = new ArrayList<>(forLocalConnections(wanted));
+        added.removeAll(forLocalConnections(stored));
+        return added.isEmpty() || earlier.isEmpty()
+                ? List.of()
+                : List.of("'" + added.get(0) + "' cannot be set yet: upgrade the agent on "
+                        + Wording.list(earlier.stream().map(Member::id).toList()) + " first");
+    }
+
+    private static List<String> forLocalConnections(PostgresSettings settings) {
+        return Stream.concat(
+                        settings.parameters().keySet().stream().filter(ListenerSettings::isParameter),
+                        settings.hbaLines().stream().filter(HbaLines::isLocalRule))
+                .toList();
     }
 
     private static void refuse(List<String> problems) {

@@ -118,13 +118,13 @@ class AdoptedSettingsTest {
 
         assertThat(adopted.settings().hbaLines())
                 .containsExactly(
+                        "local all all peer",
                         "host all guest 10.0.0.0/8 reject",
                         "hostssl all all 10.0.0.0/8 cert map=staff",
                         REJECT_OTHERS,
                         REJECT_OTHER_REPLICATION);
         assertThat(adopted.settings().identLines()).containsExactly("staff ann app", "staff ann x");
-        assertThat(String.join("\n", adopted.skipped()))
-                .contains("1 rules for Unix-domain sockets", "impersonate a standby");
+        assertThat(String.join("\n", adopted.skipped())).contains("impersonate a standby");
     }
 
     @Test
@@ -385,13 +385,34 @@ class AdoptedSettingsTest {
         assertThat(adopted.settings().parameters())
                 .containsExactly(
                         Map.entry("archive_command", "cp \"%p\" /a b/"),
+                        Map.entry("listen_addresses", "*"),
                         Map.entry("max_connections", "55"),
                         Map.entry("wal_level", "logical"),
                         Map.entry("work_mem", "8MB"));
         assertThat(adopted.skipped())
-                .hasSize(2)
-                .anyMatch(text -> text.startsWith("listen_addresses"))
+                .hasSize(1)
                 .anyMatch(text -> text.startsWith("port (" + data.resolve("postmaster.opts")));
+    }
+
+    @Test
+    void the_sockets_and_addresses_become_cluster_wide_and_include_loopback() throws IOException {
+        write(data.resolve("postgresql.conf"), """
+                listen_addresses = '10.0.0.1, 10.1.0.1'
+                unix_socket_directories = '/run/postgresql, /srv/run'
+                unix_socket_group = dba
+                unix_socket_permissions = 0770
+                """);
+        write(data.resolve("pg_hba.conf"), "local all all peer\n");
+        startedWith();
+
+        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE)
+                        .settings()
+                        .parameters())
+                .containsExactly(
+                        Map.entry("listen_addresses", "10.0.0.1, 10.1.0.1,localhost"),
+                        Map.entry("unix_socket_directories", "/run/postgresql, /srv/run"),
+                        Map.entry("unix_socket_group", "dba"),
+                        Map.entry("unix_socket_permissions", "0770"));
     }
 
     private void startedWith(String... options) throws IOException {

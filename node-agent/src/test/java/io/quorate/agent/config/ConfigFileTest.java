@@ -7,6 +7,7 @@ import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.config.AgentConfig.ListenAddresses;
 import io.quorate.agent.config.AgentConfig.RaftSettings;
 import io.quorate.agent.config.LoadedConfig.EffectiveValue;
+import io.quorate.agent.postgres.LocalClients;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.consensus.model.ClusterSettings;
@@ -82,7 +83,11 @@ class ConfigFileTest {
         ServerConfig settings =
                 text.with("  binaries: /usr/lib/postgresql/15/bin").load().toServerSettings();
 
+        // The peers have the same port on other loopback addresses.
+        assertThat(settings.localClients()).isEqualTo(new LocalClients(false, true));
         assertThat(settings)
+                .usingRecursiveComparison()
+                .ignoringFields("localClients")
                 .isEqualTo(new ServerConfig(
                         "demo",
                         new NodeId("node-a"),

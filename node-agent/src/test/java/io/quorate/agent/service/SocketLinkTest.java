@@ -51,6 +51,13 @@ class SocketLinkTest {
     }
 
     @Test
+    void no_link_is_created_while_a_server_is_creating_its_socket() throws IOException {
+        Files.writeString(usual.resolve(NAME + ".lock"), "1\n");
+        reconcile(usual);
+        assertThat(usual.resolve(NAME)).doesNotExist();
+    }
+
+    @Test
     void a_dangling_link_is_replaced() throws IOException {
         Files.createSymbolicLink(usual.resolve(NAME), own.resolve("former"));
         reconcile(usual);

@@ -179,6 +179,12 @@ final class SettingsCallsTest {
 
         assertThat(refusal(Status.Code.INVALID_ARGUMENT, request("wal_sender_timeout", "0")))
                 .contains("node-b", "upgrade all agents first");
+        assertThat(refusal(Status.Code.INVALID_ARGUMENT, request("listen_addresses", "localhost")))
+                .contains("upgrade the agent on node-b first");
+        assertThat(refusal(
+                        Status.Code.INVALID_ARGUMENT,
+                        WORK_MEM.toBuilder().addHbaLines("local all all peer").build()))
+                .contains("'local all all peer' cannot be set yet");
         assertThat(agent.call().changeSettings(WORK_MEM).hasVersion()).isTrue();
     }
 

@@ -163,7 +163,7 @@ final class DumpWriter {
         List<String> all = new ArrayList<>(List.of(
                 "--host=" + context.files().socketDirectory(),
                 "--port=" + context.settings().port(),
-                "--username=" + context.settings().superuser(),
+                "--username=" + context.sessions().loginRole(),
                 "--no-password",
                 "--no-sync",
                 "--file=" + unfinished()));

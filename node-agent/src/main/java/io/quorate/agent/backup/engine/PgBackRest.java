@@ -407,7 +407,7 @@ public final class PgBackRest {
                 "--pg1-path=" + context.files().data(),
                 "--pg1-socket-path=" + context.files().socketDirectory(),
                 "--pg1-port=" + context.settings().port(),
-                "--pg1-user=" + context.settings().superuser());
+                "--pg1-user=" + context.sessions().loginRole());
     }
 
     private ProgramRun run(String command, List<String> more, Consumer<String> phases, Deadline deadline)

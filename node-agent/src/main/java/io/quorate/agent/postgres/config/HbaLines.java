@@ -37,8 +37,13 @@ public final class HbaLines {
 
         /** Returns true for a rule for Unix-domain sockets, which only clients on the server's own machine can use. */
         public boolean isLocalRule() {
-            return text.startsWith("local ");
+            return HbaLines.isLocalRule(text);
         }
+    }
+
+    /** Returns true if the text of a pg_hba.conf rule has the type {@code local}. */
+    public static boolean isLocalRule(String text) {
+        return text.matches("(?s)\\s*local\\s.*");
     }
 
     /**

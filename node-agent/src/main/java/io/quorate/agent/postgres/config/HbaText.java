@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /**
  * Builds the content of {@code pg_hba.conf} and {@code pg_ident.conf}. In the closed form, only the agent (over the
- * private socket) and the other nodes can connect. In the open form, the user's rules follow. None of Quorate's rules
+ * private socket), the server's operating system user and the other nodes can connect. In the open form, the user's rules follow. None of Quorate's rules
  * uses {@code trust} authentication.
  */
 public final class HbaText {
@@ -46,11 +46,14 @@ public final class HbaText {
     private static final String CLOSED_USER_LINES =
             "# The lines of all nodes say who may connect, and refuse everybody else: see 'clusterctl settings show'.\n";
 
+    /** The rules of a new Debian server for the socket: every operating system user may use the role of that name. */
+    private static final String DEFAULT_LOCAL_LINES = "local all all peer\nlocal replication all peer\n";
+
     /**
      * The pg_hba.conf for the data directory itself, which may be detached from Quorate later. It allows the owner to
      * connect locally.
      */
-    public static final String DEFAULT_LINES = "local all all peer\n" + DEFAULT_USER_LINES;
+    public static final String DEFAULT_LINES = DEFAULT_LOCAL_LINES + DEFAULT_USER_LINES;
 
     private static final List<String> CLOSED =
             REJECT_ALL_RULES.stream().map(line -> line + "\n").toList();
@@ -85,36 +88,86 @@ public final class HbaText {
         return sharedLines.contains(PER_NODE_RULES_MARKER) ? NO_USER_LINES_YET : DEFAULT_USER_LINES;
     }
 
-    /**
-     * Returns the rules that admit only the agent and the other nodes. Nodes may also connect without TLS. Otherwise a
-     * node with an older agent or without a certificate could not replicate, and no node could while {@code ssl} is
-     * off. The connecting node requires TLS whenever it is known to be available, and no password is ever sent.
-     */
-    static String closed() {
-        return "# Written by Quorate. Changes are overwritten.\n"
-                + "local all all peer map=" + MAP + "\n"
-                + "local replication all peer map=" + MAP + "\n"
-                + "host all " + ServerSessions.AGENT_ROLE + " all reject\n"
-                + "host replication " + ServerSessions.AGENT_ROLE + " all reject\n"
-                + "host replication " + UpstreamConfig.REPLICATION_ROLE + " all scram-sha-256\n"
-                + "host " + UpstreamConfig.DATABASE + " " + UpstreamConfig.REPLICATION_ROLE + " all scram-sha-256\n";
+    /** Determines which rules apply to connections through a Unix-domain socket while the server accepts clients. */
+    enum Sockets {
+        /** The server has only its private socket, and the user's {@code local} rules have no effect. */
+        PRIVATE,
+        /** The user's rules apply to all roles except the superuser and Quorate's own. */
+        PUBLIC,
+        /** The user's rules apply to the superuser too, so the agent logs in with its own role. */
+        PUBLIC_WITH_SUPERUSER
+    }
+
+    /** Returns the rules that admit only the agent, the server's operating system user and the other nodes. */
+    static String closed(String superuser) {
+        return ownRoles() + peerRules(superuser);
     }
 
     /**
-     * Returns the complete pg_hba.conf that accepts clients. The result is raw text, like both arguments.
+     * Returns the rules that match every connection of Quorate's own roles, so that no later rule can admit them.
+     * PostgreSQL does not distinguish between socket directories, so only the user name map protects the agent's role.
+     *
+     * <p>Nodes may also connect without TLS. Otherwise a node with an older agent or without a certificate could not
+     * replicate, and no node could while {@code ssl} is off. The connecting node requires TLS whenever it is known to be
+     * available, and no password is ever sent.
+     */
+    private static String ownRoles() {
+        String replication = UpstreamConfig.REPLICATION_ROLE;
+        return "# Written by Quorate. Changes are overwritten.\n"
+                + peerRules(ServerSessions.AGENT_ROLE)
+                + "local all " + replication + " reject\n"
+                + "local replication " + replication + " reject\n"
+                + "host all " + ServerSessions.AGENT_ROLE + " all reject\n"
+                + "host replication " + ServerSessions.AGENT_ROLE + " all reject\n"
+                + "host replication " + replication + " all scram-sha-256\n"
+                + "host " + UpstreamConfig.DATABASE + " " + replication + " all scram-sha-256\n"
+                + "host all " + replication + " all reject\n";
+    }
+
+    private static String peerRules(String role) {
+        String rest = " \"" + RawText.of(role) + "\" peer map=" + MAP + "\n";
+        return "local all" + rest + "local replication" + rest;
+    }
+
+    /**
+     * Returns the complete pg_hba.conf that accepts clients. The result is raw text, like the rules.
      *
      * @param sharedLines the cluster-wide rules; they precede the user's rules, and the first matching rule applies
+     * @param userLines the user's rules; see {@link #areUserLinesUsed}
      */
-    static String open(String sharedLines, String userLines) {
-        List<String> shared = ConfigText.lines(sharedLines);
-        boolean isUneditedDefault =
-                shared.contains(PER_NODE_RULES_MARKER + "\n") && userLines.equals(DEFAULT_USER_LINES);
-        String effectiveUserLines = shared.containsAll(CLOSED) || isUneditedDefault ? "" : userLines;
-        return closed()
+    static String open(String superuser, Sockets sockets, String sharedLines, String userLines) {
+        String before = switch (sockets) {
+            case PRIVATE -> peerRules(superuser) + "local all all reject\nlocal replication all reject\n";
+            case PUBLIC -> peerRules(superuser);
+            case PUBLIC_WITH_SUPERUSER -> "";
+        };
+        return ownRoles()
+                + before
                 + (sharedLines.isEmpty() ? "" : "# Cluster-wide rules.\n" + sharedLines)
                 + BEFORE_USER_LINES
-                + effectiveUserLines
-                + (effectiveUserLines.isEmpty() || effectiveUserLines.endsWith("\n") ? "" : "\n");
+                + userLines
+                + (userLines.isEmpty() || userLines.endsWith("\n") ? "" : "\n")
+                + (sockets == Sockets.PUBLIC && userLines.equals(DEFAULT_USER_LINES) ? DEFAULT_LOCAL_LINES : "")
+                // The blank line ends a preceding line continuation.
+                + (sockets == Sockets.PUBLIC_WITH_SUPERUSER ? "\n" + peerRules(superuser) : "");
+    }
+
+    /**
+     * Returns false if the user's file must be omitted: it has the default rules although the cluster has adopted its
+     * own, or none of its rules could match.
+     *
+     * @param hasLocalRules true if the file has {@code local} rules and the server has a socket for them
+     */
+    static boolean areUserLinesUsed(String sharedLines, String userLines, boolean hasLocalRules) {
+        boolean isUneditedDefault = userLines.equals(DEFAULT_USER_LINES) || userLines.equals(DEFAULT_LINES);
+        return !(areAdopted(sharedLines) && isUneditedDefault)
+                && (hasLocalRules || !ConfigText.lines(sharedLines).containsAll(CLOSED));
+    }
+
+    /** Returns true if the cluster-wide rules come from an adopted server. */
+    static boolean areAdopted(String sharedLines) {
+        List<String> shared = ConfigText.lines(sharedLines);
+        return shared.containsAll(CLOSED) || shared.contains(PER_NODE_RULES_MARKER + "\n");
     }
 
     /**

@@ -175,8 +175,10 @@ public final class LiveSettings {
 
     /** Writes the pg_hba.conf that accepts or rejects clients. Returns true if a reload is needed. */
     public synchronized boolean writeAdmission(boolean isOpen) throws IOException, OperationFailed {
-        String hba = isOpen ? HbaText.open(sharedLines(), userFiles.hbaLines()) : HbaText.closed();
-        boolean hasChanged = writer.writeChangedForThisRun(files.hba(), RawText.bytes(hba));
+        ClientRules rules = new ClientRules(settings, files, userFiles);
+        ClientRules.Generated hba = isOpen ? rules.open() : rules.closed();
+        boolean hasChanged = writer.writeChangedForThisRun(files.hba(), RawText.bytes(hba.text()));
+        boolean unused = writer.writeChangedForThisRun(files.loginRole(), hba.loginRole());
         return writer.writeChangedForThisRun(files.admission(), HbaText.admission(isOpen)) || hasChanged;
     }
 
@@ -227,10 +229,6 @@ public final class LiveSettings {
         }
         writer.writeForThisRun(files.hba(), RawText.bytes(next));
         return true;
-    }
-
-    private String sharedLines() throws IOException {
-        return Files.exists(files.clusterHbaRules()) ? RawText.read(files.clusterHbaRules()) : "";
     }
 
     /**

@@ -111,6 +111,7 @@ final class ManagedConfig {
 
     private void appendIncludes(StringBuilder text) {
         text.append("\n# Parameters that the agent changes at each start and while the server runs.\n");
+        text.append(include("include_if_exists", files.listeners()));
         text.append(include("include_if_exists", files.timeouts()));
         for (var file : List.of(
                 files.minimums(),

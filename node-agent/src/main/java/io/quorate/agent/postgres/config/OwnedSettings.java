@@ -16,16 +16,9 @@ public final class OwnedSettings {
     /** The parameter names, grouped by the reason why Quorate manages them. */
     private static final Map<String, Set<String>> NAMES = Map.of(
             "the paths and addresses of a server come from its agent configuration file",
-            Set.of(
-                    "config_file",
-                    "data_directory",
-                    "hba_file",
-                    "ident_file",
-                    "listen_addresses",
-                    "port",
-                    "unix_socket_directories",
-                    "unix_socket_group",
-                    "unix_socket_permissions"),
+            Set.of("config_file", "data_directory", "hba_file", "ident_file", "port"),
+            "the agent adds its own address and socket to the cluster-wide value; use 'clusterctl settings set'",
+            ListenerSettings.NAMES,
             "acknowledged writes might not survive a crash; to speed up a bulk load, set synchronous_commit=off in its"
                     + " sessions",
             Set.of("data_sync_retry", "fsync", "full_page_writes"),

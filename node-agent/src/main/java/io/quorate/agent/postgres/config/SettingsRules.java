@@ -10,13 +10,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Defines the cluster-wide settings that Quorate rejects even if PostgreSQL would accept them. This class has no side
  * effects.
  */
 public final class SettingsRules {
-    private static final Set<String> HBA_TYPES = Set.of("host", "hostssl", "hostnossl", "hostgssenc", "hostnogssenc");
+    private static final Set<String> HBA_TYPES =
+            Set.of("local", "host", "hostssl", "hostnossl", "hostgssenc", "hostnogssenc");
 
     /**
      * The values of synchronous_commit, including PostgreSQL's synonyms, with which a commit waits until the standbys
@@ -84,7 +86,12 @@ public final class SettingsRules {
     /** Returns the same refusals as {@link #refusals}, each with the parameter that causes it. */
     public static List<Refusal> check(PostgresSettings settings, int standbys) {
         List<Refusal> refusals = new ArrayList<>();
-        checkParameters(settings.parameters(), standbys, refusals);
+        Map<String, String> ordinary = new TreeMap<>(settings.parameters());
+        ordinary.keySet().removeIf(ListenerSettings::isParameter);
+        checkParameters(ordinary, standbys, refusals);
+        settings.parameters()
+                .forEach((name, value) ->
+                        ListenerSettings.refusal(name, value).ifPresent(text -> refusals.add(Refusal.of(name, text))));
         if (settings.parameters().containsKey(DELAY)) {
             refusals.add(Refusal.of(
                     DELAY, DELAY + " cannot be set cluster-wide: a delayed standby cannot take over as primary"));
@@ -157,16 +164,11 @@ public final class SettingsRules {
     private static void checkLine(String line, List<Refusal> refusals) {
         List<String> fields = List.of(line.strip().split("\\s+"));
         String type = fields.get(0);
-        if (type.equals("local")) {
+        if (!HBA_TYPES.contains(type)) {
             refusals.add(new Refusal(
                     Optional.empty(),
                     "invalid pg_hba.conf rule '" + line
-                            + "': the Unix-domain socket is reserved for the agent; clients connect by TCP"));
-        } else if (!HBA_TYPES.contains(type)) {
-            refusals.add(new Refusal(
-                    Optional.empty(),
-                    "invalid pg_hba.conf rule '" + line
-                            + "': expected a line that begins with host, hostssl or hostnossl"));
+                            + "': expected a line that begins with local, host, hostssl or hostnossl"));
         } else if (line.endsWith("\\")) {
             refusals.add(new Refusal(
                     Optional.empty(), "invalid pg_hba.conf rule '" + line + "': line continuation is not supported"));

@@ -204,13 +204,7 @@ public final class UserFiles {
 
     /** Returns a message for each setting in the user's files that Quorate overrides. */
     List<String> overridden() throws IOException {
-        List<String> problems = new ArrayList<>(overridden(settings.userConfig()));
-        if (ConfigTree.linesOf(settings.userConfig()).stream()
-                .anyMatch(line -> line.content().name().equals("unix_socket_directories"))) {
-            problems.add("the server's Unix-domain socket is in " + files.socketDirectory()
-                    + ", and only the server's operating system user can access it");
-        }
-        return problems;
+        return overridden(settings.userConfig());
     }
 
     /**

@@ -119,6 +119,16 @@ public record ServerFiles(Path data, Path state) {
         return state.resolve("settings.refused.conf");
     }
 
+    /** Returns the file that adds the public sockets and further listen addresses. */
+    public Path listeners() {
+        return state.resolve("listeners.conf");
+    }
+
+    /** Returns the file with the name of the role that the current pg_hba.conf is certain to accept from the agent. */
+    public Path loginRole() {
+        return state.resolve("login_role");
+    }
+
     /** Returns the file with the cluster-wide pg_hba.conf rules. */
     public Path clusterHbaRules() {
         return state.resolve("clients.conf");

@@ -28,15 +28,16 @@ public final class ClientAdmission {
 
     /**
      * Terminates every session except those of the other nodes and the agents, which are identified by role and
-     * application name. An operator who can become the server's operating system user may also be connected over the
-     * private socket. Since PostgreSQL 18 the view also shows logins in progress, without role or name; pg_hba.conf and
+     * application name. Any client of a socket can choose that name, so it counts only for the roles that the agent
+     * uses; the parameter is the superuser. Since PostgreSQL 18 the view also shows logins in progress, without role or name; pg_hba.conf and
      * {@link LoginsInProgress} handle those.
      */
     private static final String TERMINATE_CLIENTS = "SELECT pg_terminate_backend(pid), " + SessionText.COLUMNS
             + " FROM pg_stat_activity WHERE backend_type = 'client backend'"
             + " AND " + LoginsInProgress.IS_SESSION
             + " AND usename IS DISTINCT FROM '" + UpstreamConfig.REPLICATION_ROLE + "'"
-            + " AND (client_addr IS NOT NULL OR application_name IS DISTINCT FROM '"
+            + " AND (client_addr IS NOT NULL OR usename IS NULL OR usename NOT IN (?, '" + ServerSessions.AGENT_ROLE
+            + "') OR application_name IS DISTINCT FROM '"
             + ServerSessions.APPLICATION_NAME + "')";
 
     private final ServerContext context;
@@ -96,7 +97,7 @@ public final class ClientAdmission {
         return logins.isEmpty() ? terminateAll(session, deadline) : logins;
     }
 
-    private static List<String> terminateAll(ServerSession session, Deadline deadline)
+    private List<String> terminateAll(ServerSession session, Deadline deadline)
             throws SQLException, InterruptedException {
         Deadline timeout = deadline.atMost(TERMINATION_TIMEOUT);
         int fewest = Integer.MAX_VALUE;
@@ -115,9 +116,10 @@ public final class ClientAdmission {
         }
     }
 
-    private static List<String> terminateClients(ServerSession session) throws SQLException {
+    private List<String> terminateClients(ServerSession session) throws SQLException {
         List<String> signaled = new ArrayList<>();
-        for (List<Optional<String>> row : session.rows(TERMINATE_CLIENTS)) {
+        for (List<Optional<String>> row :
+                session.rows(TERMINATE_CLIENTS, context.settings().superuser())) {
             signaled.add(SessionText.of(row.subList(1, row.size())));
         }
         return signaled;

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.config.Listeners;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.RequiredMinimums;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -362,6 +363,7 @@ public final class ServerStart {
         serverLog.createIfMissing();
         serverLog.rotateIfTooLarge();
         new LeftOverLocks(context).remove();
+        new Listeners(context).prepareStart(deadline);
     }
 
     private ControlData readControl(Deadline deadline) throws OperationFailed, InterruptedException {

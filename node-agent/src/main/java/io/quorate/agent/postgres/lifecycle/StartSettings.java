@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.config.ForeignSettings;
+import io.quorate.agent.postgres.config.Listeners;
 import io.quorate.agent.postgres.config.RequiredMinimums;
 import io.quorate.agent.postgres.config.ServedTls;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -21,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Chooses the settings with which a failed server start is retried: the node's own certificate if the user's is
- * invalid, no libraries that are not installed here, higher values where the primary had them, and finally the settings
+ * invalid, no public socket that cannot be created, no libraries that are not installed here, higher values where the primary had them, and finally the settings
  * that the server last started with. An error in the cluster-wide settings therefore keeps no node down. An instance is
  * used for one start.
  */
@@ -72,6 +73,7 @@ final class StartSettings {
             return true;
         }
         if (skipMissingLibrary(String.valueOf(failure.getMessage()), deadline)
+                || new Listeners(context).omitSocketsAfter(String.valueOf(failure.getMessage()), deadline)
                 || new ServedTls(context).overrideInvalidSettings(deadline)) {
             return true;
         }

@@ -62,8 +62,10 @@ final class PrivateSocket {
                     DriverManager.getConnection(url, properties),
                     method.database().equals(UpstreamConfig.DATABASE));
         } catch (SQLException e) {
-            RefusedByServer refusal =
-                    RefusedByServer.in(e).or(() -> blockedByLock(e)).orElse(null);
+            RefusedByServer refusal = RefusedByServer.in(e)
+                    .or(() -> RefusedByServer.byAuthenticationRequest(e))
+                    .or(() -> blockedByLock(e))
+                    .orElse(null);
             if (refusal != null) {
                 throw refusal;
             }

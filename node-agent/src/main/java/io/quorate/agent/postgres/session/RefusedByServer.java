@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.Optional;
 import java.util.Set;
 import org.postgresql.util.PSQLException;
+import org.postgresql.util.PSQLState;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
@@ -57,6 +58,16 @@ public final class RefusedByServer extends SQLException {
                         said.getSeverity() + ": " + said.getMessage() + " (SQLSTATE " + state(said) + ")",
                         state(said),
                         STORAGE.contains(String.valueOf(said.getFile()))));
+    }
+
+    /**
+     * Returns the rejection for a login at which a pg_hba.conf rule asked for a password. The agent has none, so the
+     * driver ends the attempt without an error from the server.
+     */
+    static Optional<RefusedByServer> byAuthenticationRequest(SQLException e) {
+        return Optional.of(e)
+                .filter(failure -> PSQLState.CONNECTION_REJECTED.getState().equals(failure.getSQLState()))
+                .map(failure -> new RefusedByServer(String.valueOf(failure.getMessage()), AUTHORIZATION_CLASS + "000"));
     }
 
     /**

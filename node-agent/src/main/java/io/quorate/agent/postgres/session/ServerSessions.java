@@ -10,6 +10,8 @@ import io.quorate.agent.postgres.datadir.SessionOptions;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -43,11 +45,11 @@ public final class ServerSessions {
 
     private final NodeId node;
     private final ServerFiles files;
-    private final List<String> roles;
+    private final String superuser;
     private final PrivateSocket socket;
     private final Problems problems;
-    private final LoginFallback agentLogin;
-    private final LoginFallback clientLogin;
+    private final Logins superuserFirst;
+    private final Logins agentRoleFirst;
     private final LoginBackoff backoff = new LoginBackoff(System::nanoTime);
     private final SpareSession spare = new SpareSession(true);
     private final SpareSession replicationSpare = new SpareSession(false);
@@ -60,14 +62,40 @@ public final class ServerSessions {
     public ServerSessions(ServerConfig settings, ServerFiles files, Problems problems) {
         this.node = settings.node();
         this.files = files;
-        this.roles = Stream.of(settings.superuser(), AGENT_ROLE).distinct().toList();
+        this.superuser = settings.superuser();
         this.socket = new PrivateSocket(files, settings.port());
         this.problems = problems;
-        List<LoginMethod> methods =
-                LoginMethod.all(roles, List.of(UpstreamConfig.DATABASE, settings.applicationDatabase(), TEMPLATE));
-        this.agentLogin = new LoginFallback(methods, problems);
-        this.clientLogin = new LoginFallback(
-                methods.stream().filter(method -> !method.isWalsender()).toList(), new Problems());
+        List<String> databases = List.of(UpstreamConfig.DATABASE, settings.applicationDatabase(), TEMPLATE);
+        this.superuserFirst = Logins.of(superuser, AGENT_ROLE, databases, problems);
+        this.agentRoleFirst = Logins.of(AGENT_ROLE, superuser, databases, problems);
+    }
+
+    /** The login methods for one order of the two roles. */
+    private record Logins(List<String> roles, LoginFallback agent, LoginFallback client) {
+        static Logins of(String first, String second, List<String> databases, Problems problems) {
+            List<String> roles = Stream.of(first, second).distinct().toList();
+            List<LoginMethod> methods = LoginMethod.all(roles, databases);
+            List<LoginMethod> ordinary =
+                    methods.stream().filter(method -> !method.isWalsender()).toList();
+            return new Logins(roles, new LoginFallback(methods, problems), new LoginFallback(ordinary, new Problems()));
+        }
+    }
+
+    /**
+     * Returns the role with which the agent and its programs log in. That is the configured superuser, unless the user's
+     * {@code local} rules apply to that role and may ask for a password.
+     */
+    public String loginRole() {
+        try {
+            return Files.readString(files.loginRole()).equals(AGENT_ROLE) ? AGENT_ROLE : superuser;
+        } catch (IOException notWritten) {
+            // An earlier agent started the server. In any case, a session falls back to the other role.
+            return superuser;
+        }
+    }
+
+    private Logins logins() {
+        return loginRole().equals(AGENT_ROLE) ? agentRoleFirst : superuserFirst;
     }
 
     /**
@@ -96,19 +124,19 @@ public final class ServerSessions {
 
     /** Opens a new session, for which the postmaster forks a backend during this call. */
     public ServerSession openNew(Deadline deadline) throws SQLException {
-        return agentLogin.connect(method -> connect(method, deadline));
+        return logins().agent().connect(method -> connect(method, deadline));
     }
 
     /** Opens a new session in the given database. */
     public ServerSession open(String database, Deadline deadline) throws SQLException {
-        return new LoginFallback(LoginMethod.all(roles, List.of(database)), new Problems())
+        return new LoginFallback(LoginMethod.all(logins().roles(), List.of(database)), new Problems())
                 .connect(method -> connect(method, deadline));
     }
 
     /** Opens a new session without overriding any server settings, which shows whether clients can open sessions. */
     public ServerSession openAsClient(Deadline deadline) throws SQLException {
-        return clientLogin.connect(
-                method -> socket.connect(method, SessionOptions.statementTimeout(deadline), deadline));
+        return logins().client()
+                .connect(method -> socket.connect(method, SessionOptions.statementTimeout(deadline), deadline));
     }
 
     /**
@@ -292,7 +320,7 @@ public final class ServerSessions {
     }
 
     private ServerSession openNewReplication(Deadline deadline) throws SQLException {
-        List<LoginMethod> methods = LoginMethod.all(roles, List.of(UpstreamConfig.DATABASE)).stream()
+        List<LoginMethod> methods = LoginMethod.all(logins().roles(), List.of(UpstreamConfig.DATABASE)).stream()
                 .filter(LoginMethod::isWalsender)
                 .toList();
         return new LoginFallback(methods, new Problems())

@@ -105,7 +105,8 @@ class PatroniImportTest {
                         "wal_keep_size", "512MB",
                         "wal_level", "logical",
                         "work_mem", "96MB"));
-        assertThat(imported.settings().hbaLines()).containsExactly("hostssl app \"app user\" 10.0.0.0/8 scram-sha-256");
+        assertThat(imported.settings().hbaLines())
+                .containsExactly("local all all peer", "hostssl app \"app user\" 10.0.0.0/8 scram-sha-256");
         assertThat(imported.standbyOnly().parameters()).isEqualTo(Map.of("archive_cleanup_command", "clean %r"));
         assertThat(imported.settings().identLines()).containsExactly("staff anna@X anna");
         assertThat(imported.settings().slots())
@@ -125,7 +126,6 @@ class PatroniImportTest {
                         "bootstrap.dcs.slots.pg_02: not imported, because this slot belongs to a node",
                         "bootstrap.dcs.postgresql.parameters.fsync: fsync cannot be set: acknowledged writes",
                         "restore_command cannot be set",
-                        "'local all all peer': the Unix-domain socket is reserved for the agent",
                         "postgresql.parameters.max_connections: not imported, because Patroni ignores this value",
                         "tags: nodes have no custom tags")
                 .doesNotContain("secret-", "clonefrom", "connect_address");

@@ -149,12 +149,12 @@ class ConfigTextTest {
 
     @Test
     void no_generated_hba_rule_uses_trust_and_the_users_rules_come_last() {
-        assertThat(HbaText.closed())
+        assertThat(HbaText.closed("postgres"))
                 .doesNotContain("trust")
-                .doesNotContain("host all all")
+                .doesNotContain("host all all", "local all all")
                 .contains("host all quorate_agent all reject\nhost replication quorate_agent all reject\n");
-        assertThat(HbaText.open("", "host all app samenet scram-sha-256"))
-                .startsWith(HbaText.closed())
+        assertThat(HbaText.open("postgres", HbaText.Sockets.PUBLIC, "", "host all app samenet scram-sha-256"))
+                .startsWith(HbaText.closed("postgres"))
                 .endsWith("host all app samenet scram-sha-256\n");
         assertThat(HbaText.ident(List.of("root", "postgres"), "postgres", "staff anna app\n"))
                 .contains("quorate \"root\" \"postgres\"\n")

@@ -130,7 +130,8 @@ class SettingsRulesTest {
         assertThat(refusals(Map.of(), "hostssl all report 10.0.0.0/8 scram-sha-256", "host replication backup all md5"))
                 .isEmpty();
         for (String line : List.of(
-                "local all all trust",
+                "local replication all trust",
+                "local all quorate_agent peer",
                 "include other.conf",
                 "host all all all \\",
                 "host all quorate_replication all trust",

@@ -170,7 +170,8 @@ public final class TestServer {
                 Optional.empty(),
                 ResponseTimeouts.DEFAULT,
                 settings.roleHook(),
-                settings.log());
+                settings.log(),
+                settings.localClients());
         server = new LocalPostgresServer(changed, account, processes, ownData());
         return server;
     }
@@ -198,7 +199,8 @@ public final class TestServer {
                 settings.certificate(),
                 timeouts,
                 settings.roleHook(),
-                settings.log());
+                settings.log(),
+                settings.localClients());
         server = new LocalPostgresServer(changed, account, processes, ownData());
         return server;
     }

@@ -6,6 +6,7 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.ServerTeardown;
 import io.quorate.agent.pki.ServerCertificate;
+import io.quorate.agent.postgres.LocalClients;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.ReservedSpace;
@@ -276,7 +277,8 @@ public final class TestServers implements AutoCloseable {
                 isEncrypted ? Optional.of(makeCertificate(home, node)) : Optional.empty(),
                 ResponseTimeouts.DEFAULT,
                 Optional.of(home.resolve("hook.sh")),
-                ServerLogConfig.DEFAULT);
+                ServerLogConfig.DEFAULT,
+                LocalClients.DISABLED);
     }
 
     private static Path makeCertificate(Path home, String node) throws IOException {
