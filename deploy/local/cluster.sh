@@ -252,6 +252,11 @@ application_password() {
     tr -d '\n' <"$dir/secrets/application.password"
 }
 
+# Succeeds if the adopted server already had the application role, which then keeps a password that only its owner knows.
+has_own_password() {
+    [[ -e $dir/secrets/application.unused ]]
+}
+
 # Percent-encodes all but the unreserved characters of RFC 3986.
 url_encoded() {
     local LC_ALL=C text=$1 character i
@@ -268,14 +273,15 @@ print_uri() {
     local password
     password=$(application_password)
     password=$(url_encoded "$password")
+    ! has_own_password || password=''
     case ${1:-} in
         --jdbc)
-            printf 'jdbc:postgresql://%s/%s?targetServerType=primary&user=%s&password=%s&connectTimeout=%s&tcpKeepAlive=true\n' \
-                "$(postgres_addresses)" "$application" "$application" "$password" "$connect_seconds"
+            printf 'jdbc:postgresql://%s/%s?targetServerType=primary&user=%s%s&connectTimeout=%s&tcpKeepAlive=true\n' \
+                "$(postgres_addresses)" "$application" "$application" "${password:+&password=$password}" "$connect_seconds"
             ;;
         *)
-            printf 'postgresql://%s:%s@%s/%s?target_session_attrs=read-write&connect_timeout=%s\n' \
-                "$application" "$password" "$(postgres_addresses)" "$application" "$connect_seconds"
+            printf 'postgresql://%s%s@%s/%s?target_session_attrs=read-write&connect_timeout=%s\n' \
+                "$application" "${password:+:$password}" "$(postgres_addresses)" "$application" "$connect_seconds"
             ;;
     esac
 }

@@ -3,12 +3,18 @@ package io.quorate.client.status;
 import static io.quorate.client.FakeClusterService.with;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Status;
 import io.quorate.client.DeadAgent;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.Statuses;
 import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
+import io.quorate.common.status.NodeRemarks;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.DataDirectory;
+import io.quorate.proto.v1.MemberStatus;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -63,6 +69,62 @@ class WaitCommandTest {
         assertThat(result.out()).contains("\"reached\": false", "\"n3 is unreachable\"");
         assertThat(result.err()).endsWith(" s  n3 is unreachable\n");
         assertThat(result.status()).isEqualTo(ExitCode.NOT_REACHED.number());
+    }
+
+    @Test
+    void an_adoption_is_ready_when_the_running_server_is_the_only_obstacle() {
+        MemberStatus.Builder waiting = withData("n1", ProblemCode.ADOPTION_WAITING.remark("still running"));
+        MemberStatus.Builder blocked = withData("n1", ProblemCode.ADOPTION_BLOCKED.remark("wrong owner"));
+
+        ClusterctlRunner.Result result = withStatuses(
+                        beforeAdoption(waiting, Statuses.unreachable("n2", 20_000)),
+                        beforeAdoption(blocked, Statuses.standby("n2")),
+                        beforeAdoption(waiting, withData("n2", ProblemCode.UNKNOWN.remark(""))),
+                        beforeAdoption(Statuses.standby("n1"), Statuses.standby("n2")),
+                        beforeAdoption(waiting, Statuses.standby("n2")))
+                .run("wait", "--for", "ready-to-adopt");
+
+        assertThat(result.err().lines().map(line -> line.replaceFirst(".* s  ", "")))
+                .containsExactly(
+                        "n2 is unreachable",
+                        "n1: wrong owner",
+                        "n2 also has existing data",
+                        "no node has a running server to adopt");
+        assertThat(result.out()).endsWith("you can now stop the server on n1\n");
+        assertThat(result.status()).isEqualTo(ExitCode.OK.number());
+        assertThat(withStatuses(Statuses.healthy())
+                        .run("wait", "--for", "ready-to-adopt")
+                        .err())
+                .contains("there is no server to adopt");
+    }
+
+    private static ClusterStatus.Builder beforeAdoption(MemberStatus.Builder first, MemberStatus.Builder second) {
+        return Statuses.healthy()
+                .clearSystemIdentifier()
+                .clearPrimary()
+                .clearMembers()
+                .addMembers(first)
+                .addMembers(second);
+    }
+
+    private static MemberStatus.Builder withData(String name, Remark obstacle) {
+        return Statuses.changeStatus(
+                Statuses.standby(name),
+                status -> status.setDataDirectory(DataDirectory.DATA_DIRECTORY_PRESENT)
+                        .setNotElectable(obstacle.text())
+                        .addRemarks(NodeRemarks.toProto(obstacle)));
+    }
+
+    @Test
+    void an_agent_that_is_still_creating_the_cluster_is_not_called_unresponsive() {
+        n1.service()
+                .status(observer -> observer.onError(
+                        Status.UNAVAILABLE.withDescription("being created").asRuntimeException()));
+
+        ClusterctlRunner.Result result =
+                new ClusterctlRunner().endpoints(n1.endpoint()).run("wait", "--for", "quorum", "--timeout", "3");
+
+        assertThat(result.err()).contains("the cluster status is not available: " + n1.endpoint() + ": being created");
     }
 
     @Test

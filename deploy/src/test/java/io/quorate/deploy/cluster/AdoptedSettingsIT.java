@@ -38,7 +38,7 @@ class AdoptedSettingsIT {
     /** Selects the configured parameters, except those that are specific to each node. */
     private static final String CONFIGURED =
             "SELECT string_agg(name || '=' || setting, E'\\n' ORDER BY name) FROM pg_settings"
-                    + " WHERE source = 'configuration file' AND name !~ '^(quorate|primary_|ssl_(cert|key)_file|cluster_name$|port$|data_directory$"
+                    + " WHERE source = 'configuration file' AND name !~ '^(quorate|primary_|wal_receiver_|wal_retrieve_|ssl_(cert|key)_file|port$|data_directory$"
                     + "|unix_socket_directories|external_pid_file|synchronous_standby_names)'";
 
     private static final String RULES = "SELECT string_agg(concat_ws(' ', type, database, user_name, address, netmask,"
@@ -47,6 +47,8 @@ class AdoptedSettingsIT {
     private static final String SLOTS =
             "SELECT string_agg(concat_ws(' ', slot_name, plugin, database), ', ' ORDER BY slot_name)"
                     + " FROM pg_replication_slots WHERE slot_name !~ '^quorate_'";
+
+    private static final String PASSWORD = "SELECT rolpassword FROM pg_authid WHERE rolname = 'app'";
 
     private static final String BOTH = "barman, changes test_decoding postgres";
 
@@ -64,6 +66,9 @@ class AdoptedSettingsIT {
             server.query("ALTER SYSTEM SET work_mem = '17MB'");
             server.query("SELECT pg_create_physical_replication_slot('barman', true)");
             server.query("SELECT pg_create_logical_replication_slot('changes', 'test_decoding')");
+            server.query("SELECT pg_create_physical_replication_slot('repmgr_slot_2', true)");
+            server.query("CREATE ROLE app LOGIN PASSWORD 'mine'");
+            String password = server.query(PASSWORD);
             server.stop();
             try (LocalCluster cluster = LocalCluster.adopting(server.data(), NODES)) {
                 cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
@@ -79,7 +84,11 @@ class AdoptedSettingsIT {
                 assertThat(psql(cluster, "n2", CONFIGURED)).isEqualTo(before.configured());
                 assertThat(psql(cluster, "n2", RULES)).isEqualTo(before.rules());
                 assertThat(psql(cluster, "n2", SLOTS)).isEqualTo(BOTH);
-                assertThat(cluster.succeed("clusterctl", "events").output()).doesNotContain("re-created");
+                assertThat(psql(cluster, "n2", PASSWORD)).isEqualTo(password);
+                assertThat(cluster.succeed("uri").stdout()).startsWith("postgresql://app@");
+                assertThat(cluster.succeed("clusterctl", "events").output())
+                        .contains("former standbys: repmgr_slot_2")
+                        .doesNotContain("re-created");
                 changeAlterSystemParameter(cluster);
                 cluster.succeed("down");
                 assertThat(cluster.detachData().output()).contains(server.data() + "/quorate.settings.released");
@@ -112,7 +121,7 @@ class AdoptedSettingsIT {
         assertThat(rules).contains("{all} {guest} 127.0.0.1 255.255.255.255 reject");
         awaitEverywhere(cluster, RULES, rules);
         awaitEverywhere(cluster, SLOTS, BOTH);
-        assertThat(cluster.succeed("clusterctl", "status").output()).doesNotContain("restart");
+        assertThat(cluster.succeed("clusterctl", "status").output()).doesNotContain("restart", "cannot be set");
         return new CommonConfiguration(configured, rules);
     }
 
@@ -154,6 +163,7 @@ class AdoptedSettingsIT {
                 awaitEverywhere(recreated, SLOTS, "backup");
                 assertThat(recreated.succeed("clusterctl", "settings", "show").output())
                         .contains("work_mem = '18MB'", "host all guest all reject", "slot backup");
+                assertThat(recreated.succeed("clusterctl", "status").output()).doesNotContain("cannot be set", "TLS");
             }
         } finally {
             LocalCluster.remove(folder);

@@ -118,7 +118,7 @@ public final class AdoptedServer {
         new OriginalConfiguration(context).save();
         AdoptedSettings adopted = AdoptedSettings.read(context, clusterWide);
         List<SlotPlan.Entry> plan =
-                SlotPlan.of(context, slotChoices, adopted.settings().slots());
+                SlotPlan.of(context.files(), slotChoices, adopted.settings().slots());
         storeNames(context.files().formerSlots(), plan.stream().filter(entry -> !entry.isDropped()));
         storeNames(obsoleteSlots(), plan.stream().filter(SlotPlan.Entry::isDropped));
         return adopted;

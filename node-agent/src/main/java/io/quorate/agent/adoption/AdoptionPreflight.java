@@ -58,11 +58,11 @@ public final class AdoptionPreflight {
      * Returns the slot choices, extended by what the running server shows about the consumers of its slots. The old
      * standbys have to stop before the adoption, and their slots cannot be told from others after that.
      *
-     * @throws IOException if the slots cannot be read, or if no server accepts the agent's login
+     * @throws IOException if the slots cannot be read, or if a running server does not accept the agent's login
      */
     public SlotChoices choicesForCurrentConsumers(Duration deadline) throws IOException {
         List<SlotPlan.Entry> plan = slotPlan();
-        return plan.isEmpty()
+        return plan.isEmpty() || context.processes().all().isEmpty()
                 ? slots
                 : new SlotPreflight(
                                 slots,
@@ -144,7 +144,7 @@ public final class AdoptionPreflight {
     private List<SlotPlan.Entry> slotPlan() throws IOException {
         PostgresSettings earlier =
                 SettingsCopy.read(context.files().settingsCopy()).orElse(PostgresSettings.NONE);
-        return SlotPlan.of(context, slots, earlier.slots());
+        return SlotPlan.of(context.files(), slots, earlier.slots());
     }
 
     private RunningCatalog runningCatalog(Deadline limit) {

@@ -3,7 +3,8 @@ package io.quorate.agent.adoption;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.StartOptions;
 import io.quorate.agent.postgres.slots.SlotFiles;
 import io.quorate.consensus.model.PermanentSlot;
@@ -70,14 +71,13 @@ final class SlotPlan {
      *
      * @param permanent the slots that are cluster-wide settings already
      */
-    static List<Entry> of(ServerContext context, SlotChoices choices, List<PermanentSlot> permanent)
-            throws IOException {
-        Path data = context.files().data();
+    static List<Entry> of(ServerFiles server, SlotChoices choices, List<PermanentSlot> permanent) throws IOException {
+        Path data = server.data();
         SlotPlan plan = new SlotPlan(
                 choices, permanent.stream().map(PermanentSlot::name).toList(), patroniConfiguration(data));
-        SlotFiles files = new SlotFiles(data, context.writer());
+        SlotFiles files = new SlotFiles(data, DurableFiles.ofAgent());
         List<Entry> entries = new ArrayList<>();
-        for (String slot : AdoptedSettings.slots(context.files())) {
+        for (String slot : AdoptedSettings.slots(server)) {
             entries.add(plan.decide(slot, files.isPhysical(slot)));
         }
         return entries;

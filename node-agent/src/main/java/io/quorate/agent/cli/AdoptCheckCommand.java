@@ -6,12 +6,14 @@ import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
@@ -20,7 +22,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = AdoptCheckCommand.NAME,
         description =
-                "Show what adopting the data directory postgres.data would change, or why it cannot be adopted. This command changes nothing, and the server may keep running. Run it as the server's user or as root.",
+                "Show what adopting the data directory postgres.data would break or change, or why it cannot be adopted. This command changes nothing, and the server may keep running. Run it as the server's user or as root.",
         mixinStandardHelpOptions = true,
         footer = "  quorate-agent adopt-check")
 final class AdoptCheckCommand implements Callable<Integer> {
@@ -30,6 +32,12 @@ final class AdoptCheckCommand implements Callable<Integer> {
 
     @Mixin
     private ConfigOption config = new ConfigOption();
+
+    @Option(
+            names = "--all",
+            description =
+                    "Also list what needs no action, including every parameter and rule that becomes cluster-wide.")
+    private boolean isComplete;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -54,16 +62,21 @@ final class AdoptCheckCommand implements Callable<Integer> {
                     "postgres.binaries: could not find the PostgreSQL programs; run 'quorate-agent check --machine' for details");
             return AgentExit.PRECONDITION.code();
         }
-        List<String> arguments = List.of(
+        List<String> arguments = new ArrayList<>(List.of(
                 NAME,
                 "--config",
-                config.path(context.environment()).toAbsolutePath().toString());
+                config.path(context.environment()).toAbsolutePath().toString()));
+        if (isComplete) {
+            arguments.add("--all");
+        }
         try {
             Optional<Integer> exitCodeAsOwner =
                     RunAsOwner.runFor(loaded.get().toServerSettings().data(), arguments, err);
             return exitCodeAsOwner.isPresent()
                     ? exitCodeAsOwner.get()
-                    : context.dataDirectories().checkAdoption(loaded.get()).print(spec);
+                    : context.dataDirectories()
+                            .checkAdoption(loaded.get(), isComplete)
+                            .print(spec);
         } catch (IOException e) {
             err.println("run this command as the owner of the data directory or as root (" + e + ")");
             return AgentExit.PRECONDITION.code();

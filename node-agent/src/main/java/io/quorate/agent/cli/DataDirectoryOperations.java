@@ -3,6 +3,7 @@ package io.quorate.agent.cli;
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.config.SlotLists;
 import io.quorate.agent.observation.StopLimit;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -19,8 +20,18 @@ public interface DataDirectoryOperations {
     /**
      * Reports what adopting {@code postgres.data} would change, or why it cannot be adopted. This method changes
      * nothing and applies only to a data node.
+     *
+     * @param isComplete true to include the lines that need no action
      */
-    Report checkAdoption(AgentConfig config);
+    Report checkAdoption(AgentConfig config, boolean isComplete);
+
+    /**
+     * Returns the configured slot lists, extended by the slots for which the running server shows a better choice than
+     * their names suggest.
+     *
+     * @throws IOException if the server has slots and is running, but cannot be queried
+     */
+    SlotLists slotsByConsumer(AgentConfig config) throws IOException;
 
     /**
      * Kills PostgreSQL and restores the fence, even if the server is allowed to write. Returns false if a process

@@ -98,8 +98,8 @@ public record NodeSnapshot(
             // server is killed.
             case PRIMARY -> isPrimary() || !reported.admitsClients().orElse(true);
             // The server is down or unresponsive. Clients detect the former when they connect, and an unresponsive
-            // server resumes or is killed.
-            case UNKNOWN -> reported.state() != NodeState.STOPPED;
+            // server resumes or is killed. A running server without a role has not been adopted yet.
+            case UNKNOWN -> reported.state() != NodeState.STOPPED && reported.state() != NodeState.RUNNING;
             case STANDBY, WITNESS -> true;
         };
     }

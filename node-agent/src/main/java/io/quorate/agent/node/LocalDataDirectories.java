@@ -43,8 +43,7 @@ public final class LocalDataDirectories implements DataDirectoryOperations {
     private static final Duration QUERY_LIMIT = Duration.ofSeconds(10);
 
     @Override
-    public Report checkAdoption(AgentConfig config) {
-        boolean isComplete = false;
+    public Report checkAdoption(AgentConfig config, boolean isComplete) {
         AdoptionReport report = preflight(config, ServerAccount.ofAgent()).check(isComplete, LIMIT);
         boolean hasStandbys = config.members().stream().filter(Member::isData).count() > 1;
         if (hasStandbys && config.clusterSettings().durability() != Durability.ASYNC) {
@@ -53,6 +52,7 @@ public final class LocalDataDirectories implements DataDirectoryOperations {
         return new Report(report.isAllowed(), report.lines(isComplete));
     }
 
+    @Override
     public SlotLists slotsByConsumer(AgentConfig config) throws IOException {
         SlotChoices choices = preflight(config, ServerAccount.ofAgent()).choicesForCurrentConsumers(QUERY_LIMIT);
         return new SlotLists(choices.keep(), choices.drop());

@@ -8,6 +8,7 @@ import io.quorate.agent.config.ActiveSettings;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigFile;
+import io.quorate.agent.config.SlotLists;
 import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.observation.StopLimit;
 import java.io.IOException;
@@ -208,7 +209,9 @@ class AgentCliTest {
     @Test
     void adopt_check_delegates_and_reports_the_outcome() {
         assertThat(run("adopt-check", "--config", file.toString())).isZero();
-        assertThat(out.toString()).contains("would adopt /srv/quorate/data");
+        assertThat(out.toString()).contains("would adopt /srv/quorate/data").doesNotContain("in full");
+        assertThat(run("adopt-check", "--all", "--config", file.toString())).isZero();
+        assertThat(out.toString()).contains("in full");
 
         dataDirectories.isDone = false;
         assertThat(run("adopt-check", "--config", file.toString())).isEqualTo(AgentExit.PRECONDITION.code());
@@ -291,9 +294,15 @@ class AgentCliTest {
         }
 
         @Override
-        public Report checkAdoption(AgentConfig config) {
+        public SlotLists slotsByConsumer(AgentConfig config) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Report checkAdoption(AgentConfig config, boolean isComplete) {
             return new Report(
-                    isDone, List.of("would adopt " + config.toServerSettings().data()));
+                    isDone,
+                    List.of("would adopt " + config.toServerSettings().data() + (isComplete ? " in full" : "")));
         }
 
         @Override

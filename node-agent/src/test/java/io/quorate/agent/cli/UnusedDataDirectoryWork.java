@@ -2,6 +2,7 @@ package io.quorate.agent.cli;
 
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.SlotLists;
 import io.quorate.agent.observation.StopLimit;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -14,7 +15,12 @@ final class UnusedDataDirectoryWork implements DataDirectoryOperations {
     }
 
     @Override
-    public Report checkAdoption(AgentConfig config) {
+    public SlotLists slotsByConsumer(AgentConfig config) {
+        return config.postgres().orElseThrow().adoptedSlots();
+    }
+
+    @Override
+    public Report checkAdoption(AgentConfig config, boolean isComplete) {
         throw new AssertionError("unexpected call");
     }
 

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.fencing.GuardStopTime;
 import io.quorate.agent.fencing.LeaseMargin;
+import io.quorate.agent.observation.AdoptionObstacle;
+import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.LeaseView;
@@ -70,6 +72,29 @@ class StatusWriterTest {
                 .isEmpty();
         assertThat(status(asked(Switchover.Kind.SWITCHOVER, SELF), BY_HAND).promise())
                 .isEmpty();
+    }
+
+    @Test
+    void a_server_that_waits_for_its_adoption_is_running_and_is_reported_once() {
+        StatusWriter adopting = new StatusWriter(
+                "word", "test", false, () -> Optional.of(AdoptionObstacle.RUNNING_SERVER), margin::report);
+        Remarks foreign = new Remarks(
+                Optional.empty(),
+                List.of(ProblemCode.DATA_UNMANAGED.remark("move it away")),
+                List.of(),
+                false,
+                BackupReport.NONE);
+
+        NodeStatus status = adopting.write(
+                view(ClusterStates.bootstrapped(), ServerProcess.FOREIGN, RESERVED, new LoopMemoryBuilder()),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                foreign);
+
+        assertThat(status.state()).isEqualTo(NodeState.RUNNING);
+        assertThat(status.notElectable()).contains(AdoptionObstacle.RUNNING_SERVER.reason());
+        assertThat(status.problems()).isEmpty();
     }
 
     @Test
