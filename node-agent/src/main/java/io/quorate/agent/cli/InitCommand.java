@@ -62,6 +62,9 @@ final class InitCommand implements Callable<Integer> {
     @Mixin
     private HttpOptions http = new HttpOptions();
 
+    @Mixin
+    private ObjectOptions objects = new ObjectOptions();
+
     @Parameters(index = "0", paramLabel = "CLUSTER", description = "Name of the cluster.")
     private String cluster = "";
 
@@ -149,6 +152,7 @@ final class InitCommand implements Callable<Integer> {
         Map<String, String> own = new TreeMap<>(HttpOptions.defaults(named.get(0)));
         own.putAll(http.settings());
         own.putAll(paths.localClients(named.get(0)));
+        own.putAll(objects.settings());
         if (adopts) {
             own.put("postgres.adopt", "true");
         }
@@ -159,6 +163,7 @@ final class InitCommand implements Callable<Integer> {
         List<Member> members =
                 hasPorts ? named : named.stream().map(plan::withConfiguredPorts).toList();
         plan.requireMembers(members);
+        objects.requireEffectIn(plan.config());
         Stream.of(plan.warnings(), plan.machineWarnings(), http.warnings(plan.config()))
                 .flatMap(List::stream)
                 .forEach(warning -> err.println("warning: " + warning));
@@ -170,8 +175,29 @@ final class InitCommand implements Callable<Integer> {
             obstacles.forEach(err::println);
             return AgentExit.PRECONDITION;
         }
+        if (plan.isNew() && adopts && plan.config().postgres().isPresent()) {
+            own.putAll(slotsByConsumer(plan.config()));
+            wanted = new NodeFile(cluster, wanted.node(), named, Map.of(), wanted.locations(), own);
+            plan = NodeFilePlan.of(file, wanted, context.environment());
+        }
         initialize(plan, members);
         return AgentExit.OK;
+    }
+
+    /** Returns the slot settings that follow from the clients of the running server, which may be gone later. */
+    private Map<String, String> slotsByConsumer(AgentConfig node) {
+        try {
+            Map<String, String> settings =
+                    context.dataDirectories().slotsByConsumer(node).asSettings();
+            settings.forEach((path, slots) -> spec.commandLine().getOut().println("set " + path + " to " + slots));
+            return settings;
+        } catch (IOException e) {
+            spec.commandLine()
+                    .getErr()
+                    .println("warning: could not determine which clients use the replication slots (" + e.getMessage()
+                            + "); 'quorate-agent adopt-check' shows which slots are kept");
+            return Map.of();
+        }
     }
 
     private void initialize(NodeFilePlan plan, List<Member> members)

@@ -15,6 +15,7 @@ import io.quorate.agent.bootstrap.BootstrapSleeper;
 import io.quorate.agent.bootstrap.BootstrapTiming;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.transport.LocalTransport;
 import io.quorate.consensus.ports.FreePorts;
@@ -236,6 +237,28 @@ class InitAndJoinTest {
                 .matches(AgentConfig.PostgresConfig::adopt)
                 .extracting(AgentConfig.PostgresConfig::data)
                 .isEqualTo(Path.of("/srv/main"));
+    }
+
+    @Test
+    void init_writes_the_choice_of_objects_and_refuses_options_without_effect() throws ConfigException {
+        Run invalid = run("db1", "init", "demo", "n1=127.0.0.1", "--adopt", "--drop-slot=Old");
+        assertThat(invalid.err()).contains("postgres.drop_slots", "\"Old\"", "lower-case");
+        assertThat(run("db1", "init", "demo", "n1=127.0.0.1", "--adopt", "--drop-slot=a", "--keep-slot=a")
+                        .err())
+                .contains("also listed in postgres.keep_slots");
+        assertThat(run("db1", "init", "demo", "n1=127.0.0.1", "--drop-slot=a").err())
+                .contains("need --adopt");
+
+        Run run = run("db1", "init", "demo", "n1=127.0.0.1", "--adopt", "--no-application", "--drop-slot=b,a");
+
+        assertThat(run.exit()).as(run.all()).isZero();
+        AgentConfig.PostgresConfig written =
+                ConfigFile.read(file("db1"), Map.of()).config().postgres().orElseThrow();
+        assertThat(written.createsApplication()).isFalse();
+        assertThat(written.adoptedSlots().drop()).containsExactlyInAnyOrder("a", "b");
+        assertThat(run("db1", "init", "demo", "n1=127.0.0.1", "--adopt", "--keep-slot=c")
+                        .err())
+                .contains("no effect on an existing configuration file");
     }
 
     @Test
