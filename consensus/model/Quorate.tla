@@ -138,7 +138,7 @@ IsRecorded(p) == IsPrimary(p) /\ rec.holder = p /\ rec.epoch = server[p].epoch
 \* Prints once per worker that a situation was reached, to show that a passing run is not vacuous.
 Reached(register, what) ==
     IF TLCGet(register) = 0 THEN PrintT(<<"reached", what>>) /\ TLCSet(register, 1) ELSE TRUE
-ASSUME \A register \in 1..20 : TLCSet(register, 0)
+ASSUME \A register \in 1..22 : TLCSet(register, 0)
 
 Says(words) == step' = words
 
@@ -314,8 +314,8 @@ TakeBack(n) ==
 -----------------------------------------------------------------------------
 (* The new primary *)
 
-MayPromote(n) ==
-    /\ ~IsPrimary(n) /\ ~frozen[n] /\ Len(wal[n]) < MaxWal
+MayStartWritable(n) ==
+    /\ ~IsPrimary(n) /\ ~frozen[n]
     /\ HoldsLease(n) /\ Same(life[n], lease.life)
     /\ Timed => lease.renewed /\ left[n] > Lateness
 
@@ -331,7 +331,7 @@ Begin(n, epoch, set) ==
            since |-> Len(wal[n]) + 1]]
 
 Promote(n) ==
-    /\ MayPromote(n) /\ rec.epoch < lease.epoch
+    /\ MayStartWritable(n) /\ Len(wal[n]) < MaxWal /\ rec.epoch < lease.epoch
     /\ IF Timed THEN Reached(12, "a primary is promoted after a lease has run out") ELSE TRUE
     /\ \E set \in SetsOf(n) \cup {Blocked} :
           /\ Begin(n, lease.epoch, set)
@@ -344,15 +344,31 @@ Promote(n) ==
 \* Restarts the primary within an established epoch. An agent that has not learned of the loss of its
 \* lease can also do this, unless it has promised a later epoch: at any time in the untimed model, and
 \* until its deadline with eager failover.
-Restart(n) ==
-    /\ rec.holder = n /\ life[n] = rec.life
-    /\ \/ MayPromote(n) /\ lease.epoch = rec.epoch
+MayRestart(n) ==
+    /\ rec.holder = n /\ life[n] = rec.life /\ ~IsPrimary(n)
+    /\ \/ MayStartWritable(n) /\ lease.epoch = rec.epoch
        \/ /\ ~Timed \/ (Eager /\ ~frozen[n] /\ left[n] > Lateness)
-          /\ ~IsPrimary(n) /\ promised[n] <= rec.epoch /\ Len(wal[n]) < MaxWal
-    /\ Begin(n, rec.epoch, IF rec.v = {} THEN Blocked ELSE [s |-> Members, k |-> ReliedOn])
+          /\ promised[n] <= rec.epoch
+
+RecordedSet == IF rec.v = {} THEN Blocked ELSE [s |-> Members, k |-> ReliedOn]
+
+Restart(n) ==
+    /\ MayRestart(n) /\ Len(wal[n]) < MaxWal
+    /\ Begin(n, rec.epoch, RecordedSet)
     /\ Reached(7, "a primary is restarted in place")
     /\ Says(<<n, "is restarted in place in epoch", rec.epoch>>)
     /\ UNCHANGED <<logged, life, promised, report, time, ghosts, eager>>
+
+\* Restarts the primary without a promotion, and so without a WAL record. The agent does this only after
+\* a clean shutdown, and the model allows it after every stop. restart/Restart.tla has the single steps.
+ContinueTimeline(n) ==
+    /\ MayRestart(n)
+    /\ \E set \in {Blocked, RecordedSet} : server' = [server EXCEPT ![n] =
+          [epoch |-> rec.epoch, open |-> FALSE, set |-> set, inForce |-> {set}, sure |-> TRUE, since |-> Len(wal[n])]]
+    /\ IF wal[n] # acked THEN Reached(21, "a timeline continues after an unacknowledged write") ELSE TRUE
+    /\ IF lastEpoch > rec.epoch THEN Reached(22, "a timeline continues after the next grant") ELSE TRUE
+    /\ Says(<<n, "is restarted without a promotion in epoch", rec.epoch>>)
+    /\ UNCHANGED <<logged, disks, time, ghosts, eager>>
 
 \* TRUE if k of the members, with the given incarnations, have all WAL that was written before the set
 \* took effect.
@@ -636,6 +652,9 @@ Next ==
     \/ \E n \in Nodes : TakeBack(n)
 
 Spec == Init /\ [][Next]_vars
+
+\* ContinueTimeline has a configuration of its own, which keeps the others small.
+SpecWithCleanRestarts == Init /\ [][Next \/ \E n \in Nodes : ContinueTimeline(n)]_vars
 
 \* The nodes other than First are interchangeable.
 Symmetry == Permutations(Others(First))

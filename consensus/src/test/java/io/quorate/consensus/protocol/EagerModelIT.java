@@ -103,7 +103,7 @@ class EagerModelIT {
     }
 
     private Verdict check(String config, int workers) throws IOException, InterruptedException {
-        Verdict verdict = new ModelChecker(MODEL, scratch, LIMIT).check(config, workers);
+        Verdict verdict = new ModelChecker(ProtocolModelIT.PROTOCOL, scratch, LIMIT).check(config, workers);
         log.atInfo().log(verdict.toString());
         return verdict;
     }

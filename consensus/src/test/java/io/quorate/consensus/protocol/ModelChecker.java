@@ -11,18 +11,18 @@ import tlc2.TLC;
 /**
  * Runs TLC on the model in a separate process, because TLC exits its JVM and needs its own heap.
  *
- * @param model the directory of {@code Quorate.tla}
+ * @param module the TLA+ module to check
  * @param scratch the directory for TLC's temporary files
  * @param limit the time limit of one run
  */
-record ModelChecker(Path model, Path scratch, Duration limit) {
+record ModelChecker(Path module, Path scratch, Duration limit) {
     /** The number of workers for a run that explores every state. */
     static final int WORKERS = Integer.getInteger("model.workers", 2);
 
     /**
      * Runs TLC with the given configuration.
      *
-     * @param config the configuration file, relative to the model's directory
+     * @param config the configuration file, relative to the module's directory
      * @param workers the number of workers; with one, the search order and so the counterexample are deterministic
      * @throws AssertionError if TLC does not finish within the limit
      */
@@ -30,7 +30,7 @@ record ModelChecker(Path model, Path scratch, Duration limit) {
         Path work = Files.createTempDirectory(scratch, "tlc");
         Path output = work.resolve("output.txt");
         Process process = new ProcessBuilder(command(config, workers, work))
-                .directory(model.toFile())
+                .directory(module.toFile().getParentFile())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
@@ -57,7 +57,7 @@ record ModelChecker(Path model, Path scratch, Duration limit) {
                 TLC.class.getProtectionDomain().getCodeSource().getLocation().getPath());
     }
 
-    private static List<String> command(String config, int workers, Path work) {
+    private List<String> command(String config, int workers, Path work) {
         return List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx" + System.getProperty("model.heap", "1g"),
@@ -73,6 +73,6 @@ record ModelChecker(Path model, Path scratch, Duration limit) {
                 work.toString(),
                 "-config",
                 config,
-                "Quorate.tla");
+                module.getFileName().toString());
     }
 }

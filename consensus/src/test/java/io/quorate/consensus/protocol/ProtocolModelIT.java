@@ -34,6 +34,8 @@ import org.slf4j.LoggerFactory;
 class ProtocolModelIT {
     private static final Logger log = LoggerFactory.getLogger(ProtocolModelIT.class);
     private static final Path MODEL = Path.of("model");
+    static final Path PROTOCOL = MODEL.resolve("Quorate.tla");
+    private static final Path RESTART = MODEL.resolve("restart").resolve("Restart.tla");
     private static final Optional<String> REQUESTED_CONFIG = Optional.ofNullable(System.getProperty("model.config"));
     private static final Duration LIMIT = Duration.ofMinutes(Integer.getInteger("model.minutes", 10));
     private static final boolean REWRITES_TRACES = Boolean.getBoolean("model.traces.rewrite");
@@ -62,6 +64,8 @@ class ProtocolModelIT {
                     "a data directory is replaced",
                     "a standby is rewound",
                     "a write is acknowledged by a data directory in its second life"),
+            "SmallRestarts.cfg",
+            Set.of("a timeline continues after an unacknowledged write", "a timeline continues after the next grant"),
             "SmallTime.cfg",
             Set.of(
                     "a renewal overtakes an expiry",
@@ -94,6 +98,28 @@ class ProtocolModelIT {
             "AcknowledgedSetsIntersect", "widened-first",
             "OneHolderPerEpoch", "no-fence");
 
+    /** The situations that the model of a clean restart must reach. */
+    private static final Set<String> RESTART_SITUATIONS = Set.of(
+            "the timeline continues after a restart",
+            "the server is restarted twice",
+            "only the start lock stops a start by hand",
+            "the host boots with the start lock and without the fence",
+            "the agent removes the fence after the guard has finished",
+            "the guard kills the waiting process");
+
+    /** The broken variants of a clean restart, each with the invariant that detects it. */
+    private static final Map<String, String> BROKEN_RESTARTS = Map.of(
+            "no-start-lock", "StartedByHandIsReadOnly",
+            "lock-not-synced", "StartedByHandIsReadOnly",
+            "unlocked-first", "StartedByHandIsReadOnly",
+            "fence-not-synced", "StartedByHandIsReadOnly",
+            "earlier-start", "StartedByHandIsReadOnly",
+            "any-state", "TimelineHasOneHistory",
+            "any-checkpoint", "TimelineHasOneHistory",
+            "second-attempt", "TimelineHasOneHistory",
+            "no-held-process", "NotWritableAfterTheGuard",
+            "no-lease-check", "NotWritableAfterTheGuard");
+
     private final String inputs = RECORD.inputs();
 
     /** Whether the verdict is recorded, so that TLC need not run. This is false if a run was requested explicitly. */
@@ -112,7 +138,8 @@ class ProtocolModelIT {
 
     @AfterAll
     void record_the_verdict() throws IOException {
-        boolean isComplete = asExpected.size() == SMALL.size() + BROKEN.size() + ALSO_VIOLATED.size();
+        boolean isComplete =
+                asExpected.size() == SMALL.size() + BROKEN.size() + ALSO_VIOLATED.size() + 1 + BROKEN_RESTARTS.size();
         if (REWRITES_VERDICT) {
             assertThat(isComplete)
                     .as("a verdict is recorded if each run of TLC was as expected")
@@ -141,6 +168,10 @@ class ProtocolModelIT {
         return BROKEN.keySet().stream().sorted();
     }
 
+    static Stream<String> restartVariants() {
+        return BROKEN_RESTARTS.keySet().stream().sorted();
+    }
+
     static Stream<String> otherInvariants() {
         return ALSO_VIOLATED.keySet().stream().sorted();
     }
@@ -148,28 +179,26 @@ class ProtocolModelIT {
     @ParameterizedTest
     @MethodSource("configurations")
     void the_protocol_keeps_its_invariants(String config) throws IOException, InterruptedException {
-        Verdict verdict = check(config, ModelChecker.WORKERS);
-        assertThat(verdict.violated()).as(verdict.trace().describe()).isEmpty();
-        assertThat(verdict.isComplete()).as(String.join("\n", verdict.output())).isTrue();
-        assertThat(verdict.reached()).containsAll(SMALL.getOrDefault(config, Set.of()));
-        asExpected.put(config, verdict.summary());
+        asExpected.put(
+                config, requireHolds(PROTOCOL, config, ModelChecker.WORKERS, SMALL.getOrDefault(config, Set.of())));
     }
 
     @ParameterizedTest
     @MethodSource("variants")
     void a_variant_that_lacks_one_part_is_detected(String variant) throws IOException, InterruptedException {
-        Verdict verdict = check("broken/" + variant + ".cfg", 1);
-        String invariant = requireNonNull(BROKEN.get(variant));
-        assertThat(verdict.violated()).as(String.join("\n", verdict.output())).contains(invariant);
+        asExpected.put(variant, requireViolates(PROTOCOL, variant, requireNonNull(BROKEN.get(variant))));
+    }
 
-        String trace = lacking(MODEL.resolve("broken/" + variant + ".cfg")) + "\n" + invariant + " is violated:\n\n"
-                + verdict.trace().describe();
-        Path golden = MODEL.resolve("traces").resolve(variant + ".txt");
-        if (REWRITES_TRACES) {
-            Files.writeString(golden, trace);
-        }
-        assertThat(golden).content().isEqualTo(trace);
-        asExpected.put(variant, verdict.summary());
+    @Test
+    void a_clean_restart_keeps_its_invariants_at_every_step() throws IOException, InterruptedException {
+        asExpected.put("restart/Steps.cfg", requireHolds(RESTART, "Steps.cfg", 1, RESTART_SITUATIONS));
+    }
+
+    @ParameterizedTest
+    @MethodSource("restartVariants")
+    void a_clean_restart_that_lacks_one_part_is_detected(String variant) throws IOException, InterruptedException {
+        String invariant = requireNonNull(BROKEN_RESTARTS.get(variant));
+        asExpected.put("restart/" + variant, requireViolates(RESTART, variant, invariant));
     }
 
     @ParameterizedTest
@@ -179,7 +208,7 @@ class ProtocolModelIT {
         Path config = scratch.resolve(variant + "-" + invariant + ".cfg");
         String broken = Files.readString(MODEL.resolve("broken").resolve(variant + ".cfg"));
         Files.writeString(config, broken.replaceFirst("INVARIANT \\w+", "INVARIANT " + invariant));
-        Verdict verdict = check(config.toAbsolutePath().toString(), 1);
+        Verdict verdict = check(PROTOCOL, config.toAbsolutePath().toString(), 1);
         assertThat(verdict.violated()).as(String.join("\n", verdict.output())).contains(invariant);
         asExpected.put(variant + ", asked for " + invariant, verdict.summary());
     }
@@ -215,9 +244,49 @@ class ProtocolModelIT {
         }
     }
 
-    private Verdict check(String config, int workers) throws IOException, InterruptedException {
+    @Test
+    void every_broken_restart_is_checked_and_lacks_exactly_one_part() throws IOException {
+        try (Stream<Path> files = Files.list(RESTART.resolveSibling("broken"))) {
+            assertThat(files.map(file -> file.getFileName().toString().replace(".cfg", "")))
+                    .containsExactlyInAnyOrderElementsOf(BROKEN_RESTARTS.keySet());
+        }
+        for (String variant : BROKEN_RESTARTS.keySet()) {
+            assertThat(constants("restart/broken/" + variant + ".cfg").values())
+                    .as(variant)
+                    .containsOnlyOnce("FALSE");
+        }
+    }
+
+    /** Requires that TLC explores every state without a violation, and returns the summary of its verdict. */
+    private String requireHolds(Path module, String config, int workers, Set<String> situations)
+            throws IOException, InterruptedException {
+        Verdict verdict = check(module, config, workers);
+        assertThat(verdict.violated()).as(verdict.trace().describe()).isEmpty();
+        assertThat(verdict.isComplete()).as(String.join("\n", verdict.output())).isTrue();
+        assertThat(verdict.reached()).containsAll(situations);
+        return verdict.summary();
+    }
+
+    /** Requires that TLC finds the recorded counterexample, and returns the summary of its verdict. */
+    private String requireViolates(Path module, String variant, String invariant)
+            throws IOException, InterruptedException {
+        String config = "broken/" + variant + ".cfg";
+        Verdict verdict = check(module, config, 1);
+        assertThat(verdict.violated()).as(String.join("\n", verdict.output())).contains(invariant);
+
+        String trace = lacking(module.resolveSibling(config)) + "\n" + invariant + " is violated:\n\n"
+                + verdict.trace().describe();
+        Path golden = module.resolveSibling("traces").resolve(variant + ".txt");
+        if (REWRITES_TRACES) {
+            Files.writeString(golden, trace);
+        }
+        assertThat(golden).content().isEqualTo(trace);
+        return verdict.summary();
+    }
+
+    private Verdict check(Path module, String config, int workers) throws IOException, InterruptedException {
         assumeFalse(isKnown, "TLC has already checked this exact model: " + RECORD.file());
-        Verdict verdict = new ModelChecker(MODEL, scratch, LIMIT).check(config, workers);
+        Verdict verdict = new ModelChecker(module, scratch, LIMIT).check(config, workers);
         log.atInfo().log(verdict.toString());
         return verdict;
     }
