@@ -414,9 +414,11 @@ final class LoopMemory {
 
     /**
      * Records that the lease holder's server is being restarted in place, so that the stop does not cause a failover.
+     * A failure that the primary has outlived, such as one in the last step of its promotion, must not cause one either.
      */
     void markRestartInPlace() {
         restartInPlace = true;
+        failedEpoch = Optional.empty();
     }
 
     /** Records that the server must not continue its timeline once it is down, so that its next start is fenced. */
