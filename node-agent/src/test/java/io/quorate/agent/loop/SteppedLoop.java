@@ -1,6 +1,10 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.observation.ServerRequest;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -25,6 +29,10 @@ public final class SteppedLoop {
     /** Prepares for an agent restart. The future completes when the lease has been extended. */
     public CompletableFuture<Void> extendLeaseForRestart() {
         return loop.extendLeaseForRestart();
+    }
+
+    public CompletableFuture<ActionResult<List<PendingRestart>>> submit(ServerRequest request) {
+        return loop.submit(request);
     }
 
     public boolean isPollDue(Duration sinceLast) {

@@ -13,6 +13,8 @@ final class Checks implements Invariant {
     Checks(World world) {
         all = new ArrayList<>(List.of(
                 world.overlaps(),
+                world.restarts(),
+                new StartedByHandIsReadOnly(),
                 new OneWritablePrimary(world),
                 new DeadlineWithinLease(world),
                 new AcknowledgedInOrder(world),
@@ -49,6 +51,21 @@ final class Checks implements Invariant {
     @Override
     public void becameWritable(SimPostgres primary) {
         all.forEach(invariant -> invariant.becameWritable(primary));
+    }
+
+    @Override
+    public void timelineContinued(SimPostgres primary) {
+        all.forEach(invariant -> invariant.timelineContinued(primary));
+    }
+
+    @Override
+    public void restartStepCompleted(Moment step) {
+        all.forEach(invariant -> invariant.restartStepCompleted(step));
+    }
+
+    @Override
+    public void startedByHand(SimPostgres server) {
+        all.forEach(invariant -> invariant.startedByHand(server));
     }
 
     @Override

@@ -39,6 +39,24 @@ final class Disk {
      */
     boolean isWithoutFence;
 
+    /** False if a power loss would remove the fence, because it was not synced since its last removal. */
+    boolean isFenceSynced = true;
+
+    boolean isStartLocked;
+    private boolean isStartLockSynced;
+
+    /** The number of rows in unlogged tables. Recovery empties these tables. */
+    long unloggedRows;
+
+    /**
+     * The snapshot to which the stopped server's volume was reverted. Only a start without recovery sees it. The
+     * guarantees exclude the promotion of such data, so the current data returns before any other start.
+     */
+    Optional<DiskSnapshot> revertedTo = Optional.empty();
+
+    private Optional<DiskSnapshot> lastShutdown = Optional.empty();
+    private Optional<DiskSnapshot> previousShutdown = Optional.empty();
+
     PromiseInMemory promise = PromiseInMemory.NONE;
 
     /** The epoch of the primary that this server belongs to. */
@@ -63,11 +81,39 @@ final class Disk {
         wasPrimary = asPrimary;
         wal = asPrimary ? wal.with(0, epoch.number()) : wal;
         flush();
+        previousShutdown = lastShutdown;
+        lastShutdown = Optional.of(snapshot());
     }
 
-    /** Discards the WAL that was written but not flushed. */
+    DiskSnapshot snapshot() {
+        return new DiskSnapshot(flushedWal(), shutDownAt.isPresent() && wasPrimary);
+    }
+
+    /** Reverts the volume to the shutdown before the last one, if there was one, or else to just before the last. */
+    void revert(boolean toEarlierShutdown) {
+        revertedTo = previousShutdown
+                .filter(any -> toEarlierShutdown)
+                .or(() -> Optional.of(new DiskSnapshot(wal.first(flushed - 1), false)));
+    }
+
+    void lockStarts(boolean isSynced) {
+        isStartLocked = true;
+        isStartLockSynced = isSynced;
+    }
+
+    void removeFence() {
+        isFenced = false;
+        isWithoutFence = true;
+        isFenceSynced = false;
+    }
+
+    /** Discards the WAL that was not flushed, and the fence and the start lock if they were not synced. */
     void losePower() {
         wal = flushedWal();
+        isStartLocked &= isStartLockSynced;
+        if (!isFenceSynced) {
+            removeFence();
+        }
     }
 
     /** Simulates replacing the disk with an empty one. */
@@ -81,6 +127,8 @@ final class Disk {
         shutDownAt = Optional.empty();
         isFenced = false;
         isWithoutFence = false;
+        isFenceSynced = true;
+        isStartLocked = false;
         promise = PromiseInMemory.NONE;
         epoch = Epoch.NONE;
     }

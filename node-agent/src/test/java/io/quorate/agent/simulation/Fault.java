@@ -37,6 +37,11 @@ record Fault(Kind kind, When when, long durationNanos, boolean targetsPrimary, i
         PAUSE,
         SWITCHOVER,
         STARTED_BY_HAND,
+        /** An operator restarts PostgreSQL in place. */
+        POSTGRES_IS_RESTARTED,
+        STARTED_BY_HAND_IN_A_LOOP,
+        /** The volume of a stopped server is reverted to a snapshot: see {@link Disk#revertedTo}. */
+        DISK_IS_REVERTED,
         /** PostgreSQL answers seconds late but makes progress. Lasts four times as long as other faults. */
         POSTGRES_IS_SLOW,
         /** The guards need longer to kill PostgreSQL. Lasts four times as long as other faults. */
@@ -55,6 +60,11 @@ record Fault(Kind kind, When when, long durationNanos, boolean targetsPrimary, i
         /** Returns true if the fault is drawn only in runs with eager failover. */
         boolean isEager() {
             return compareTo(IS_CUT_OFF_UNTIL_DOUBTED) >= 0;
+        }
+
+        /** Returns true if the fault is drawn only in runs with restarts of PostgreSQL. */
+        boolean isRestart() {
+            return this == POSTGRES_IS_RESTARTED || this == STARTED_BY_HAND_IN_A_LOOP || this == DISK_IS_REVERTED;
         }
 
         /** Returns whether the fault is drawn only in runs with overload. */

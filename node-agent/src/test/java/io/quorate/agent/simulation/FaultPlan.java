@@ -26,6 +26,19 @@ final class FaultPlan {
             Fault.Kind.SEEMS_LOST,
             Fault.Kind.IS_CUT_OFF);
 
+    private static final List<Fault.Kind> DURING_RESTARTS = List.of(
+            Fault.Kind.HOST_LOSES_POWER,
+            Fault.Kind.HOST_IS_SUSPENDED,
+            Fault.Kind.AGENT_IS_KILLED,
+            Fault.Kind.AGENT_FREEZES,
+            Fault.Kind.POSTGRES_CRASHES,
+            Fault.Kind.IS_CUT_OFF,
+            Fault.Kind.STARTED_BY_HAND,
+            Fault.Kind.DISK_IS_REVERTED);
+
+    private static final List<Moment> RESTART_STEPS =
+            Stream.of(Moment.values()).filter(Moment::isRestartStep).toList();
+
     private final Dice dice;
     private final boolean isEager;
     private final List<Moment> moments;
@@ -35,7 +48,7 @@ final class FaultPlan {
     FaultPlan(Dice dice, int hosts, List<Fault.Kind> all, boolean isEager) {
         this.isEager = isEager;
         this.moments = Stream.of(Moment.values())
-                .filter(moment -> isEager || moment != Moment.DOUBT)
+                .filter(moment -> !moment.isRestartStep() && (isEager || moment != Moment.DOUBT))
                 .toList();
         this.dice = dice;
         this.hosts = hosts;
@@ -62,7 +75,11 @@ final class FaultPlan {
                     dice.between(0, hosts - 1),
                     dice.between(0, hosts - 1)));
         }
-        addPrimaryChanges(faults, from, nanos);
+        if (all.contains(Fault.Kind.POSTGRES_IS_RESTARTED)) {
+            addRestarts(faults, from, nanos);
+        } else {
+            addPrimaryChanges(faults, from, nanos);
+        }
         if (isEager) {
             addAlarms(faults, from, nanos);
         }
@@ -94,6 +111,31 @@ final class FaultPlan {
                     dice.between(0, hosts - 1),
                     0));
         }
+    }
+
+    /**
+     * Adds restarts of the primary, and faults that wait for one of their steps. These faults also move the primary,
+     * and further changes of primary would leave few restarts that can begin.
+     */
+    private void addRestarts(List<Fault> faults, long from, long nanos) {
+        int count = dice.between(3, 8);
+        for (int i = 0; i < count; i++) {
+            long at = from + nanos * i / count + dice.millis(0, 1_000);
+            faults.add(onPrimary(Fault.Kind.POSTGRES_IS_RESTARTED, Fault.When.at(at + 500 * Dice.MS), 0));
+            if (dice.happens(0.5)) {
+                faults.add(onPrimary(Fault.Kind.STARTED_BY_HAND_IN_A_LOOP, Fault.When.at(at), 3_000 * Dice.MS));
+            }
+            for (int more = dice.between(0, 2); more > 0; more--) {
+                Fault.Kind kind = dice.oneOf(DURING_RESTARTS);
+                Moment step = kind == Fault.Kind.DISK_IS_REVERTED ? Moment.SHUTDOWN : dice.oneOf(RESTART_STEPS);
+                long duration = dice.happens(0.5) ? dice.millis(50, 2_000) : dice.millis(4_000, 10_000);
+                faults.add(onPrimary(kind, new Fault.When(at, step, dice.millis(0, 10)), duration));
+            }
+        }
+    }
+
+    private Fault onPrimary(Fault.Kind kind, Fault.When when, long duration) {
+        return new Fault(kind, when, duration, true, dice.between(0, hosts - 1), dice.between(0, hosts - 1));
     }
 
     /** Adds faults that make the primary unreachable for about as long as is tolerated, several times in one epoch. */

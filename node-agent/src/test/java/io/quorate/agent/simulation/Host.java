@@ -3,6 +3,7 @@ package io.quorate.agent.simulation;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
+import java.util.concurrent.Future;
 
 /** A simulated host with its clocks, disk, PostgreSQL server, guards, and an agent that a service manager restarts. */
 final class Host {
@@ -15,6 +16,7 @@ final class Host {
     private final HostClock clock;
     private final SimPostgres postgres;
     private final SimGuard guard;
+    private final ManualStarts manualStarts;
     private final RaftMember raft;
     private Optional<SimAgent> agent = Optional.empty();
     private int agents;
@@ -34,6 +36,7 @@ final class Host {
         this.clock = new HostClock(world.events(), world.parts(), dice.millis(1_000_000, 5_000_000), clockRate);
         this.postgres = new SimPostgres(id, world, dice.split());
         this.guard = new SimGuard(postgres, clock, world.events(), dice.split());
+        this.manualStarts = new ManualStarts(this, world);
         this.raft = world.raft()
                 .join(
                         id,
@@ -55,6 +58,10 @@ final class Host {
 
     SimGuard guard() {
         return guard;
+    }
+
+    ManualStarts manualStarts() {
+        return manualStarts;
     }
 
     RaftMember raft() {
@@ -132,6 +139,7 @@ final class Host {
         agent.ifPresent(running -> {
             agent = Optional.empty();
             running.kill();
+            countIfWithoutFence(RestartSituation.AGENT_KILLED_WITHOUT_FENCE);
             world.parts().agentDied(this);
             world.events().after(downtime, this::startAgent);
         });
@@ -144,6 +152,13 @@ final class Host {
                 killAgent(downtime);
             }
         }));
+    }
+
+    /** Requests a restart of PostgreSQL in place, and ignores the result. */
+    void restartServer() {
+        agent.filter(any -> !isWitness).ifPresent(running -> {
+            Future<?> unused = running.restartServer();
+        });
     }
 
     /** Handles an agent that has decided to exit. */
@@ -188,7 +203,15 @@ final class Host {
             if (postgres.isRunning()) {
                 postgres.kill();
             }
+            manualStarts.kill();
             postgres.disk.losePower();
+            countIfWithoutFence(RestartSituation.POWER_LOST_WITHOUT_FENCE);
+        }
+    }
+
+    private void countIfWithoutFence(RestartSituation situation) {
+        if (postgres.disk.isWithoutFence) {
+            world.restarts().reached(situation);
         }
     }
 

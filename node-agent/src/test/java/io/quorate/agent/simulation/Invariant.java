@@ -13,6 +13,14 @@ interface Invariant {
 
     default void becameWritable(SimPostgres primary) {}
 
+    /** Called when a primary becomes writable without a promotion. */
+    default void timelineContinued(SimPostgres primary) {}
+
+    default void restartStepCompleted(Moment step) {}
+
+    /** Called after a start that no agent has made. */
+    default void startedByHand(SimPostgres server) {}
+
     /** Called when a server, including a standby, starts to accept connections. */
     default void admitted(SimPostgres server) {}
 

@@ -13,5 +13,20 @@ enum Moment {
     ESTABLISHMENT,
     RECORD,
     ADMISSION,
-    DOUBT
+    DOUBT,
+
+    // The steps of a restart that keeps the timeline.
+    START_LOCK,
+    SHUTDOWN,
+    CONTROL_FILE_CHECK,
+    HELD_PROCESS,
+    FENCE_REMOVAL,
+    LEASE_CHECK,
+    LAUNCH,
+    FENCE_RETURN,
+    UNLOCK;
+
+    boolean isRestartStep() {
+        return compareTo(START_LOCK) >= 0;
+    }
 }

@@ -27,6 +27,11 @@ final class Moments implements Invariant {
     }
 
     @Override
+    public void restartStepCompleted(Moment step) {
+        listener.accept(step);
+    }
+
+    @Override
     public void admitted(SimPostgres server) {
         if (server.isWritable()) {
             listener.accept(Moment.ADMISSION);

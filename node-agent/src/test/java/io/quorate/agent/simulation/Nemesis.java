@@ -144,6 +144,13 @@ final class Nemesis {
                 replaceDisk(host, () -> server.disk.restore(copied, world.nextIncarnation(host.id())));
             }
             case STARTED_BY_HAND -> startByHand(host);
+            case STARTED_BY_HAND_IN_A_LOOP -> host.manualStarts().repeatFor(fault.durationNanos());
+            case POSTGRES_IS_RESTARTED -> host.restartServer();
+            case DISK_IS_REVERTED -> {
+                if (!server.isRunning()) {
+                    server.disk.revert(fault.other() % 2 == 0);
+                }
+            }
             default -> throw new IllegalArgumentException("unsupported fault: " + fault);
         }
     }
@@ -250,6 +257,7 @@ final class Nemesis {
         for (Host host : hosts) {
             host.resume();
             host.powerOn();
+            host.manualStarts().kill();
             host.loseReports(false);
             host.confirmLate(0);
             host.overload(false);

@@ -3,6 +3,7 @@ package io.quorate.agent.simulation;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
+import io.quorate.agent.postgres.RestartSteps;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
@@ -34,6 +35,7 @@ public final class OperationNotes implements Parts {
     enum Operation {
         INITIALISE,
         PROMOTE,
+        START_AS_PRIMARY,
         STOP,
         END,
         CLONE,
@@ -102,7 +104,7 @@ public final class OperationNotes implements Parts {
         finished.clear();
     }
 
-    private final class RecordingServer extends ServerWrapper {
+    private final class RecordingServer extends ServerWrapper implements RestartSteps {
         private final NodeId node;
 
         RecordingServer(NodeId node, PostgresServer real) {
@@ -145,6 +147,24 @@ public final class OperationNotes implements Parts {
         @Override
         public ActionResult<WalPosition> stopFast(Duration deadline) {
             return during(Operation.STOP, () -> super.stopFast(deadline));
+        }
+
+        @Override
+        public Optional<RestartSteps> restartSteps() {
+            return Optional.of(this);
+        }
+
+        @Override
+        public ActionResult<WalPosition> stopForRestart(Duration deadline) {
+            return during(
+                    Operation.STOP, () -> super.restartSteps().orElseThrow().stopForRestart(deadline));
+        }
+
+        @Override
+        public ActionResult<Void> startAsPrimary(WalPosition served, BooleanSupplier isLeaseSafe, Duration deadline) {
+            return during(
+                    Operation.START_AS_PRIMARY,
+                    () -> super.restartSteps().orElseThrow().startAsPrimary(served, isLeaseSafe, deadline));
         }
 
         @Override

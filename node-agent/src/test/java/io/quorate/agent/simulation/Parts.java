@@ -68,6 +68,30 @@ interface Parts {
         }
     };
 
+    /** Adds restarts of PostgreSQL, with faults between their steps, to the faults of {@link #REAL}. */
+    Parts RESTARTS = new Restarts() {};
+
+    /** Adds restarts of PostgreSQL, with faults between their steps, to the faults of {@link #EAGER}. */
+    Parts RESTARTS_EAGER = new Eager() {
+        @Override
+        public List<Fault.Kind> faults() {
+            return withRestarts(EAGER.faults());
+        }
+    };
+
+    private static List<Fault.Kind> withRestarts(List<Fault.Kind> others) {
+        return Stream.concat(others.stream(), Stream.of(Fault.Kind.values()).filter(Fault.Kind::isRestart))
+                .toList();
+    }
+
+    /** Adds restarts of PostgreSQL to the faults. */
+    interface Restarts extends Parts {
+        @Override
+        default List<Fault.Kind> faults() {
+            return withRestarts(REAL.faults());
+        }
+    }
+
     private static List<Fault.Kind> withOverload(List<Fault.Kind> others) {
         List<Fault.Kind> kinds = new ArrayList<>(others);
         kinds.addAll(Collections.nCopies(8, Fault.Kind.POSTGRES_IS_SLOW));
@@ -85,7 +109,7 @@ interface Parts {
         @Override
         default List<Fault.Kind> faults() {
             return Stream.of(Fault.Kind.values())
-                    .filter(kind -> !kind.isOverload())
+                    .filter(kind -> !kind.isOverload() && !kind.isRestart())
                     .toList();
         }
 
@@ -157,6 +181,11 @@ interface Parts {
         return false;
     }
 
+    /** Returns true if the steps of a restart have the given bug. */
+    default boolean has(RestartBug bug) {
+        return false;
+    }
+
     /** Returns the incarnation to assign to a data directory. */
     default long incarnation(NodeId node, long fresh) {
         return fresh;
@@ -170,7 +199,10 @@ interface Parts {
     /** Returns the kinds of faults that a run may inject. */
     default List<Fault.Kind> faults() {
         return Stream.of(Fault.Kind.values())
-                .filter(kind -> kind != Fault.Kind.AGENT_IS_RESTARTED && !kind.isEager() && !kind.isOverload())
+                .filter(kind -> kind != Fault.Kind.AGENT_IS_RESTARTED
+                        && !kind.isEager()
+                        && !kind.isOverload()
+                        && !kind.isRestart())
                 .toList();
     }
 

@@ -81,6 +81,9 @@ final class ScenarioActions {
             Action.onServer("the PostgreSQL of X hangs", SimPostgres::hang),
             Action.onServer("the PostgreSQL of X goes on", SimPostgres::resume),
             Action.onServer("an operator starts the PostgreSQL of X by hand", SimPostgres::start),
+            Action.of(
+                    "an operator restarts the PostgreSQL of X",
+                    (actions, hosts) -> hosts.get(0).restartServer()),
             Action.of("the disk of X takes no more writes", (actions, hosts) -> {
                 hosts.get(0).postgres().hangWrites();
                 actions.world.hangWrites(hosts.get(0).id());

@@ -24,6 +24,12 @@ class SeededBugsIT {
         assertDetected(bug);
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void detects_an_injected_bug_in_a_restart(RestartBug bug) {
+        assertDetected(bug);
+    }
+
     private static void assertDetected(Parts bug) {
         for (long seed = 1; seed <= MAX_SEEDS; seed++) {
             Optional<String> violation = SimulationRun.of(seed, bug).violation();

@@ -5,6 +5,7 @@ import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
+import io.quorate.agent.postgres.RestartSteps;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.Upstream;
@@ -31,6 +32,11 @@ public class ServerWrapper implements PostgresServer {
     @Override
     public Optional<SuspicionSteps> suspicionSteps() {
         return real.suspicionSteps();
+    }
+
+    @Override
+    public Optional<RestartSteps> restartSteps() {
+        return real.restartSteps();
     }
 
     @Override

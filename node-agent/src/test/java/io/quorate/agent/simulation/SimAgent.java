@@ -11,6 +11,9 @@ import io.quorate.agent.loop.SteppedLoop;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.observation.ServerRequest;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.consensus.model.LeaseArithmetic;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
@@ -75,7 +78,10 @@ public final class SimAgent {
                 world.bootstrapCommand(),
                 log,
                 parts.proposals(host, log::route),
-                parts.server(host, new SimDoubtSteps(port, host.postgres(), world, threads)),
+                parts.server(
+                        host,
+                        new SimDoubtSteps(
+                                new SimRestartSteps(port, host, world, threads), host.postgres(), world, threads)),
                 new SimProcesses(host.postgres()),
                 clock,
                 parts.guard(host, host.guard()),
@@ -112,6 +118,12 @@ public final class SimAgent {
         CompletableFuture<Void> unused = kept.thenRun(() -> process.after(dice.millis(0, 20), onExit));
         process.after(LAST_RENEWAL, onExit);
         wake();
+    }
+
+    /** Requests a restart of the server in place. The future does not complete if the agent dies. */
+    CompletableFuture<ActionResult<List<PendingRestart>>> restartServer() {
+        wake();
+        return loop.submit(ServerRequest.RESTART);
     }
 
     /** Kills the agent as SIGKILL does. */

@@ -1,6 +1,7 @@
 package io.quorate.agent.simulation;
 
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.ReceiverPromise;
 import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.Upstream;
@@ -16,7 +17,7 @@ public final class SimDoubtSteps extends ServerWrapper implements SuspicionSteps
     private final World world;
     private final SimThreads threads;
 
-    SimDoubtSteps(SimServerPort port, SimPostgres server, World world, SimThreads threads) {
+    SimDoubtSteps(PostgresServer port, SimPostgres server, World world, SimThreads threads) {
         super(port);
         this.server = server;
         this.world = world;

@@ -19,7 +19,7 @@ final class SimObservation {
     static ServerObservation of(SimPostgres server, World world) {
         Disk disk = server.disk;
         boolean isSilent = server.isHung() && server.isRunning();
-        boolean answers = server.isRunning() && !isSilent;
+        boolean answers = server.isRunning() && !isSilent && server.process() != ServerProcess.STARTING;
         boolean isStandby = answers && server.process() == ServerProcess.IN_RECOVERY;
         boolean isPrimary = answers && server.process() == ServerProcess.PRIMARY;
         return new ServerObservation(

@@ -64,15 +64,44 @@ final class SimPostgres {
 
     /** Starts the server fenced, in recovery and without an upstream. */
     void start() {
+        createHeldProcess();
+        enterRecovery();
+    }
+
+    /** Creates the postmaster's process, which the guards find but which does nothing yet. */
+    void createHeldProcess() {
         simProcess = new SimProcess(world.events());
-        process = ServerProcess.IN_RECOVERY;
+        process = ServerProcess.STARTING;
         postmaster = Optional.of(world.nextNumber());
-        disk.shutDownAt = Optional.empty();
-        disk.isFenced = true;
         admitsClients = false;
         isHung = false;
         writesHang = false;
         waitFor(SyncSet.BLOCKED);
+    }
+
+    /** Lets the held process start PostgreSQL, which skips recovery if it finds no fence. */
+    void continueHeldProcess(DiskSnapshot data) {
+        simProcess.after(dice.usuallyMillis(20, 150), () -> {
+            if (!disk.isWithoutFence) {
+                enterRecovery();
+                return;
+            }
+            disk.wal = data.wal();
+            disk.flush();
+            disk.shutDownAt = Optional.empty();
+            disk.revertedTo = Optional.empty();
+            process = ServerProcess.PRIMARY;
+            world.check().timelineContinued(this);
+            world.check().becameWritable(this);
+        });
+    }
+
+    private void enterRecovery() {
+        process = ServerProcess.IN_RECOVERY;
+        disk.shutDownAt = Optional.empty();
+        disk.revertedTo = Optional.empty();
+        disk.unloggedRows = 0;
+        disk.isFenced = true;
         replayed = disk.wal.length();
         disk.flush();
         simProcess.after(dice.millis(100, 300), this::receive);
@@ -82,6 +111,13 @@ final class SimPostgres {
      * Starts the server manually, bypassing the agent. If the fence is in place, the server can only start in recovery.
      */
     void startByHand() {
+        if (!disk.isStartLocked) {
+            continueStartByHand();
+        }
+    }
+
+    /** Continues a start by hand that found no start lock in the configuration. */
+    void continueStartByHand() {
         if (isRunning() || disk.directory != DataDirectory.PRESENT) {
             return;
         }
@@ -92,10 +128,10 @@ final class SimPostgres {
             process = ServerProcess.PRIMARY;
             waitFor(before);
             admitsClients = true;
-            world.check().becameWritable(this);
         } else if (disk.isFenced) {
             start();
         }
+        world.check().startedByHand(this);
     }
 
     /**
@@ -150,6 +186,7 @@ final class SimPostgres {
         disk.shutDown(process == ServerProcess.PRIMARY);
         if (process == ServerProcess.PRIMARY) {
             world.others(node).forEach(standby -> standby.receiveLast(this));
+            world.check().restartStepCompleted(Moment.SHUTDOWN);
         }
         kill();
     }
@@ -508,6 +545,7 @@ final class SimPostgres {
                         .orElse("")
                 + (process == ServerProcess.PRIMARY ? ", waits for " + waitsFor + ", heard " + streams.values() : "")
                 + (admitsClients ? ", open" : "") + (disk.isFenced ? "" : ", no fence")
+                + (disk.isStartLocked ? ", start lock" : "")
                 + (isHung ? ", hung" : "") + (writesHang ? ", writes hang" : "");
     }
 }

@@ -363,7 +363,7 @@ public final class SimServerPort implements PostgresServer {
     }
 
     /** Runs a long operation and checks that no other long operation is in progress on the same server. */
-    private <T> ActionResult<T> exclusively(String what, Supplier<ActionResult<T>> operation) {
+    <T> ActionResult<T> exclusively(String what, Supplier<ActionResult<T>> operation) {
         if (!disk.runningOperation.isEmpty()) {
             throw new Violation(what + " while " + disk.runningOperation + " is under way: " + server);
         }
@@ -408,7 +408,7 @@ public final class SimServerPort implements PostgresServer {
     }
 
     /** Lets time pass between two steps of an operation. In some runs the agent may also stall here for a long time. */
-    private void spendMillis(double minMillis, double maxMillis) {
+    void spendMillis(double minMillis, double maxMillis) {
         if (world.areErrorsOn() && dice.happens(world.machines().stallProbability())) {
             threads.stall(dice.millis(500, 15_000));
         }

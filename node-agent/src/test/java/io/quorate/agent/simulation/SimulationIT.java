@@ -33,6 +33,22 @@ class SimulationIT {
     }
 
     @Test
+    void no_invariant_is_violated_with_faults_at_every_step_of_a_restart() {
+        SimulationRuns runs = new SimulationRuns(Parts.RESTARTS);
+        runs.run(Seeds.first(60_000), COUNT / 2);
+        System.out.println(runs);
+
+        assertThat(runs.restarts()).containsOnlyKeys(RestartSituation.values());
+    }
+
+    @Test
+    void no_invariant_is_violated_with_restarts_and_eager_failover() {
+        SimulationRuns runs = new SimulationRuns(Parts.RESTARTS_EAGER);
+        runs.run(Seeds.first(70_000), COUNT / 10);
+        System.out.println(runs);
+    }
+
+    @Test
     void no_invariant_is_violated_with_eager_failover() {
         SimulationRuns runs = new SimulationRuns(Parts.EAGER);
         runs.run(Seeds.first(30_000), COUNT * 3 / 20);

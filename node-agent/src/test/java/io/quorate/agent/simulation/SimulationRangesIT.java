@@ -18,8 +18,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Executes many simulation runs over hours, and can be resumed. {@code -Dsimulation.record=FILE} records each completed
  * block of 1000 seeds, and the next invocation continues after the last block recorded for this commit.
  * {@code -Dsimulation.minutes=M} sets the time limit, and {@code -Dsimulation.seed=S} sets the first seed of the first
- * invocation. With {@code -Dsimulation.eager=true} the clusters use eager failover; record those runs in a separate
- * file.
+ * invocation. With {@code -Dsimulation.eager=true} the clusters use eager failover, and {@code -Dsimulation.restarts=true}
+ * adds restarts of the primary; record each combination in a separate file.
  */
 @ExtendWith(SuppressAgentLogs.class)
 @EnabledIfSystemProperty(named = "simulation.record", matches = ".+")
@@ -42,6 +42,14 @@ class SimulationRangesIT {
         }
     }
 
+    private static Parts parts() {
+        boolean isEager = Boolean.getBoolean("simulation.eager");
+        if (Boolean.getBoolean("simulation.restarts")) {
+            return isEager ? Parts.RESTARTS_EAGER : Parts.RESTARTS;
+        }
+        return isEager ? Parts.EAGER : Parts.REAL;
+    }
+
     private long next() throws IOException {
         long next = Seeds.first(0);
         if (Files.exists(RECORD)) {
@@ -60,7 +68,7 @@ class SimulationRangesIT {
         List<Long> failedSeeds = new ArrayList<>();
         for (long seed = first; seed < first + CHUNK; seed++) {
             try {
-                new SimulationRuns(Boolean.getBoolean("simulation.eager") ? Parts.EAGER : Parts.REAL).run(seed, 1);
+                new SimulationRuns(parts()).run(seed, 1);
             } catch (AssertionError violation) {
                 failedSeeds.add(seed);
                 violations.add(String.valueOf(violation.getMessage()));

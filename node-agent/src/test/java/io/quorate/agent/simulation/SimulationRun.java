@@ -5,6 +5,7 @@ import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncReplication;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -44,6 +45,7 @@ final class SimulationRun {
             long acknowledged,
             long epochs,
             Overlaps.Count suspicions,
+            Map<RestartSituation, Long> restarts,
             Optional<String> violation) {}
 
     private SimulationRun(long seed, Parts parts) {
@@ -98,6 +100,7 @@ final class SimulationRun {
                 clients.acknowledged(),
                 world.newest().lastEpoch().number(),
                 world.overlaps().count(),
+                world.restarts().counts(),
                 violation);
     }
 
@@ -125,6 +128,9 @@ final class SimulationRun {
         long epochs = world.newest().lastEpoch().number() - epochBefore;
         if (epochs > MAX_EPOCHS_IN_RECOVERY) {
             throw new Violation("the recovery took " + epochs + " epochs");
+        }
+        if (faults.stream().anyMatch(fault -> fault.kind() == Fault.Kind.POSTGRES_IS_RESTARTED)) {
+            new UndisturbedRestart(world, this::advanceTo).check();
         }
         advanceTo(world.events().now() + 3 * SECOND);
     }

@@ -1,7 +1,9 @@
 package io.quorate.agent.simulation;
 
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
@@ -16,6 +18,7 @@ final class SimulationRuns {
     private long acknowledged;
     private long epochs;
     private Overlaps.Count suspicions = new Overlaps.Count(0, 0, 0);
+    private final Map<RestartSituation, Long> restarts = new EnumMap<>(RestartSituation.class);
 
     SimulationRuns() {
         this(Parts.REAL);
@@ -35,6 +38,10 @@ final class SimulationRuns {
         return suspicions;
     }
 
+    Map<RestartSituation, Long> restarts() {
+        return new EnumMap<>(restarts);
+    }
+
     private void run(long seed) {
         SimulationRun.Result end = SimulationRun.of(seed, parts);
         runs++;
@@ -43,6 +50,7 @@ final class SimulationRuns {
         acknowledged += end.acknowledged();
         epochs += end.epochs();
         suspicions = suspicions.plus(end.suspicions());
+        end.restarts().forEach((situation, count) -> restarts.merge(situation, count, Long::sum));
         if (end.violation().isPresent()) {
             throw new AssertionError(report(FaultShrinker.shrink(end, parts)));
         }
@@ -70,6 +78,7 @@ final class SimulationRuns {
                         Locale.ROOT,
                         "%d runs in %.1f s (%.0f per minute, %.0f events per second), %d epochs, %d writes, %d acknowledged",
                         figures.toArray())
-                + (parts.isEager() ? "; " + suspicions : "");
+                + (parts.isEager() ? "; " + suspicions : "")
+                + (restarts.isEmpty() ? "" : "; restarts: " + restarts);
     }
 }

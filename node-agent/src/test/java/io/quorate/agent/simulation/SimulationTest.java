@@ -47,6 +47,15 @@ class SimulationTest {
     }
 
     @Test
+    void no_invariant_is_violated_with_restarts_of_the_primary() {
+        SimulationRuns runs = new SimulationRuns(Parts.RESTARTS);
+        runs.run(Seeds.first(0), Math.max(1, COUNT / 5));
+        System.out.println(runs);
+
+        assertThat(runs.restarts()).containsKey(RestartSituation.TIMELINE_KEPT);
+    }
+
+    @Test
     void a_run_can_be_traced_without_changing_its_outcome() {
         SimulationRun.Result silent = SimulationRun.of(7, Parts.REAL);
 

@@ -28,6 +28,7 @@ final class World {
     private final Map<NodeId, Host> byName = new HashMap<>();
     private final Map<NodeId, List<SimPostgres>> others = new HashMap<>();
     private final Overlaps overlaps = new Overlaps(this);
+    private final CleanRestarts restarts = new CleanRestarts(this);
     private final Checks check;
     private final Map<NodeId, Long> hangingSince = new TreeMap<>();
     private long number = 1;
@@ -91,6 +92,10 @@ final class World {
 
     Overlaps overlaps() {
         return overlaps;
+    }
+
+    CleanRestarts restarts() {
+        return restarts;
     }
 
     Dice dice() {

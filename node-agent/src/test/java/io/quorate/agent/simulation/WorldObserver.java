@@ -31,6 +31,7 @@ final class WorldObserver {
             boolean isStreaming,
             SyncSet waitsFor,
             boolean isOpen,
+            boolean isStartLocked,
             int guardKills,
             Optional<SimAgent> agent) {
         static HostObservation of(Host host) {
@@ -41,6 +42,7 @@ final class WorldObserver {
                     server.isStreaming(),
                     server.waitsFor(),
                     server.admitsClients() && server.isWritable(),
+                    server.disk.isStartLocked,
                     host.guard().terminations(),
                     host.agent());
         }
@@ -93,7 +95,7 @@ final class WorldObserver {
             case INITIALISE -> "the initialization of a new database system";
             case CLONE -> "the clone of " + from;
             case REWIND -> "the rewind to " + from + "'s history";
-            case PROMOTE, STOP, END, FAULT -> note.operation().toString();
+            case PROMOTE, START_AS_PRIMARY, STOP, END, FAULT -> note.operation().toString();
         };
         if (note.isDone().isEmpty()) {
             String marked =
@@ -135,6 +137,13 @@ final class WorldObserver {
         if (now.isPrimary() && before.isPrimary() && !now.waitsFor().equals(before.waitsFor())) {
             report(host, "PostgreSQL: " + describeSync(now.waitsFor()));
         }
+        if (now.isStartLocked() != before.isStartLocked()) {
+            report(
+                    host,
+                    now.isStartLocked()
+                            ? "the start lock is set: every start by hand fails"
+                            : "the fence is in place, and the start lock is removed");
+        }
         if (now.isOpen() && !before.isOpen()) {
             report(host, "PostgreSQL accepts client connections");
         }
@@ -146,9 +155,14 @@ final class WorldObserver {
             case PRIMARY ->
                 report(
                         host,
-                        "PostgreSQL is promoted: it is writable on timeline "
+                        (before.process() == ServerProcess.STARTING
+                                        ? "PostgreSQL has started without recovery"
+                                        : "PostgreSQL is promoted")
+                                + ": it is writable on timeline "
                                 + host.postgres().disk.wal.timeline() + " but does not accept clients yet; "
                                 + describeSync(now.waitsFor()));
+            case STARTING ->
+                report(host, "the agent creates the process of PostgreSQL, which waits for the check of the lease");
             case DOWN -> reportStop(host, before, now);
             default -> report(host, "PostgreSQL is " + now.process());
         }
@@ -167,6 +181,8 @@ final class WorldObserver {
                 case STOP -> report(host, "PostgreSQL has shut down cleanly");
                 case END -> report(host, "the agent kills PostgreSQL");
                 case PROMOTE -> report(host, "the promotion has failed, and PostgreSQL is killed");
+                case START_AS_PRIMARY ->
+                    report(host, "the start without recovery has failed, and PostgreSQL is killed");
                 case CLONE, REWIND, INITIALISE, FAULT -> {}
             }
         }
