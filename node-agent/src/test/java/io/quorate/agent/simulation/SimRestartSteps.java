@@ -137,6 +137,7 @@ public final class SimRestartSteps extends ServerWrapper implements RestartSteps
     private void unlock() {
         if (has(RestartBug.UNLOCKED_BEFORE_THE_FENCE)) {
             disk.isStartLocked = false;
+            completed(Moment.UNLOCK);
         }
         port.spendMillis(5, 30);
         disk.installFence();

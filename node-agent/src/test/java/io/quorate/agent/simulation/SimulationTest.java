@@ -49,7 +49,9 @@ class SimulationTest {
     @Test
     void no_invariant_is_violated_with_restarts_of_the_primary() {
         SimulationRuns runs = new SimulationRuns(Parts.RESTARTS);
-        runs.run(Seeds.first(0), Math.max(1, COUNT / 5));
+        // With this seed, a failure in the last step of a promotion once turned a later restart into a failover.
+        runs.run(52, 1);
+        runs.run(Seeds.first(0), Math.max(1, COUNT / 5 - 1));
         System.out.println(runs);
 
         assertThat(runs.restarts()).containsKey(RestartSituation.TIMELINE_KEPT);
