@@ -121,7 +121,7 @@ class AdoptedSettingsIT {
         assertThat(rules).contains("{all} {guest} 127.0.0.1 255.255.255.255 reject");
         awaitEverywhere(cluster, RULES, rules);
         awaitEverywhere(cluster, SLOTS, BOTH);
-        assertThat(cluster.succeed("clusterctl", "status").output()).doesNotContain("restart", "cannot be set");
+        assertThat(cluster.succeed("clusterctl", "status").output()).doesNotContain("restart", "not adopted");
         return new CommonConfiguration(configured, rules);
     }
 
@@ -163,7 +163,7 @@ class AdoptedSettingsIT {
                 awaitEverywhere(recreated, SLOTS, "backup");
                 assertThat(recreated.succeed("clusterctl", "settings", "show").output())
                         .contains("work_mem = '18MB'", "host all guest all reject", "slot backup");
-                assertThat(recreated.succeed("clusterctl", "status").output()).doesNotContain("cannot be set", "TLS");
+                assertThat(recreated.succeed("clusterctl", "status").output()).doesNotContain("not adopted", "TLS");
             }
         } finally {
             LocalCluster.remove(folder);

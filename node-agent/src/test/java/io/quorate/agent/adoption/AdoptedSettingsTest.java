@@ -262,6 +262,9 @@ class AdoptedSettingsTest {
         List<String> lines = List.of("host all ann all md5", REJECT_OTHERS, REJECT_OTHER_REPLICATION);
         Files.writeString(copy, SettingsCopy.text(new PostgresSettings(Map.of(), lines, List.of())));
         assertThat(hbaRules()).isEqualTo(lines);
+        assertThat(AdoptedSettings.read(context, PostgresSettings.NONE).needingAction())
+                .as("the missing files of restored data")
+                .isEmpty();
 
         List<String> eachItsOwn = List.of("host all all 255.255.255.255/32 reject");
         Files.writeString(copy, SettingsCopy.text(new PostgresSettings(Map.of(), eachItsOwn, List.of())));

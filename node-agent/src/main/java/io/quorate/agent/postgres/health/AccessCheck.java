@@ -17,8 +17,8 @@ import java.util.Optional;
 /**
  * Checks whether the application role could connect to its database and write to it. The agent's own sessions cannot
  * show that, because they belong to a superuser and override the settings. An application role or database that was
- * dropped is not checked, and one that is unused may be locked. A role with neither LOGIN nor a password is a
- * group role of an adopted server, and is not checked either. This class is not thread-safe.
+ * dropped is not checked, and one that is unused may be locked. A role that existed before the adoption may
+ * be locked or read-only on purpose, and is checked only after it has been seen to work. This class is not thread-safe.
  */
 final class AccessCheck {
     private static final String CLIENTS =
@@ -30,9 +30,10 @@ final class AccessCheck {
             + " r.rolsuper IS NOT TRUE AND d.datconnlimit >= 0 AND " + CLIENTS
             + " AND datid = d.oid) >= d.datconnlimit,"
             + " d.datconnlimit, NOT has_database_privilege(r.oid, d.oid, 'CONNECT'),"
-            + " s.is_on, s.setrole <> 0, s.setdatabase <> 0"
-            + " FROM (SELECT) one LEFT JOIN pg_authid r ON r.rolname = ? AND (r.rolcanlogin OR r.rolpassword IS NOT NULL)"
-            + " LEFT JOIN pg_database d ON d.datname = ?"
+            + " s.is_on, s.setrole <> 0, s.setdatabase <> 0,"
+            // Quorate creates its replication role first, so a role with a lower OID is older than the cluster.
+            + " r.oid < (SELECT oid FROM pg_roles WHERE rolname = '" + UpstreamConfig.REPLICATION_ROLE + "')"
+            + " FROM (SELECT) one LEFT JOIN pg_roles r ON r.rolname = ? LEFT JOIN pg_database d ON d.datname = ?"
             + " LEFT JOIN LATERAL (SELECT setrole, setdatabase, split_part(line, '=', 2)::boolean AS is_on"
             + " FROM pg_db_role_setting, unnest(setconfig) line"
             + " WHERE setrole IN (0, r.oid) AND setdatabase IN (0, d.oid)"
@@ -90,6 +91,7 @@ final class AccessCheck {
 
     private Optional<String> readOnlyFile = Optional.empty();
     private boolean rejectsAll;
+    private boolean hasRoleWorked;
     private boolean usesReservedConnections;
     private Optional<String> loginRefusal = Optional.empty();
     private Optional<Deadline> nextLogin = Optional.empty();
@@ -115,8 +117,13 @@ final class AccessCheck {
                 APPLICATION,
                 context.settings().applicationRole(),
                 context.settings().applicationDatabase()));
-        refusals(session, application).forEach(why -> issues.add(HealthCondition.CONNECTIONS_REFUSED.issue(why)));
+        boolean isReadOnlyRole = application.isTrue(8) && application.isTrue(9);
+        hasRoleWorked |= !isReadOnlyRole && roleRefusals(application).isEmpty();
+        boolean isRestrictedByOwner = application.isTrue(11) && !hasRoleWorked;
+        refusals(session, application, isRestrictedByOwner)
+                .forEach(why -> issues.add(HealthCondition.CONNECTIONS_REFUSED.issue(why)));
         readOnlySource(application)
+                .filter(source -> !(isRestrictedByOwner && isReadOnlyRole))
                 .map(source -> HealthCondition.READ_ONLY.issue(
                         "default_transaction_read_only is on for " + role() + " in " + database() + ", set " + source))
                 .ifPresent(issues::add);
@@ -158,14 +165,15 @@ final class AccessCheck {
         }
     }
 
-    private List<String> refusals(ServerSession session, Row application) throws SQLException {
+    private List<String> refusals(ServerSession session, Row application, boolean isRestrictedByOwner)
+            throws SQLException {
         List<String> refusals = new ArrayList<>(loginRefusal.stream().toList());
         if (rejectsAll) {
             refusals.add("no pg_hba.conf rule accepts a client");
         }
         List<String> roleReasons = roleRefusals(application);
         List<String> databaseReasons = databaseRefusals(application);
-        if (roleReasons.isEmpty() && databaseReasons.isEmpty()) {
+        if (isRestrictedByOwner || (roleReasons.isEmpty() && databaseReasons.isEmpty())) {
             return refusals;
         }
         Row unused = new Row(session.row(

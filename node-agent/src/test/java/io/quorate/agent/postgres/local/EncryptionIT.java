@@ -7,6 +7,7 @@ import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.reconcile.ServerRepair;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
@@ -88,6 +89,16 @@ class EncryptionIT {
         ServerRepair upkeep = a.upkeep();
         List<String> unused = upkeep.reconcile(true, LIMIT);
         assertThat(upkeep.acceptsTls()).contains(true);
+        try (StallingRelay relay = new StallingRelay(a.settings().port(), Long.MAX_VALUE)) {
+            relay.dropNextConnection();
+            assertThat(a.server()
+                            .context()
+                            .sessions()
+                            .tlsFailure(
+                                    a.asUpstreamAt(relay.port()), TestServers.REPLICATION_PASSWORD, Deadline.in(LIMIT)))
+                    .as("one failed attempt says nothing about TLS")
+                    .isEmpty();
+        }
         Upstream upstream = a.asUpstream().withTls(true);
 
         b.done(b.server().cloneFrom(upstream, LIMIT));

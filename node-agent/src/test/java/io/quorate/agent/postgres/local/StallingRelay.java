@@ -8,6 +8,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Relays TCP traffic between a program and a server, and stalls after a given number of bytes from the server. */
@@ -16,6 +17,7 @@ public final class StallingRelay implements AutoCloseable {
     private final int target;
     private final AtomicLong left;
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean dropsNext = new AtomicBoolean();
 
     public StallingRelay(int target, long bytes) throws IOException {
         this.listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
@@ -26,6 +28,11 @@ public final class StallingRelay implements AutoCloseable {
 
     public int port() {
         return listener.getLocalPort();
+    }
+
+    /** Makes the relay close the next connection instead of relaying it. */
+    public void dropNextConnection() {
+        dropsNext.set(true);
     }
 
     public boolean hasStalled() {
@@ -43,6 +50,10 @@ public final class StallingRelay implements AutoCloseable {
     private void accept() throws IOException {
         while (!listener.isClosed()) {
             Socket client = listener.accept();
+            if (dropsNext.getAndSet(false)) {
+                client.close();
+                continue;
+            }
             Socket server = new Socket(InetAddress.getLoopbackAddress(), target);
             sockets.add(client);
             sockets.add(server);

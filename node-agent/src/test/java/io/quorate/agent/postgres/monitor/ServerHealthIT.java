@@ -368,6 +368,23 @@ class ServerHealthIT {
     }
 
     @Test
+    void a_locked_role_that_is_older_than_the_cluster_is_reported_only_after_it_has_worked() {
+        a.execute("ALTER ROLE quorate_replication RENAME TO earlier; CREATE ROLE quorate_replication");
+        a.execute("ALTER ROLE app NOLOGIN; ALTER ROLE app SET default_transaction_read_only = on");
+        health.close();
+        watch(a);
+        for (int i = 0; i < 5; i++) {
+            assertThat(poll().issues()).isEmpty();
+        }
+
+        a.execute("ALTER ROLE app LOGIN; ALTER ROLE app RESET ALL");
+        assertThat(poll().issues()).isEmpty();
+        a.execute("ALTER ROLE app NOLOGIN");
+
+        assertThat(await(HealthCondition.CONNECTIONS_REFUSED)).contains("NOLOGIN");
+    }
+
+    @Test
     void an_expired_server_certificate_is_reported() throws Exception {
         Path file = a.settings().certificate().orElseThrow();
         Files.writeString(file, ExpiredCertificate.withKey());
