@@ -64,7 +64,7 @@ public final class ConfigWatch implements AutoCloseable {
                     state.postgresSettings().settings().parameters()));
         }
         List<Remark> found =
-                messages.stream().map(ProblemCode.SETTING_IGNORED::remark).toList();
+                messages.stream().map(ProblemCode.SETTING_NOT_IN_EFFECT::remark).toList();
         found.stream()
                 .filter(note -> !notes.contains(note))
                 .forEach(note -> LOG.atWarn().addKeyValue("node", self).log(note.text()));

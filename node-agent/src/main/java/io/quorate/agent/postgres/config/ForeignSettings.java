@@ -91,7 +91,7 @@ public final class ForeignSettings {
         context.problems().report(TOPIC, ProblemCode.SETTING_IGNORED, problems);
         List<String> notes = new ArrayList<>(found.hidden());
         notes.addAll(editsToUnreadFiles(session));
-        context.problems().note(TOPIC, ProblemCode.SETTING_IGNORED, notes);
+        context.problems().note(TOPIC, ProblemCode.SETTING_NOT_IN_EFFECT, notes);
         logNew(Stream.concat(problems.stream(), notes.stream()).toList());
         return done;
     }
