@@ -68,8 +68,10 @@ record GeneratedConfiguration(ServerContext context, PostgresSettings settings) 
 
     String hba() throws IOException, OperationFailed {
         StringBuilder text = new StringBuilder(HEADER);
-        // Quorate's own rules admitted the superuser by its operating system user.
-        text.append(RawText.of("local all \"" + context.settings().superuser() + "\" peer\n"));
+        if (settings.hbaLines().stream().noneMatch(line -> line.startsWith("local "))) {
+            // Only Quorate's own rules admitted the superuser, by its operating system user.
+            text.append(RawText.of("local all \"" + context.settings().superuser() + "\" peer\n"));
+        }
         settings.hbaLines().stream()
                 .filter(line -> !HbaText.REJECT_ALL_RULES.contains(line) && !line.equals(HbaText.PER_NODE_RULES_MARKER))
                 .forEach(line -> text.append(RawText.of(line)).append('\n'));

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Prepares a data directory that is being detached to run as a standalone server, and tells the operator how. */
+/** Prepares a data directory that is being detached to run as a standalone server, and reports the next steps. */
 final class StandaloneServer {
     private final ServerContext context;
     private final DetachChanges changes;

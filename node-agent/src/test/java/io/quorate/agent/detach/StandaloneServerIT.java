@@ -211,7 +211,9 @@ class StandaloneServerIT {
         List<String> report = a.done(detacher(a).detach(LIMIT));
 
         assertThat(report).anyMatch(line -> line.contains("a purge of postgresql-12 would delete it"));
-        assertThat(contentOf(a.dataFile("pg_hba.conf").toFile())).contains("local all \"postgres\" peer");
+        assertThat(contentOf(a.dataFile("pg_hba.conf").toFile()))
+                .contains("host all all 127.0.0.1/32")
+                .doesNotContain("reject");
         assertThat(ParameterValues.read(a.dataFile("postgresql.conf")).values()).containsEntry("work_mem", "11MB");
     }
 
