@@ -116,7 +116,7 @@ class AdoptedSettingsIT {
         cluster.awaitThat(
                 "n1 has the cluster-wide pg_hba.conf rules",
                 Incident.STREAMS,
-                () -> psql(cluster, "n1", RULES).endsWith("{replication} {all} all reject"));
+                () -> psql(cluster, "n1", RULES).contains("host {replication} {all} all reject"));
         String rules = psql(cluster, "n1", RULES);
         assertThat(rules).contains("{all} {guest} 127.0.0.1 255.255.255.255 reject");
         awaitEverywhere(cluster, RULES, rules);

@@ -47,6 +47,27 @@ class PathOptionsTest {
     }
 
     @Test
+    void local_clients_are_enabled_unless_the_node_is_one_of_several_on_this_machine() {
+        PathOptions custom = CommandLine.populateCommand(new PathOptions(), "--directory", "/srv/a");
+        Map<String, String> enabled = Map.of("postgres.local_clients", "true");
+
+        assertThat(new PathOptions().localClients(witnessAt("127.0.0.1"))).isEqualTo(enabled);
+        assertThat(custom.localClients(witnessAt("db1"))).isEqualTo(enabled);
+        assertThat(custom.localClients(witnessAt("127.0.0.1"))).isEmpty();
+    }
+
+    private static Member witnessAt(String host) {
+        return new Member(
+                new NodeId("n1"),
+                MemberKind.WITNESS,
+                host + ":7400",
+                host + ":7401",
+                "",
+                Member.DEFAULT_PRIORITY,
+                Member.FIRST_INCARNATION);
+    }
+
+    @Test
     void the_file_gives_the_path_of_the_example_file() {
         assertThat(text(MemberKind.DATA, run)).containsPattern("# /.*/conf/quorate-agent.example.yaml\n");
     }
