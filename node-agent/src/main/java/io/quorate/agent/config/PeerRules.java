@@ -1,5 +1,6 @@
 package io.quorate.agent.config;
 
+import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
 import java.util.HashMap;
@@ -28,6 +29,7 @@ final class PeerRules {
         }
         names();
         addresses();
+        synchronousStandbys();
         own().ifPresentOrElse(this::kind, this::missing);
         if (peers.stream().allMatch(peer -> peer.isMissing(PeerSettings.POSTGRES))) {
             peers.get(0)
@@ -43,6 +45,28 @@ final class PeerRules {
         return peers.stream()
                 .filter(peer -> name.isPresent() && peer.find(PeerSettings.NAME).equals(name))
                 .findFirst();
+    }
+
+    /** Rejects a strict cluster in which {@code sync: false} leaves too few standbys to acknowledge a write. */
+    private void synchronousStandbys() {
+        List<SettingValues> data = peers.stream()
+                .filter(peer -> !peer.isMissing(PeerSettings.POSTGRES))
+                .toList();
+        List<SettingValues> excluded = data.stream()
+                .filter(peer -> !peer.find(PeerSettings.SYNC).orElse(true))
+                .toList();
+        int standbys = Math.max(0, data.size() - excluded.size() - 1);
+        int required = node.find(Schema.ACKNOWLEDGEMENTS).orElse(0);
+        if (!excluded.isEmpty()
+                && required > standbys
+                && node.find(Schema.DURABILITY).equals(Optional.of(Durability.STRICT))) {
+            excluded.get(0)
+                    .reportError(
+                            PeerSettings.SYNC,
+                            "invalid value \"false\" with durability strict: commits need " + required
+                                    + " synchronous standbys, but only " + standbys
+                                    + " would remain. Remove this setting, reduce acknowledgements or use durability quorum");
+        }
     }
 
     private void names() {

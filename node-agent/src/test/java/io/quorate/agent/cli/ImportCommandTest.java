@@ -111,6 +111,18 @@ class ImportCommandTest {
     }
 
     @Test
+    void a_strict_cluster_needs_enough_nodes_without_the_tag_nosync() throws IOException {
+        Path shown =
+                Files.writeString(root.resolve("shown"), "synchronous_mode: true\nsynchronous_mode_strict: true\n");
+
+        assertThat(run("import", patroni.toString(), "--show-config=" + shown, "pg2=10.0.0.2", "pg3=10.0.0.3"))
+                .isZero();
+        assertThat(run("import", patroni.toString(), "--show-config=" + shown, "pg2=10.0.0.2"))
+                .isEqualTo(AgentExit.CONFIGURATION.code());
+        assertThat(err.toString()).contains("peers[0].sync: invalid value \"false\" with durability strict");
+    }
+
+    @Test
     void never_overwrites_an_existing_file() throws IOException {
         Files.writeString(output, "mine");
 

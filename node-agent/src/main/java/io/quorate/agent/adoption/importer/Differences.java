@@ -95,6 +95,7 @@ final class Differences {
     private static List<String> comparable(String name, SourceNode node, List<String> values) {
         String own = "(?<![\\w.:-])" + Pattern.quote(node.node().postgres().host()) + "(?![\\w.-])";
         return values.stream()
+                .map(value -> name.equals("failover") ? value.toLowerCase(Locale.ROOT) : value)
                 .map(value -> name.endsWith(".listen") ? value.replaceAll(own, "") : value)
                 .map(value -> name.equals("postgresql.listen") ? value.replaceFirst(":[0-9]+$", "") : value)
                 .map(value -> value.replaceAll("\\s+", " ")

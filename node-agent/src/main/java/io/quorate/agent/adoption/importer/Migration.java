@@ -55,14 +55,14 @@ public final class Migration {
         List<SourceNode> nodes = new ArrayList<>();
         Set<NodeId> dataNodes = new HashSet<>(options.dataNodes());
         for (ImportSource other : others) {
+            Imported imported =
+                    read(other, new Options(Optional.of(ANY_CLUSTER), Set.of(), options.showConfig(), Map.of()));
             if (other.isAssignments() != first.isAssignments()) {
                 throw problem(
                         other,
                         "the format differs from that of " + first.source()
                                 + ": expected only Patroni files or only repmgr files");
             }
-            Imported imported =
-                    read(other, new Options(Optional.of(ANY_CLUSTER), Set.of(), options.showConfig(), Map.of()));
             nodes.add(SourceNode.of(other, node(other, imported)));
         }
         nodes.forEach(each -> dataNodes.add(each.node().id()));

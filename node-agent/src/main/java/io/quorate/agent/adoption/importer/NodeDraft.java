@@ -87,6 +87,12 @@ final class NodeDraft {
         }
     }
 
+    /** Makes the node adopt its server, whose clients on the socket and on localhost keep working. */
+    void adopt(Entry dataDirectory) {
+        set(dataDirectory, "postgres.adopt", "true");
+        set(dataDirectory, "postgres.local_clients", "true");
+    }
+
     /**
      * Sets the priority, capped at Quorate's maximum of 100.
      *

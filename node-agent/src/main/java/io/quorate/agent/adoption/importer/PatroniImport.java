@@ -25,6 +25,8 @@ final class PatroniImport {
             "PATRONI_POSTGRESQL_DATA_DIR", "postgresql.data_dir",
             "PATRONI_POSTGRESQL_BIN_DIR", "postgresql.bin_dir",
             "PATRONI_RESTAPI_LISTEN", "restapi.listen",
+            "PATRONI_RESTAPI_CERTFILE", "restapi.certfile",
+            "PATRONI_RESTAPI_KEYFILE", "restapi.keyfile",
             "PATRONI_SUPERUSER_USERNAME", "postgresql.authentication.superuser.username");
 
     private static final Set<String> NODE_KEYS = Set.of(

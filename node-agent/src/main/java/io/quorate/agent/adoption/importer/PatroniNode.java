@@ -40,6 +40,7 @@ final class PatroniNode {
                         .ifPresent(address -> node.set(entry, "listen.http", address.toString())));
         // This is not needed, because peers specifies the address at which other nodes reach the agent.
         Optional<Entry> unused = file.take("restapi.connect_address");
+        certificate();
         tags();
     }
 
@@ -72,7 +73,7 @@ final class PatroniNode {
     }
 
     /**
-     * Chooses the listen address, because Quorate listens either on one address or on all.
+     * Chooses one listen address for the agent configuration file.
      *
      * @param known the address at which the other nodes reach this node
      */
@@ -84,10 +85,12 @@ final class PatroniNode {
         String host = wildcard.map(all -> isIpv6 ? "::" : "0.0.0.0")
                 .or(() -> known.map(Address::host).filter(hosts.names()::contains))
                 .orElse(hosts.names().get(0));
-        if (wildcard.isEmpty() && hosts.names().size() > 1) {
+        // The adoption finds PostgreSQL's further addresses in the server's listen_addresses.
+        if (wildcard.isEmpty() && hosts.names().size() > 1 && known.isEmpty()) {
             notes.remark(
                     entry,
-                    "only " + host + " is imported, because Quorate listens either on one address or on all (0.0.0.0)");
+                    "only " + host
+                            + " is imported, because this port listens either on one address or on all (0.0.0.0)");
         }
         return notes.read(entry, value -> hosts.address(host));
     }
@@ -95,19 +98,32 @@ final class PatroniNode {
     private void data() {
         required("postgresql.data_dir", "the path of the PostgreSQL data directory")
                 .ifPresent(entry -> {
-                    Path directory = Path.of(entry.text().strip());
-                    if (directory.isAbsolute()) {
-                        node.set(entry, "postgres.data", directory.toString());
-                    } else {
-                        Path absolute = Path.of(text.source()).toAbsolutePath().resolveSibling(directory);
-                        node.set(entry, "postgres.data", absolute.toString());
-                        notes.remark(
-                                entry,
-                                "the relative path was resolved against the directory of this file, whereas Patroni resolves it against its working directory: check that "
-                                        + absolute.normalize() + " is correct");
-                    }
-                    node.set(entry, "postgres.adopt", "true");
+                    path(entry, "postgres.data");
+                    node.adopt(entry);
                 });
+    }
+
+    /** Imports the certificate of the REST API. Patroni ignores a key without a certificate. */
+    private void certificate() {
+        Optional<Entry> key =
+                file.take("restapi.keyfile").filter(entry -> !entry.text().isBlank());
+        file.take("restapi.certfile").filter(entry -> !entry.text().isBlank()).ifPresent(certificate -> {
+            path(certificate, "http.cert_file");
+            key.ifPresent(entry -> path(entry, "http.key_file"));
+        });
+    }
+
+    private void path(Entry entry, String setting) {
+        notes.read(entry, value -> Path.of(value.strip())).ifPresent(path -> {
+            Path absolute = Path.of(text.source()).toAbsolutePath().resolveSibling(path);
+            node.set(entry, setting, absolute.toString());
+            if (!path.isAbsolute()) {
+                notes.remark(
+                        entry,
+                        "the relative path was resolved against the directory of this file, whereas Patroni resolves it against its working directory: check that "
+                                + absolute.normalize() + " is correct");
+            }
+        });
     }
 
     /** Reads the tags as Patroni does: an explicit nofailover or nosync overrides the corresponding priority. */

@@ -14,7 +14,8 @@ final class PatroniReplacements {
             watchdog = not needed: the guard kills PostgreSQL if the agent hangs or dies, without a watchdog device
             ctl = clusterctl authenticates with a client certificate file for each user: run 'quorate-agent access NAME'
             restapi.authentication, restapi.allowlist, restapi.allowlist_include_members = not needed: the HTTP interface is read-only, and operators use clusterctl
-            restapi.certfile, restapi.keyfile, restapi.keyfile_password, restapi.cafile, restapi.ciphers, restapi.verify_client = health checks are served without TLS
+            restapi.keyfile_password = an encrypted key is not supported: decrypt it with 'openssl pkey', and set http.key_file to the result
+            restapi.cafile, restapi.verify_client = the HTTP port does not check client certificates. It is read-only, but shows node names, addresses and WAL positions: restrict it with a firewall
             restapi = no equivalent setting is needed
             ttl, loop_wait, retry_timeout, primary_race_backoff = use lease.duration (default: 6s) in the agent configuration file. A primary is replaced this long after its host fails. Agents contact each other every second, so it can be shorter than a ttl
             primary_start_timeout, master_start_timeout = use primary_crash.action: restart and primary_crash.restart_timeout in the agent configuration file. For a value of 0, use primary_crash.action: failover

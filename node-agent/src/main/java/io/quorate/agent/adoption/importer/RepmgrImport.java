@@ -39,7 +39,7 @@ final class RepmgrImport {
         required(file, "data_directory", "the path of the PostgreSQL data directory")
                 .ifPresent(entry -> {
                     node.set(entry, "postgres.data", entry.text());
-                    node.set(entry, "postgres.adopt", "true");
+                    node.adopt(entry);
                 });
         file.take("pg_bindir")
                 .filter(entry -> !entry.text().isEmpty())
@@ -49,6 +49,10 @@ final class RepmgrImport {
                 .flatMap(entry -> notes.read(entry, PatroniValues::number))
                 .orElse(DEFAULT_PRIORITY);
         node.priority(rank, (Math.max(0, rank) + 1) / 2);
+        Optional.ofNullable(file.remaining().get("failover"))
+                .filter(entry -> !entry.text().strip().matches("(?i)automatic|manual"))
+                .ifPresent(entry ->
+                        notes.problem(entry, "invalid value \"" + entry.text() + "\": expected automatic or manual"));
         notes.remark(
                 text.fileEntry("postgresql.conf"),
                 "the PostgreSQL parameters are in that file and not in repmgr's: the adoption takes them over");

@@ -81,15 +81,26 @@ class PatroniImportTest {
         assertThat(node.mayAcknowledge()).isFalse();
         assertThat(node.own())
                 .isEqualTo(Map.of(
-                        "acknowledgements", "2",
-                        "durability", "strict",
-                        "listen.http", "0.0.0.0:8008",
-                        "max_lag_on_failover", "1MB",
-                        "postgres.adopt", "true",
-                        "postgres.binaries", "/usr/lib/postgresql/15/bin",
-                        "postgres.data", "/data/pg",
-                        "postgres.listen", "0.0.0.0:5433",
-                        "postgres.superuser", "admin"));
+                        "acknowledgements",
+                        "2",
+                        "durability",
+                        "strict",
+                        "listen.http",
+                        "0.0.0.0:8008",
+                        "max_lag_on_failover",
+                        "1MB",
+                        "postgres.adopt",
+                        "true",
+                        "postgres.local_clients",
+                        "true",
+                        "postgres.binaries",
+                        "/usr/lib/postgresql/15/bin",
+                        "postgres.data",
+                        "/data/pg",
+                        "postgres.listen",
+                        "0.0.0.0:5433",
+                        "postgres.superuser",
+                        "admin"));
     }
 
     @Test
@@ -210,10 +221,10 @@ class PatroniImportTest {
     }
 
     @Test
-    void one_of_several_addresses_is_listened_on_unless_all_are() throws ConfigException {
+    void only_a_wildcard_address_needs_a_listen_setting() throws ConfigException {
         Imported some = Imports.of(NODE.replace("listen: 10.0.0.1", "listen: 127.0.0.1,10.0.0.1"));
         assertThat(Imports.node(some).own()).doesNotContainKey("postgres.listen");
-        assertThat(some.remarks()).anyMatch(remark -> remark.contains("only 10.0.0.1 is imported"));
+        assertThat(some.remarks()).noneMatch(remark -> remark.contains("postgresql.listen"));
 
         String ipv6 = NODE.replace("listen: 10.0.0.1", "listen: '*'").replace("10.0.0.1:5432", "'[fe80::1]:5432'");
         assertThat(Imports.node(Imports.of(ipv6.replace("'*':5432", "'*:5432'")))

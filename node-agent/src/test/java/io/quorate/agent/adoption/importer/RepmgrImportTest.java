@@ -35,9 +35,14 @@ class RepmgrImportTest {
         assertThat(node.priority()).isEqualTo(30);
         assertThat(node.own())
                 .isEqualTo(Map.of(
-                        "postgres.adopt", "true",
-                        "postgres.binaries", "/usr/lib/postgresql/15/bin",
-                        "postgres.data", "/data/pg"));
+                        "postgres.adopt",
+                        "true",
+                        "postgres.local_clients",
+                        "true",
+                        "postgres.binaries",
+                        "/usr/lib/postgresql/15/bin",
+                        "postgres.data",
+                        "/data/pg"));
         assertThat(String.join("\n", imported.remarks()))
                 .contains(
                         "FILE: cluster: repmgr has no cluster name",

@@ -105,6 +105,30 @@ class SeveralFilesTest {
     }
 
     @Test
+    void the_certificate_of_the_rest_api_is_imported_and_compared() throws ConfigException {
+        String tls = "restapi: {certfile: /tls/%s.crt, keyfile: /tls/api.key, verify_client: required, ";
+
+        Imported imported = of(
+                patroni(1, "", "").replace("restapi: {", tls.formatted("n1")),
+                patroni(2, "", "").replace("restapi: {", tls.formatted("n2")));
+
+        assertThat(Imports.node(imported).own())
+                .containsEntry("http.cert_file", "/tls/n1.crt")
+                .containsEntry("http.key_file", "/tls/api.key");
+        assertThat(imported.remarks()).anyMatch(remark -> remark.contains("does not check client certificates"));
+        assertThat(imported.differences())
+                .singleElement()
+                .asString()
+                .startsWith("restapi.certfile: n1 has '/tls/n1.crt', n2 has '/tls/n2.crt'");
+    }
+
+    @Test
+    void a_misspelled_failover_mode_is_refused_instead_of_read_as_manual() {
+        assertThatThrownBy(() -> of(repmgr(1, "failover=automatic"), repmgr(2, "failover=auto")))
+                .hasMessageContaining("FILE2:5: failover: invalid value \"auto\": expected automatic or manual");
+    }
+
+    @Test
     void files_that_differ_only_in_what_is_specific_to_a_node_agree() throws ConfigException {
         assertThat(of(
                                 patroni(1, "parameters: {jit: off}", "bootstrap: {dcs: {ttl: 30}}"),
