@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.consensus.ports.FreePorts;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -17,6 +19,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -120,11 +123,7 @@ class HttpIT {
         LocalCluster cluster = incident.cluster();
         int port = FreePorts.next();
         Path file = configure(cluster, "prometheus.yml", "", port, "", port);
-        List<String> arguments = List.of(
-                "--config.file=" + file,
-                "--storage.tsdb.path=" + directory.resolve("data"),
-                "--web.listen-address=127.0.0.1:" + port);
-        try (ExternalProgram prometheus = ExternalProgram.start("prometheus", directory, arguments)) {
+        try (ExternalProgram prometheus = startPrometheus(file, port)) {
             Waiting.until(
                     "Prometheus has scraped three agents",
                     DETECTION_TIMEOUT,
@@ -138,6 +137,68 @@ class HttpIT {
             assertThat(Double.parseDouble(query(port, "max(quorate_lease_remaining_seconds)")))
                     .isPositive();
         }
+    }
+
+    /** Uses the lines from https.md, and the node's own certificate. */
+    @Test
+    void a_node_runs_while_its_port_is_busy_and_then_serves_haproxy_and_prometheus_over_https() throws IOException {
+        try (LocalCluster cluster = LocalCluster.up(1, Map.of("QUORATE_HTTP_TLS", "true"))) {
+            int https = cluster.httpPort("n1");
+            cluster.crash("n1", "host");
+            try (ServerSocket patroni = new ServerSocket(https, 1, InetAddress.getLoopbackAddress())) {
+                cluster.start("n1");
+                cluster.awaitHealthy(DETECTION_TIMEOUT.multipliedBy(3));
+                assertThat(cluster.succeed("clusterctl", "status").toString())
+                        .contains("could not listen on 127.0.0.1:" + patroni.getLocalPort());
+            }
+            Path authority = cluster.node("n1").resolveSibling("secrets/authority.pem");
+            int writes = FreePorts.next();
+            int queries = FreePorts.next();
+            // The route depends on the HTTPS check, and the server's state on the unencrypted agent check.
+            Path balancer = Files.writeString(directory.resolve("haproxy.cfg"), """
+                    defaults
+                        mode tcp
+                        timeout connect 2s
+                        timeout client 1m
+                        timeout server 1m
+                        timeout check 5s
+                    listen primary
+                        bind 127.0.0.1:%d
+                        option httpchk HEAD /primary
+                        default-server disabled agent-check agent-inter 100ms agent-send "/primary?wait=1s\\n"
+                        default-server check-ssl verify required ca-file %s
+                        server n1 127.0.0.1:%d check inter 200ms fall 1 rise 1 port %d agent-port %4$d verifyhost localhost
+                    """.formatted(
+                            writes, authority, cluster.postgresPort("n1"), https));
+            Path scraper = Files.writeString(directory.resolve("prometheus.yml"), """
+                    scrape_configs:
+                      - job_name: quorate
+                        scrape_interval: 2s
+                        scheme: https
+                        tls_config: {ca_file: "%s"}
+                        static_configs: [{targets: ["127.0.0.1:%d"]}]
+                    """.formatted(authority, https));
+            try (ExternalProgram haproxy =
+                            ExternalProgram.start("haproxy", directory, List.of("-db", "-f", balancer.toString()));
+                    ExternalProgram prometheus = startPrometheus(scraper, queries)) {
+                Waiting.until(
+                        "Prometheus has scraped the primary",
+                        DETECTION_TIMEOUT,
+                        () -> query(queries, "quorate_is_primary").equals("1"),
+                        prometheus::describe);
+                awaitRole(haproxy, cluster, writes, PRIMARY);
+            }
+        }
+    }
+
+    private ExternalProgram startPrometheus(Path file, int port) throws IOException {
+        return ExternalProgram.start(
+                "prometheus",
+                directory,
+                List.of(
+                        "--config.file=" + file,
+                        "--storage.tsdb.path=" + directory.resolve("data"),
+                        "--web.listen-address=127.0.0.1:" + port));
     }
 
     /** Copies the configuration file and changes only the addresses. */

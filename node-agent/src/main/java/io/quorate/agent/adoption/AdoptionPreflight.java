@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.config.ServerExitCheck;
 import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.FormerServerLog;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
@@ -110,6 +111,11 @@ public final class AdoptionPreflight {
         } catch (OperationFailed e) {
             draft.warn("could not determine which parameters change: " + e.getMessage());
         }
+        FormerServerLog.adoptionWarnings(
+                        context.files(),
+                        context.settings().log(),
+                        adopted.settings().parameters())
+                .forEach(draft::warn);
         Optional<RunningCatalog> running = Optional.empty();
         List<RunningCatalog.SlotConsumer> consumers = List.of();
         if (isRunning) {

@@ -185,8 +185,9 @@ final class ImportCommand implements Callable<Integer> {
         Path usual = new ConfigOption().path(context.environment()).toAbsolutePath();
         Path target = output == null ? usual : output.toAbsolutePath();
         NodeFile.Locations paths = new PathOptions().at(target, members.get(0));
-        String content =
-                new NodeFile(node.cluster(), node.id(), members, Map.of(), paths, node.own(), notLoadBalanced).text();
+        NodeFile wanted = new NodeFile(node.cluster(), node.id(), members, Map.of(), paths, node.own(), notLoadBalanced)
+                .withDefaults(HttpOptions.defaults(members.get(0)));
+        String content = NewNodeLog.onThisHost().addTo(wanted, Map.of()).text();
         check(target, content);
         if (members.size() == 1) {
             warn(

@@ -126,7 +126,7 @@ final class InitCommand implements Callable<Integer> {
         PrintWriter err = spec.commandLine().getErr();
         Path file = config.path(context.environment()).toAbsolutePath();
         try {
-            Optional<Integer> exitCodeAsOwner = RunAsOwner.runNew(
+            Optional<Integer> exitCodeAsOwner = RunAsOwner.runSetup(
                     file, spec.root().commandLine().getParseResult().originalArgs(), err);
             return exitCodeAsOwner.isPresent()
                     ? exitCodeAsOwner.get()

@@ -94,7 +94,7 @@ final class JoinCommand implements Callable<Integer> {
     public Integer call() {
         PrintWriter err = spec.commandLine().getErr();
         try {
-            Optional<Integer> exitCodeAsOwner = RunAsOwner.runNew(
+            Optional<Integer> exitCodeAsOwner = RunAsOwner.runSetup(
                     config.path(context.environment()),
                     spec.root().commandLine().getParseResult().originalArgs(),
                     err);

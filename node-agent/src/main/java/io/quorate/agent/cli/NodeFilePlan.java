@@ -42,8 +42,16 @@ final class NodeFilePlan {
      * @throws NewSecrets.RefusedException if the file exists and belongs to another node
      */
     static NodeFilePlan of(Path file, NodeFile wanted, Map<String, String> environment)
-            throws ConfigException, NewSecrets.RefusedException {
-        Optional<String> text = Files.exists(file) ? Optional.empty() : Optional.of(wanted.text());
+            throws ConfigException, NewSecrets.RefusedException, IOException {
+        return of(file, wanted, Map.of(), environment);
+    }
+
+    /** Works like {@link #of(Path, NodeFile, Map)} for a joining node, given the settings of an existing node. */
+    static NodeFilePlan of(Path file, NodeFile wanted, Map<String, String> offered, Map<String, String> environment)
+            throws ConfigException, NewSecrets.RefusedException, IOException {
+        Optional<String> text = Files.exists(file)
+                ? Optional.empty()
+                : Optional.of(NewNodeLog.onThisHost().addTo(wanted, offered).text());
         LoadedConfig loaded = ConfigFile.readForNewNode(file, text, environment);
         AgentConfig config = loaded.config();
         if (!config.cluster().equals(wanted.cluster()) || !config.node().equals(wanted.node())) {

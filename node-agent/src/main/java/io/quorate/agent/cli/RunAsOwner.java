@@ -73,6 +73,16 @@ final class RunAsOwner {
         return runFor(directory, arguments, err);
     }
 
+    /** Works like {@link #runNew} for a command that writes the file, and then does the steps that need root. */
+    static Optional<Integer> runSetup(Path file, List<String> arguments, PrintWriter err)
+            throws IOException, InterruptedException {
+        Optional<Integer> exitCode = runNew(file, arguments, err);
+        if (exitCode.equals(Optional.of(AgentExit.OK.code()))) {
+            NewNodeLog.onThisHost().createAsRoot(file, err);
+        }
+        return exitCode;
+    }
+
     /**
      * Runs this program as the owner of the given directory, such as a data directory that no agent has managed yet.
      * Returns empty if the directory does not exist or the user does not need to change.
@@ -92,7 +102,8 @@ final class RunAsOwner {
                 "setpriv",
                 "--reuid=" + owner.owner().getName(),
                 "--regid=" + owner.group().getName(),
-                "--clear-groups",
+                // The service has these groups too, such as ssl-cert. A user without a name has none.
+                owner.owner().getName().matches("[0-9]+") ? "--clear-groups" : "--init-groups",
                 Path.of(System.getProperty("quorate.home", "."), "bin", "quorate-agent")
                         .toString()));
         command.addAll(arguments);

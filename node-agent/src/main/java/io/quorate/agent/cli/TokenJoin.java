@@ -64,7 +64,7 @@ final class TokenJoin {
                     locations,
                     http.settings(),
                     offer.notLoadBalanced());
-            NodeFilePlan plan = NodeFilePlan.of(file, wanted, context.environment());
+            NodeFilePlan plan = NodeFilePlan.of(file, wanted, offer.settings(), context.environment());
             AgentConfig node = plan.config();
             if (offer.isBootstrap()) {
                 plan.requireMembers(offer.members());

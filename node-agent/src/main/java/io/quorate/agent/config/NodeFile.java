@@ -85,6 +85,14 @@ public record NodeFile(
     public record Locations(
             Path state, Path raft, Path secrets, Optional<Path> lease, Path data, Optional<String> host) {}
 
+    /** Returns a copy with those of the given settings that this file does not have yet. */
+    public NodeFile withDefaults(Map<String, String> defaults) {
+        Map<String, String> all = new TreeMap<>(defaults);
+        all.keySet().removeAll(shared.keySet());
+        all.putAll(own);
+        return new NodeFile(cluster, node, members, shared, locations, all, notLoadBalanced);
+    }
+
     /** Returns the path of the example file in the distribution that this program belongs to. */
     static Path exampleFile() {
         return Path.of(System.getProperty("quorate.home", "."), "conf", "quorate-agent.example.yaml")

@@ -30,7 +30,8 @@ public record Volume(Path directory, long device, long freeBytes, long totalByte
         return (Long) Files.getAttribute(existing(directory), "unix:dev");
     }
 
-    private static Path existing(Path directory) {
+    /** Returns the path itself if it exists, and otherwise its nearest existing ancestor. */
+    public static Path existing(Path directory) {
         Path existing = directory.toAbsolutePath();
         while (!Files.exists(existing) && existing.getParent() != null) {
             existing = existing.getParent();

@@ -64,7 +64,15 @@ class AdoptionCheckIT {
         run("pg_ctl", "stop", "-w", "-m", "fast", "-D", data(a));
         AdoptionReport stopped = preflight(CHOICES).check(false, LIMIT);
 
-        assertThat(stopped.warnings()).as("read from the files").isEqualTo(running.warnings());
+        // Only a running server reveals the file of pg_ctl -l.
+        String former = "from " + home + "/by-hand.log ";
+        assertThat(running.warnings()).anyMatch(text -> text.startsWith("the server log moves " + former));
+        assertThat(stopped.warnings())
+                .as("read from the files")
+                .map(text -> text.replaceFirst("^(the server log moves) .*", "$1"))
+                .isEqualTo(running.warnings().stream()
+                        .map(text -> text.replaceFirst("^(the server log moves) .*", "$1"))
+                        .toList());
         assertThat(stopped.changes()).isEqualTo(running.changes());
         assertThat(stopped.lines(false).get(0))
                 .startsWith("warning: these unlogged tables have rows, which the adoption deletes: "

@@ -31,7 +31,8 @@ class ConfigProblemsTest {
                 .containsExactly(
                         "FILE:1: clutser: unknown setting: did you mean cluster?",
                         "FILE:10: postgres.port: unknown setting: expected one of adopt, application_database,"
-                                + " application_role, binaries, config, data, divergent_wal_quota, hba, listen,"
+                                + " application_role, binaries, config, create_application, data, divergent_wal_quota,"
+                                + " drop_slots, hba, keep_slots, listen, local_clients, log, log_max_size,"
                                 + " overload_timeout, superuser, unresponsive_timeout",
                         "FILE:11: lease.margin: the value is a list: expected a duration from 1ms to 10min,"
                                 + " such as 500ms, 6s or 2min",
@@ -222,6 +223,28 @@ class ConfigProblemsTest {
                         .with("listen: {http: \"0.0.0.0:8008\"}")
                         .problems())
                 .isEmpty();
+    }
+
+    @Test
+    void https_settings_that_cannot_work_are_refused() {
+        assertThat(text.with("http: {tls: true}").problem()).contains("this node has no certificate of its own");
+        assertThat(new ConfigText(directory)
+                        .with("http: {key_file: /etc/tls.key}")
+                        .problem())
+                .contains("also set http.cert_file");
+        assertThat(new ConfigText(directory)
+                        .with("http: {tls: false, cert_file: /etc/tls.crt}")
+                        .problem())
+                .contains("invalid value \"false\" with http.cert_file");
+    }
+
+    @Test
+    void a_server_log_in_the_data_directory_or_with_a_relative_path_is_refused() {
+        assertThat(text.withVariable("QUORATE_POSTGRES_LOG", "/srv/quorate/data/server.log")
+                        .problem())
+                .contains("expected a file outside postgres.data");
+        assertThat(text.withVariable("QUORATE_POSTGRES_LOG", "syslog").problem())
+                .contains("invalid value \"syslog\": expected journal or the absolute path of a file");
     }
 
     @Test

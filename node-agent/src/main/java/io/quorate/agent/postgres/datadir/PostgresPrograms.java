@@ -288,6 +288,9 @@ public final class PostgresPrograms {
      * configuration cannot be read.
      */
     public boolean isLogPlain(Deadline deadline) throws InterruptedException {
+        if (!new ServerOutput(files, settings.log()).isReadable()) {
+            return false;
+        }
         try {
             for (String name : PlainLog.names()) {
                 if (!PlainLog.isPlain(name, configured(name, deadline))) {
@@ -342,7 +345,7 @@ public final class PostgresPrograms {
     /**
      * Starts the server in a new session, so that signals to the agent's process group do not reach it.
      *
-     * @param isLogPlain whether to force English messages into the agent's server log file, regardless of the
+     * @param isLogPlain whether to force English messages into a file that the agent can read, regardless of the
      *     configuration
      * @param libraries the libraries to preload instead of the configured ones
      */
@@ -359,7 +362,9 @@ public final class PostgresPrograms {
     }
 
     private Process startServer(boolean isLogPlain, Optional<String> libraries, boolean isHeld) throws OperationFailed {
+        ServerOutput.Destination output = new ServerOutput(files, settings.log()).open(isLogPlain);
         List<String> command = new ArrayList<>(detached());
+        command.addAll(output.prefix());
         if (isHeld) {
             command.addAll(new StartKeys(files).heldStartPrefix());
         }
@@ -370,7 +375,7 @@ public final class PostgresPrograms {
         }
         libraries.ifPresent(names -> command.addAll(List.of("-c", "shared_preload_libraries=" + names)));
         try {
-            File log = files.log().toFile();
+            File log = output.file().toFile();
             return isHeld
                     ? programs.startDetachedWithInput(command, log)
                     : programs.startDetached(command, Map.of(), log);

@@ -1,145 +1,189 @@
 package io.quorate.agent.postgres.datadir;
 
-import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.ServerLogConfig;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
- * Manages the server log, the file that receives PostgreSQL's messages. The size is bounded by rotation, which keeps
- * one older file.
+ * Reads what PostgreSQL has logged since a {@link Mark}. Earlier lines are never returned, because the file may contain
+ * those of other starts or of the server before its adoption. {@link ServerOutput} decides where the server writes.
  */
 public final class ServerLog {
-    private static final long LIMIT = 16L << 20;
     private static final int TAIL = 1500;
-    private static final int KEPT_WITHOUT_SPACE = 256 << 10;
 
-    private final Path file;
+    /** How much of the logging collector's file is read for a tail. Its records are longer than plain lines. */
+    private static final int COLLECTOR_TAIL = 16 << 10;
 
-    /**
-     * PostgreSQL's {@code current_logfiles}, which names the files that the logging collector writes. It is absent at
-     * the beginning of each start.
-     */
-    private final Path currentLogfiles;
+    private final ServerFiles files;
+    private final ServerLogConfig config;
 
-    private final FileOwner owner;
-
-    public ServerLog(ServerFiles files) {
-        this.file = files.log();
-        this.currentLogfiles = files.data().resolve("current_logfiles");
-        this.owner = FileOwner.of(files.data());
+    public ServerLog(ServerFiles files, ServerLogConfig config) {
+        this.files = files;
+        this.config = config;
     }
 
-    public void createIfMissing() throws IOException {
-        if (Files.notExists(file)) {
-            Files.createFile(file);
-            owner.assignTo(file);
+    /** The ends of all files to which the server may write, at one moment. */
+    public static final class Mark {
+        private final Map<Path, LogPosition> positions = new LinkedHashMap<>();
+        private final Map<Path, IOException> failures = new LinkedHashMap<>();
+        private final List<Path> outputs;
+
+        private Mark(List<Path> outputs, Optional<Path> collected) {
+            this.outputs = outputs;
+            for (Path file : Stream.concat(outputs.stream(), collected.stream()).toList()) {
+                try {
+                    positions.put(file, LogPosition.endOf(file));
+                } catch (IOException e) {
+                    failures.put(file, e);
+                }
+            }
         }
-    }
 
-    public long size() throws IOException {
-        return Files.exists(file) ? Files.size(file) : 0;
-    }
-
-    /**
-     * Copies and truncates the log when it has grown too large. The server appends, so it continues at the start of the
-     * truncated file. On a nearly full volume only the end is copied, so that the rotation frees space and cannot
-     * prevent a start.
-     */
-    public void rotateIfTooLarge() throws IOException {
-        if (size() <= LIMIT) {
-            return;
-        }
-        Path older = file.resolveSibling(file.getFileName() + ".1");
-        Files.deleteIfExists(older);
-        if (file.toFile().getUsableSpace() > size() + 2 * LIMIT) {
-            Files.copy(file, older);
-            empty();
-        } else {
-            String end = since(file, 0, KEPT_WITHOUT_SPACE);
-            empty();
-            Files.writeString(older, end);
-        }
-        owner.assignTo(older);
-    }
-
-    private void empty() throws IOException {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            channel.truncate(0);
+        private String textSince(Path file, int maxBytes) throws IOException {
+            IOException failure = failures.get(file);
+            if (failure != null) {
+                throw failure;
+            }
+            return positions.getOrDefault(file, LogPosition.startOf(file)).textSince(maxBytes);
         }
     }
 
     /**
-     * Returns the end of the log for a message to the operator. If the logging collector is running, the text comes
-     * from its current file and may predate this start, so it must not be used for decisions.
+     * Records the current end of the log. This never fails, so that an unreadable log cannot prevent a start or a
+     * promotion; the failure is reported when the text is needed.
      */
-    public String describeTailSince(long size) {
-        return collectorFile().map(file -> tail(file, 0)).orElseGet(() -> tailSince(size));
+    public Mark mark() {
+        Set<Path> outputs = new LinkedHashSet<>();
+        config.file().ifPresent(outputs::add);
+        outputs.add(files.log());
+        // A running server still writes to the file that was configured when it started.
+        StandardError.ofServer(files.data())
+                .flatMap(StandardError::file)
+                .filter(open -> outputs.stream().noneMatch(known -> StandardError.isSameFile(known, open)))
+                .ifPresent(outputs::add);
+        return new Mark(List.copyOf(outputs), collectorFile().map(Collected::file));
+    }
+
+    /** The text that one file has gained. */
+    private record Excerpt(Path file, String text) {}
+
+    /** Returns the text since the mark as plain lines, limited to about the last {@code maxBytes} bytes. */
+    public String since(Mark mark, int maxBytes) throws IOException {
+        Optional<Excerpt> collected = collectedSince(mark, maxBytes);
+        return (collected.isPresent() ? collected : outputSince(mark, maxBytes))
+                .map(Excerpt::text)
+                .orElse("");
     }
 
     /**
-     * Returns the current file of the logging collector, if any. Among several files, the plain-text (stderr) one is
-     * preferred.
+     * Returns the end of the log for a message to the operator. If the logging collector has switched to a file that
+     * already existed, the text may predate the mark, so it must not be used for decisions.
      */
-    private Optional<Path> collectorFile() {
+    public String describeTailSince(Mark mark) {
         try {
-            return Files.exists(currentLogfiles)
-                    ? RawText.readable(RawText.read(currentLogfiles))
+            return collectedSince(mark, COLLECTOR_TAIL).map(ServerLog::tail).orElseGet(() -> tailSince(mark));
+        } catch (IOException e) {
+            return unreadable(e);
+        }
+    }
+
+    /** Returns the last lines that the server wrote to standard error since the mark, joined into one line. */
+    public String tailSince(Mark mark) {
+        try {
+            return outputSince(mark, TAIL)
+                    .map(ServerLog::tail)
+                    .orElseGet(() -> "the server log (" + location() + ") has no new lines that the agent can read");
+        } catch (IOException e) {
+            return unreadable(e);
+        }
+    }
+
+    /** Returns where the operator finds the server's messages. */
+    public String location() {
+        return collectorFile()
+                .map(Collected::file)
+                .or(() -> StandardError.ofServer(files.data()).flatMap(StandardError::file))
+                .map(Path::toString)
+                .orElseGet(() -> ServerOutput.describe(files, config));
+    }
+
+    private static String unreadable(IOException failure) {
+        return "could not read the server log: " + failure.getMessage();
+    }
+
+    private static String tail(Excerpt excerpt) {
+        String text = excerpt.text();
+        int start = text.offsetByCodePoints(0, Math.max(0, text.codePointCount(0, text.length()) - TAIL));
+        return "the server log (" + excerpt.file() + ") ends with: "
+                + text.substring(start).strip().replace("\n", " | ");
+    }
+
+    /** Returns the first output file that has grown. An unreadable file is an error only if no other one has. */
+    private static Optional<Excerpt> outputSince(Mark mark, int maxBytes) throws IOException {
+        Optional<IOException> failure = Optional.empty();
+        for (Path file : mark.outputs) {
+            try {
+                String text = mark.textSince(file, maxBytes);
+                if (!text.isEmpty()) {
+                    return Optional.of(new Excerpt(file, text));
+                }
+            } catch (IOException e) {
+                failure = failure.or(() -> Optional.of(e));
+            }
+        }
+        if (failure.isPresent()) {
+            throw failure.get();
+        }
+        return Optional.empty();
+    }
+
+    private Optional<Excerpt> collectedSince(Mark mark, int maxBytes) throws IOException {
+        Optional<Collected> current = collectorFile();
+        if (current.isEmpty()) {
+            return Optional.empty();
+        }
+        String text = mark.textSince(current.get().file(), maxBytes);
+        String plain = switch (current.get().destination()) {
+            case "csvlog" -> StructuredLog.fromCsv(text);
+            case "jsonlog" -> StructuredLog.fromJson(text);
+            default -> text;
+        };
+        return plain.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Excerpt(current.get().file(), plain));
+    }
+
+    /** A file of the logging collector, with its value of {@code log_destination}. */
+    private record Collected(String destination, Path file) {}
+
+    /**
+     * Returns the file that PostgreSQL's {@code current_logfiles} names, preferring the plain-text one. After an early
+     * failure of a start, this is still the file of the previous start.
+     */
+    private Optional<Collected> collectorFile() {
+        Path list = files.data().resolve("current_logfiles");
+        try {
+            return Files.exists(list)
+                    ? RawText.readable(RawText.read(list))
                             .lines()
-                            .max(Comparator.comparing(line -> line.startsWith("stderr ")))
-                            .map(line -> currentLogfiles.resolveSibling(line.substring(line.indexOf(' ') + 1)))
+                            .map(line -> line.split(" ", 2))
+                            .filter(parts -> parts.length == 2)
+                            .map(parts -> new Collected(parts[0], list.resolveSibling(parts[1])))
+                            .max(Comparator.comparing(each -> each.destination().equals("stderr")))
                     : Optional.empty();
         } catch (IOException | InvalidPathException unreadable) {
             return Optional.empty();
-        }
-    }
-
-    /** Returns the last lines written after the log had the given size, joined into one line for a message. */
-    public String tailSince(long size) {
-        return tail(file, size);
-    }
-
-    private static String tail(Path file, long size) {
-        try {
-            return "the server log (" + file + ") ends with: "
-                    + since(file, size, TAIL).strip().replace("\n", " | ");
-        } catch (IOException e) {
-            return "could not read the server log (" + file + "): " + e.getMessage();
-        }
-    }
-
-    /**
-     * Returns the size of the file that the server currently writes, which is the logging collector's file if the
-     * collector is running.
-     */
-    public long currentFileSize() throws IOException {
-        Path now = collectorFile().orElse(file);
-        return Files.exists(now) ? Files.size(now) : 0;
-    }
-
-    /**
-     * Returns the text appended to the server's current log file since it had the given size, limited to the last
-     * {@code maxBytes} bytes.
-     */
-    public String since(long size, int maxBytes) throws IOException {
-        return since(collectorFile().orElse(file), size, maxBytes);
-    }
-
-    private static String since(Path file, long size, int maxBytes) throws IOException {
-        try (RandomAccessFile reader = new RandomAccessFile(file.toFile(), "r")) {
-            long end = reader.length();
-            long start = Math.max(Math.min(size, end), end - maxBytes);
-            byte[] bytes = new byte[(int) (end - start)];
-            reader.seek(start);
-            reader.readFully(bytes);
-            return RawText.readableEnd(bytes);
         }
     }
 }

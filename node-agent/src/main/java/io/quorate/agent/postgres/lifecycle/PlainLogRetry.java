@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.ServerLog;
 import io.quorate.common.ProblemCode;
 import java.util.List;
 import org.slf4j.Logger;
@@ -9,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Repeats a failed start with logging that the agent can read. The first attempt may have logged its error to the
- * logging collector's files, to the system log, or in another language. The remedy depends on the cause (the data, a
+ * logging collector's files, to the system log, to a full volume, or in another language. The remedy depends on the cause (the data, a
  * slot or a setting), so the agent needs the message. An instance is used for one start with all its attempts.
  */
 final class PlainLogRetry {
@@ -45,9 +46,7 @@ final class PlainLogRetry {
         if (isRepeated) {
             LOG.atWarn()
                     .addKeyValue("node", context.settings().node())
-                    .log(
-                            "PostgreSQL started at the second attempt, which logs to {}",
-                            context.files().log());
+                    .log("PostgreSQL started at the second attempt, which logs to {}", location());
         }
         context.problems()
                 .report(
@@ -55,9 +54,13 @@ final class PlainLogRetry {
                         ProblemCode.SERVER_LOG_REDIRECTED,
                         isRepeated
                                 ? List.of(
-                                        "PostgreSQL logs to " + context.files().log()
+                                        "PostgreSQL logs to " + location()
                                                 + ", in English, until it is restarted, because"
                                                 + " the previous start failed without an error message that the agent could read")
                                 : List.of());
+    }
+
+    private String location() {
+        return new ServerLog(context.files(), context.settings().log()).location();
     }
 }

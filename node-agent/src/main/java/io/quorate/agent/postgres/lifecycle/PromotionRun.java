@@ -61,8 +61,8 @@ public final class PromotionRun {
      */
     public Promoted run(Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Duration limit)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        ServerLog log = new ServerLog(context.files());
-        long before = log.currentFileSize();
+        ServerLog log = new ServerLog(context.files(), context.settings().log());
+        ServerLog.Mark before = log.mark();
         try (SlotTakeover slots = new SlotTakeover(context);
                 ServerWork work = ServerWork.of(context, "promotion")) {
             restartIfSegmentIncomplete(Deadline.in(limit));
@@ -75,7 +75,13 @@ public final class PromotionRun {
             slots.run(epoch, deadline);
         } catch (SQLException lost) {
             // The session error shows only that the server has exited. The server log has the cause.
-            Optional<String> why = ServerError.promotionError(log.since(before, MAX_LOG_BYTES));
+            Optional<String> why;
+            try {
+                why = ServerError.promotionError(log.since(before, MAX_LOG_BYTES));
+            } catch (IOException unreadable) {
+                lost.addSuppressed(unreadable);
+                throw lost;
+            }
             if (why.isPresent()) {
                 throw new OperationFailed("PostgreSQL exited during the promotion: " + why.get(), lost);
             }

@@ -50,11 +50,16 @@ public final class ServerStart {
 
     private final ServerContext context;
     private final ServerLog serverLog;
+
+    /** The end of the server log before the current attempt, so that only its own messages explain a failure. */
+    private ServerLog.Mark attemptStart;
+
     private Optional<PassphraseCommand> passphrase = Optional.empty();
 
     public ServerStart(ServerContext context) {
         this.context = context;
-        this.serverLog = new ServerLog(context.files());
+        this.serverLog = new ServerLog(context.files(), context.settings().log());
+        this.attemptStart = serverLog.mark();
     }
 
     /**
@@ -71,7 +76,7 @@ public final class ServerStart {
         requireCompleteData();
         if (context.processes().postmaster().isPresent()) {
             Optional<WalPosition> position =
-                    awaitReplayed(() -> context.processes().postmaster().isPresent(), serverLog.size(), deadline);
+                    awaitReplayed(() -> context.processes().postmaster().isPresent(), deadline);
             if (position.isPresent()) {
                 blockCommits(deadline);
                 return position.get();
@@ -80,11 +85,8 @@ public final class ServerStart {
         }
         killOrphans(deadline);
         prepare(deadline);
-        long logSize = serverLog.size();
         return launch(
-                process -> awaitReplayed(() -> requireAlive(process, logSize), logSize, deadline)
-                        .orElseThrow(),
-                deadline);
+                process -> awaitReplayed(() -> requireAlive(process), deadline).orElseThrow(), deadline);
     }
 
     /**
@@ -116,6 +118,7 @@ public final class ServerStart {
         PlainLogRetry plainLogRetry = new PlainLogRetry(context);
         while (true) {
             settings.begin(deadline);
+            attemptStart = serverLog.mark();
             Process server = launcher.launch(plainLogRetry.isRepeated(), settings.libraries());
             try {
                 T result = awaiting.of(server);
@@ -184,10 +187,9 @@ public final class ServerStart {
         killOrphans(deadline);
         prepare(deadline);
         context.live().writeCloneUpstream(upstream);
-        long logSize = serverLog.size();
         try (ServerWork work = ServerWork.of(context, "recovery")) {
             Deadline extended = work.extend(deadline);
-            launch(process -> awaitConsistent(process, watch, logSize, extended), extended);
+            launch(process -> awaitConsistent(process, watch, extended), extended);
         }
     }
 
@@ -202,15 +204,24 @@ public final class ServerStart {
         prepare(deadline);
         new RequiredMinimums(context).waive();
         boolean unused = context.live().writeEpoch(epoch);
-        long logSize = serverLog.size();
-        Process process = launchFenced(false, Optional.empty());
-        try (ServerWork work = ServerWork.of(context, "recovery")) {
-            work.extend(deadline)
-                    .await(
-                            "for the recovery to begin",
-                            POLL,
-                            () -> requireAlive(process, logSize)
-                                    && StartPhase.isStandbyWithoutHotStandby(context.files()));
+        PlainLogRetry plainLogRetry = new PlainLogRetry(context);
+        while (true) {
+            attemptStart = serverLog.mark();
+            Process process = launchFenced(plainLogRetry.isRepeated(), Optional.empty());
+            try (ServerWork work = ServerWork.of(context, "recovery")) {
+                work.extend(deadline)
+                        .await(
+                                "for the recovery to begin",
+                                POLL,
+                                () -> requireAlive(process) && StartPhase.isStandbyWithoutHotStandby(context.files()));
+                plainLogRetry.succeeded();
+                return;
+            } catch (OperationFailed e) {
+                // A logging collector that cannot create its file must not prevent the promotion.
+                if (process.isAlive() || !plainLogRetry.isToBeRepeated(deadline)) {
+                    throw e;
+                }
+            }
         }
     }
 
@@ -226,22 +237,17 @@ public final class ServerStart {
         // Commits wait only after the checkpointer has read the list, which without recovery can be after the first
         // connection. The next change of the list therefore has to confirm it with a checkpoint.
         boolean unused = context.live().writeStandbys(SyncList.blocked(), false);
-        long logSize = serverLog.size();
-        launch(
-                new StartSettings(context, false),
-                launcher,
-                process -> awaitPrimary(process, logSize, deadline),
-                deadline);
+        launch(new StartSettings(context, false), launcher, process -> awaitPrimary(process, deadline), deadline);
     }
 
-    private boolean awaitPrimary(Process process, long logSize, Deadline deadline)
+    private boolean awaitPrimary(Process process, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         passphrase = Optional.of(new PassphraseCommand(process.toHandle(), PassphraseCommand.TIMEOUT));
         try {
             deadline.await(
                     "for PostgreSQL to start",
                     POLL,
-                    () -> requireAlive(process, logSize) && StartPhase.isReady(context.files()));
+                    () -> requireAlive(process) && StartPhase.isReady(context.files()));
         } finally {
             context.fence().restore();
         }
@@ -259,12 +265,12 @@ public final class ServerStart {
                     throw new OperationFailed("PostgreSQL has started, but the agent could not connect", e);
                 }
             }
-            boolean unused = requireAlive(process, logSize);
+            boolean unused = requireAlive(process);
             Thread.sleep(BETWEEN_REFUSALS.toMillis());
         }
     }
 
-    private boolean awaitConsistent(Process process, RecoveryWatch watch, long logSize, Deadline deadline)
+    private boolean awaitConsistent(Process process, RecoveryWatch watch, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         String lastResponse = "none";
         while (!deadline.hasPassed()) {
@@ -275,13 +281,13 @@ public final class ServerStart {
             } catch (SQLException e) {
                 lastResponse = String.valueOf(e.getMessage());
             }
-            boolean unused = requireAlive(process, logSize);
+            boolean unused = requireAlive(process);
             watch.check();
             Thread.sleep(POLL.toMillis());
         }
         throw new OperationFailed(
                 "the rewound server did not reach a consistent state before the deadline (last response: "
-                        + lastResponse + "); " + serverLog.describeTailSince(logSize));
+                        + lastResponse + "); " + serverLog.describeTailSince(attemptStart));
     }
 
     private ServerSession open(Deadline deadline) throws SQLException {
@@ -313,12 +319,12 @@ public final class ServerStart {
         }
     }
 
-    private boolean requireAlive(Process process, long logSize) throws OperationFailed {
+    private boolean requireAlive(Process process) throws OperationFailed {
         passphrase.ifPresent(PassphraseCommand::killIfHung);
         if (!process.isAlive()) {
             throw DataUnusable.classify(
-                    "PostgreSQL exited during startup; " + serverLog.describeTailSince(logSize),
-                    serverLog.tailSince(logSize));
+                    "PostgreSQL exited during startup; " + serverLog.describeTailSince(attemptStart),
+                    serverLog.tailSince(attemptStart));
         }
         return true;
     }
@@ -360,8 +366,6 @@ public final class ServerStart {
         new RequiredMinimums(context).reset();
         new SettingsInstallation(context, () -> false).installRecorded(deadline);
         new SlotCopies(context).install(deadline);
-        serverLog.createIfMissing();
-        serverLog.rotateIfTooLarge();
         new LeftOverLocks(context).remove();
         new Listeners(context).prepareStart(deadline);
     }
@@ -401,7 +405,7 @@ public final class ServerStart {
      * Waits until the server has replayed its local WAL, and returns the end of the WAL. Returns empty if the server
      * has exited.
      */
-    private Optional<WalPosition> awaitReplayed(Presence server, long logSize, Deadline deadline)
+    private Optional<WalPosition> awaitReplayed(Presence server, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         String lastResponse = "none";
         Optional<Deadline> rejectionTimeout = Optional.empty();
@@ -433,7 +437,7 @@ public final class ServerStart {
             Thread.sleep(POLL.toMillis());
         }
         throw new OperationFailed("PostgreSQL did not replay all local WAL before the deadline (last response: "
-                + lastResponse + "); " + serverLog.describeTailSince(logSize));
+                + lastResponse + "); " + serverLog.describeTailSince(attemptStart));
     }
 
     /**

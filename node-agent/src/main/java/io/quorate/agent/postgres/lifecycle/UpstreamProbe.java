@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.ServerLog;
 import io.quorate.agent.postgres.rewind.WalFiles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.StandbyPosition;
@@ -234,7 +235,8 @@ public final class UpstreamProbe {
                     end,
                     Verdict.READY,
                     upstream.node() + " is able to send the required WAL; the server log on this node, "
-                            + context.files().log() + ", shows why it is not received");
+                            + new ServerLog(context.files(), context.settings().log()).location()
+                            + ", shows why it is not received");
         } catch (SQLException refusal) {
             return answer(end, Verdict.FITS, UpstreamRefusal.describe(upstream, refusal));
         }

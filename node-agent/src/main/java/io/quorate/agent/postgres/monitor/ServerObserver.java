@@ -3,9 +3,11 @@ package io.quorate.agent.postgres.monitor;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.os.DaemonThreads;
+import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.ServerLog;
+import io.quorate.agent.postgres.datadir.ServerOutput;
 import io.quorate.agent.postgres.progress.RecoveryWatch;
 import io.quorate.agent.postgres.rejoin.RetainedDataReport;
 import java.io.IOException;
@@ -18,6 +20,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,15 +39,15 @@ public final class ServerObserver implements AutoCloseable {
      */
     private static final Duration FIRST_LIMIT = Duration.ofSeconds(5);
 
-    private static final Duration LOG_CHECK = Duration.ofMinutes(1);
+    private static final Duration LOG_CHECK = Duration.ofSeconds(5);
     private static final Duration RETAINED_DATA_CHECK = Duration.ofSeconds(10);
 
     private final ServerObservationReader look;
     private final RecoveryWatch recovery;
-    private final ServerLog serverLog;
+    private final PeriodicTask logMaintenance;
     private final RetainedDataReport retainedData;
     private final StreamingErrorReporter streamingError;
-    private Deadline nextLogCheck = Deadline.in(LOG_CHECK);
+    private final AtomicBoolean isLogMaintained = new AtomicBoolean();
     private Deadline nextRetainedDataCheck = Deadline.in(Duration.ZERO);
     private final ExecutorService worker;
     private final AtomicLong generation = new AtomicLong();
@@ -53,7 +56,13 @@ public final class ServerObserver implements AutoCloseable {
     public ServerObserver(ServerContext context, DataDirectoryOwnership own) {
         this.look = new ServerObservationReader(context, own);
         this.recovery = new RecoveryWatch(context);
-        this.serverLog = new ServerLog(context.files());
+        ServerLog serverLog = new ServerLog(context.files(), context.settings().log());
+        ServerOutput output =
+                new ServerOutput(context.files(), context.settings().log());
+        this.logMaintenance = PeriodicTask.of(
+                "server-log",
+                () -> output.maintain(context.problems()),
+                failure -> LOG.atWarn().setCause(failure).log("could not check the server log"));
         this.retainedData = RetainedDataReport.of(context);
         this.streamingError =
                 new StreamingErrorReporter(serverLog, context.problems(), StreamingErrorReporter.INTERVAL);
@@ -104,9 +113,9 @@ public final class ServerObserver implements AutoCloseable {
     }
 
     private ServerObservation takeObservation() throws IOException, InterruptedException {
-        if (nextLogCheck.hasPassed()) {
-            nextLogCheck = Deadline.in(LOG_CHECK);
-            serverLog.rotateIfTooLarge();
+        if (!isLogMaintained.getAndSet(true)) {
+            // A rotation copies the whole file, which must neither delay nor fail an observation.
+            logMaintenance.start(Duration.ZERO, LOG_CHECK);
         }
         if (nextRetainedDataCheck.hasPassed()) {
             nextRetainedDataCheck = Deadline.in(RETAINED_DATA_CHECK);
@@ -120,6 +129,8 @@ public final class ServerObserver implements AutoCloseable {
     @Override
     public void close() {
         worker.shutdown();
+        isLogMaintained.set(true);
+        logMaintenance.stopAfterCurrentRun();
         look.close();
     }
 }

@@ -24,8 +24,10 @@ final class StreamingErrorReporter {
     private final Problems problems;
     private final Duration interval;
     private Optional<Deadline> next = Optional.empty();
-    private long beforeLast;
-    private long last;
+    private Optional<Marks> marks = Optional.empty();
+
+    /** The ends of the log at the last two checks. */
+    private record Marks(ServerLog.Mark beforeLast, ServerLog.Mark last) {}
 
     /**
      * Creates a reader for the given server log.
@@ -57,17 +59,17 @@ final class StreamingErrorReporter {
     }
 
     private void read() throws IOException {
-        if (next.isEmpty()) {
-            last = log.currentFileSize();
-            beforeLast = last;
-        } else if (!next.get().hasPassed()) {
+        if (next.isPresent() && !next.get().hasPassed()) {
             return;
-        } else {
-            problems.setServerError(ServerError.streamingError(log.since(beforeLast, MAX_LOG_BYTES))
-                    .map(message -> ProblemCode.WAL_RECEIVER_ERROR.remark("PostgreSQL reports: " + message)));
-            beforeLast = last;
-            last = log.currentFileSize();
         }
+        Optional<Marks> earlier = next.flatMap(due -> marks);
+        ServerLog.Mark now = log.mark();
+        marks = Optional.of(new Marks(earlier.map(Marks::last).orElse(now), now));
         next = Optional.of(Deadline.in(interval));
+        if (earlier.isPresent()) {
+            problems.setServerError(
+                    ServerError.streamingError(log.since(earlier.get().beforeLast(), MAX_LOG_BYTES))
+                            .map(message -> ProblemCode.WAL_RECEIVER_ERROR.remark("PostgreSQL reports: " + message)));
+        }
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
+import io.quorate.agent.postgres.ServerLogConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every server start first rotates the server log, so a rotation that needs disk space would keep the servers of all
- * nodes from starting.
+ * Tests that a rotation needs no free space. The agent's own log shares its volume with the files that every start
+ * writes.
  */
 class ServerLogRotationIT {
     @Test
@@ -31,7 +32,7 @@ class ServerLogRotationIT {
             Files.createDirectories(files.log().getParent());
             Files.writeString(files.log(), "x".repeat((20 << 20) - 4) + "last");
 
-            new ServerLog(files).rotateIfTooLarge();
+            new ServerOutput(files, ServerLogConfig.DEFAULT).maintain(new Problems());
 
             assertThat(files.log()).isEmptyFile();
             assertThat(Files.readString(Path.of(files.log() + ".1"))).endsWith("last");

@@ -13,6 +13,7 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -178,6 +179,15 @@ public final class TestServer {
 
     /** Restarts the agent with different response timeouts. */
     public LocalPostgresServer restartAgent(ResponseTimeouts timeouts) {
+        return restartAgent(timeouts, settings.log());
+    }
+
+    /** Restarts the agent with a different destination for the server log. */
+    public LocalPostgresServer restartAgent(ServerLogConfig log) {
+        return restartAgent(settings.timeouts(), log);
+    }
+
+    private LocalPostgresServer restartAgent(ResponseTimeouts timeouts, ServerLogConfig log) {
         server.close();
         ServerConfig changed = new ServerConfig(
                 settings.cluster(),
@@ -199,7 +209,7 @@ public final class TestServer {
                 settings.certificate(),
                 timeouts,
                 settings.roleHook(),
-                settings.log(),
+                log,
                 settings.localClients());
         server = new LocalPostgresServer(changed, account, processes, ownData());
         return server;

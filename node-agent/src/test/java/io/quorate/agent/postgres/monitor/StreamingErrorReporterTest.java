@@ -6,6 +6,7 @@ import io.quorate.agent.observation.Observations;
 import io.quorate.agent.observation.ReceiverState;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.ServerLog;
@@ -31,7 +32,7 @@ class StreamingErrorReporterTest {
 
     StreamingErrorReporterTest(@TempDir Path folder) throws IOException {
         files = new ServerFiles(Files.createDirectory(folder.resolve("data")), folder.resolve("state"));
-        monitor = new StreamingErrorReporter(new ServerLog(files), problems, Duration.ZERO);
+        monitor = new StreamingErrorReporter(new ServerLog(files, ServerLogConfig.DEFAULT), problems, Duration.ZERO);
     }
 
     @BeforeEach
