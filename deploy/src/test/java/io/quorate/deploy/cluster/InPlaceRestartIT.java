@@ -76,6 +76,10 @@ class InPlaceRestartIT {
                     () -> cluster.run("clusterctl", "detach", "--dry-run").exitCode() == 0);
 
             cluster.succeed("clusterctl", "detach", "--yes");
+            cluster.awaitThat(
+                    "the agent has removed the fence and exited",
+                    LocalCluster.STARTUP_TIMEOUT,
+                    () -> Files.notExists(cluster.node(node).resolve("supervisor.pid")));
 
             ManualPgCtl standalone = ManualPgCtl.on(cluster, node);
             try {

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.monitor;
 
+import io.quorate.agent.fencing.StartLock;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ConfigFileErrors;
 import io.quorate.agent.postgres.config.HbaValidation;
@@ -35,6 +36,8 @@ public final class ConfigFileCheck {
 
     public void check(ServerSession session) throws IOException, SQLException {
         List<String> errors = new ArrayList<>(ConfigFileErrors.of(session).stream()
+                // A server that is about to be restarted cannot read the start lock, which is intended.
+                .filter(error -> !error.contains(StartLock.KEY))
                 .map(error -> error
                         + ": PostgreSQL keeps running without this line, but would fail to restart; correct the line")
                 .toList());
