@@ -61,6 +61,8 @@ public final class StartLock {
 
     /** Sets the lock durably. This method is idempotent. */
     void set() throws IOException {
+        // Read these first, because a running ALTER SYSTEM may still rename its temporary file after it is read-only.
+        Set<PosixFilePermission> permissions = permissions();
         if (Files.notExists(temporary)) {
             Files.createFile(temporary, PosixFilePermissions.asFileAttribute(READ_ONLY));
             owner.assignTo(temporary);
@@ -68,12 +70,12 @@ public final class StartLock {
         Files.setPosixFilePermissions(temporary, READ_ONLY);
         // Write even if the line exists, because an interrupted attempt may not have synced it.
         String others = without(text());
-        write(others + (others.isEmpty() || others.endsWith("\n") ? "" : "\n") + LINE);
+        write(others + (others.isEmpty() || others.endsWith("\n") ? "" : "\n") + LINE, permissions);
     }
 
     void remove() throws IOException {
         if (isSet()) {
-            write(without(text()));
+            write(without(text()), permissions());
         }
         if (blocksAlterSystem()) {
             DurableFiles.ownedBy(owner).delete(temporary);
@@ -96,12 +98,16 @@ public final class StartLock {
         }
     }
 
-    /** Keeps the permissions, because a backup program may read the data directory through its group. */
-    private void write(String text) throws IOException {
-        Set<PosixFilePermission> before = Files.exists(file) ? Files.getPosixFilePermissions(file) : Set.of();
+    private Set<PosixFilePermission> permissions() throws IOException {
+        return Files.exists(file) ? Files.getPosixFilePermissions(file) : PosixFilePermissions.fromString("rw-------");
+    }
+
+    /**
+     * Keeps the permissions, because a backup program may read the data directory through its group, and a read-only
+     * file disables {@code ALTER SYSTEM}.
+     */
+    private void write(String text, Set<PosixFilePermission> permissions) throws IOException {
         DurableFiles.ownedBy(owner).write(file, RawText.bytes(text));
-        if (before.contains(PosixFilePermission.OWNER_WRITE)) {
-            Files.setPosixFilePermissions(file, before);
-        }
+        Files.setPosixFilePermissions(file, permissions);
     }
 }

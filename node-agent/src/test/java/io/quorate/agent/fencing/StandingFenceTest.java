@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,20 @@ class StandingFenceTest {
         assertThat(fence.isRaised()).isTrue();
         assertThat(data.resolve("standby.signal")).isEmptyDirectory();
         assertThat(data.resolve("recovery.signal")).isEmptyDirectory();
+    }
+
+    /** Up to PostgreSQL 16, a read-only file is a common way to disable ALTER SYSTEM. */
+    @Test
+    void the_start_lock_leaves_a_read_only_auto_conf_read_only() throws IOException {
+        Path auto = Files.writeString(data.resolve("postgresql.auto.conf"), "work_mem = '7MB'\n");
+        Files.setPosixFilePermissions(auto, PosixFilePermissions.fromString("r--r-----"));
+
+        fence.lockStarts();
+        fence.unlockStarts();
+
+        assertThat(auto).hasContent("work_mem = '7MB'\n");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(auto)))
+                .isEqualTo("r--r-----");
     }
 
     @Test
