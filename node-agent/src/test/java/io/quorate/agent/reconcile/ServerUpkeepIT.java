@@ -260,7 +260,10 @@ class ServerUpkeepIT {
     @Test
     void the_users_replication_timeouts_apply_to_the_primary_only_also_after_a_promotion() throws Exception {
         TestServer b = servers.node(1);
+        // The clone copies this value. It must be gone before the standby streams.
+        setBySystem(a, "wal_receiver_status_interval", "0");
         servers.makeStandby(b, a);
+        assertThat(b.query("SHOW wal_receiver_status_interval")).containsExactly("2s");
         ServerRepair upkeepOfB = b.upkeep();
         Files.writeString(b.settings().userConfig(), "wal_retrieve_retry_interval = 7s\n", StandardOpenOption.APPEND);
         Path upstream = b.settings().state().resolve("upstream.conf");

@@ -96,6 +96,18 @@ public final class ForeignSettings {
         return done;
     }
 
+    /**
+     * Removes the ALTER SYSTEM values that a standby cannot use, before it gets an upstream. The periodic check would be
+     * too late for commits that wait for this standby to reconnect, and cannot connect to a server that is recovering
+     * from a rewind. Returns true if a reload is needed.
+     */
+    public boolean resetForStandby() throws IOException {
+        List<ForeignSetting> removed =
+                new ManagedFiles(context).removeFromAutoConfig(ReplicationTimeouts::conflictsOnStandby);
+        removed.forEach(setting -> reportReset(setting, ON_STANDBY));
+        return !removed.isEmpty();
+    }
+
     private List<String> editsToUnreadFiles(ServerSession session) throws IOException, SQLException {
         Set<Path> inUse = new HashSet<>(
                 List.of(context.settings().userConfig(), context.settings().userHba()));

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.config.ForeignSettings;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SyncList;
@@ -39,7 +40,8 @@ final class FollowWithoutSession {
         ManagedFiles managed = new ManagedFiles(context);
         managed.writePassFile();
         managed.cleanAutoConfig(context.files().data());
-        boolean hasChanged = context.live().writeCloneUpstream(upstream);
+        boolean hasChanged = new ForeignSettings(context).resetForStandby();
+        hasChanged |= context.live().writeCloneUpstream(upstream);
         hasChanged |= context.live().writeStandbys(SyncList.blocked());
         hasChanged |= context.live().writeAdmission(false);
         if (hasChanged) {

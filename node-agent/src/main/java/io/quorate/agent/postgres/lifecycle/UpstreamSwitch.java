@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.config.ForeignSettings;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
@@ -69,7 +70,8 @@ public final class UpstreamSwitch {
             ManagedFiles managed = new ManagedFiles(context);
             managed.writePassFile();
             managed.cleanAutoConfig(context.files().data());
-            boolean hasChanged = context.live().writeUpstream(upstream);
+            boolean hasChanged = new ForeignSettings(context).resetForStandby();
+            hasChanged |= context.live().writeUpstream(upstream);
             hasChanged |= context.live().writeStandbys(SyncList.blocked());
             ClientAdmission admission = new ClientAdmission(context);
             try {

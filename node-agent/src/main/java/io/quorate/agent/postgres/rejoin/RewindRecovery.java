@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.config.ForeignSettings;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -116,6 +117,7 @@ final class RewindRecovery {
 
     private void start() throws IOException, OperationFailed, InterruptedException {
         RecoveryWatch watch = new RecoveryWatch(context, upstream, control(), note);
+        boolean unused = new ForeignSettings(context).resetForStandby();
         new ServerStart(context).runAfterRewind(upstream, watch, Deadline.in(stallLimit));
     }
 

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.backup.HostileSettings;
+import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
@@ -108,13 +109,17 @@ class RejoinIT {
     }
 
     @Test
-    void settings_that_alter_system_made_on_another_node_do_not_come_along() {
+    void settings_that_alter_system_made_on_another_node_do_not_come_along() throws IOException {
         divergeByCrash();
         b.execute("ALTER SYSTEM SET port = 1");
         b.execute("ALTER SYSTEM SET primary_conninfo = 'host=nowhere'");
         b.execute("ALTER SYSTEM SET work_mem = '7MB'");
+        b.execute("ALTER SYSTEM SET wal_retrieve_retry_interval = '10min'");
+        // The source is about to restart in place.
+        new StandingFence(b.settings().data()).lockStarts();
 
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
+        assertThat(a.query("SHOW wal_retrieve_retry_interval")).containsExactly("100ms");
         servers.startStandby(a, b);
 
         assertThat(a.query("SHOW port"))
