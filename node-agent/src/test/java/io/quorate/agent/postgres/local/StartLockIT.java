@@ -131,8 +131,8 @@ class StartLockIT {
         a.done(steps().stopForRestart(LIMIT));
         a.done(steps().startAsPrimary(
                         served, meanwhile(() -> shell("cp -a \"$0\" \"$1\"", data(), copy.toString())), LIMIT));
-        // With this file, pg_ctl restart would start the original.
-        Files.delete(copy.resolve("postmaster.opts"));
+        // With the recorded options, pg_ctl restart would start the original.
+        Files.writeString(copy.resolve("postmaster.opts"), binary("postgres") + "\n");
         assertStartsByHandFail(copy);
 
         a.done(new CopiedData(Optional.of(a.settings().data()), copy).detach());
