@@ -31,7 +31,7 @@ final class TlsGate extends ByteToMessageDecoder {
         this.tls = tls;
     }
 
-    /** Ends the output after the last response. With TLS, a client can then tell that the response is complete. */
+    /** Ends the output after the last response. With TLS, a client can then verify that the response is complete. */
     @SuppressWarnings("FutureReturnValueIgnored") // A failure to deliver the response affects only the client.
     static void endOutput(SocketChannel channel) {
         SslHandler handler = channel.pipeline().get(SslHandler.class);
