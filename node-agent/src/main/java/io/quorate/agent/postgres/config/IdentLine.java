@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  */
 public record IdentLine(String map, String systemUser, String databaseUser) {
     /** The name of the agent's own map. */
-    static final String OWN_MAP = "quorate";
+    public static final String OWN_MAP = "quorate";
 
     /**
      * Matches one token. A token that contains a comma, a space or a number sign must be quoted. A leading at sign

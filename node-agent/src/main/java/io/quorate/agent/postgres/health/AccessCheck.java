@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.health;
 
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
+import io.quorate.agent.postgres.config.IdentLine;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigFileBytes;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -73,10 +74,16 @@ final class AccessCheck {
 
     /**
      * Queries whether pg_hba.conf rejects all clients. An invalid file is not in effect, and is reported separately.
+     * Applications may connect only through a socket, for example behind PgBouncer. Plain peer authentication does not
+     * count, because every cluster has that rule.
      */
     private static final String REJECTS_ALL = "WITH rules AS (SELECT * FROM pg_hba_file_rules() WITH ORDINALITY)"
             + " SELECT current_setting('quorate.admits_clients', true) IS NOT DISTINCT FROM 'on'"
             + " AND NOT EXISTS (SELECT FROM rules r WHERE type IS NULL"
+            + " OR type = 'local' AND auth_method <> 'reject' AND database <> '{replication}'"
+            + " AND (auth_method <> 'peer' OR options <> '{map=" + IdentLine.OWN_MAP + "}')"
+            + " AND NOT EXISTS (SELECT FROM rules WHERE ordinality < r.ordinality AND type = 'local'"
+            + " AND database = '{all}' AND user_name = '{all}' AND auth_method = 'reject')"
             + " OR type <> 'local' AND auth_method <> 'reject' AND database <> '{replication}'"
             + " AND user_name <> '{" + UpstreamConfig.REPLICATION_ROLE + "}'"
             + " AND NOT EXISTS (SELECT FROM rules WHERE ordinality < r.ordinality AND type = 'host'"

@@ -32,6 +32,8 @@ import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.rewind.SourceWal;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.PostgresSettings;
+import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
@@ -236,6 +238,14 @@ class ServerHealthIT {
         a.done(a.server().reload(LIMIT));
         assertThat(await(CONNECTIONS_REFUSED)).contains("pg_hba.conf");
         assertWriteFails("28000");
+
+        // Applications that connect only through the socket.
+        PostgresSettings socketOnly = new PostgresSettings(
+                Map.of("unix_socket_directories", servers.root().toString()),
+                List.of("local all app scram-sha-256"),
+                List.of());
+        a.nodeSettings().apply(new SettingsVersion(1, socketOnly, "ops", 1), LIMIT);
+        awaitNoIssue();
 
         Files.writeString(a.settings().userHba(), "host all all all nonsense\n");
         try (ServerSession session = a.openSession()) {
