@@ -16,6 +16,9 @@ final class LocalRules {
     private static final String ALL = "all";
     private static final String REPLICATION = "replication";
 
+    /** The server's usual operating system user. For a superuser of another name, peer authentication admits another. */
+    private static final String SERVER_USER = "postgres";
+
     /** The position of the authentication method, which follows the type, the databases and the roles. */
     private static final int METHOD = 3;
 
@@ -65,7 +68,7 @@ final class LocalRules {
                     || (areComplete && roles.contains(ALL));
             boolean isPossible = areComplete && roles.stream().anyMatch(role -> role.matches("\\+.*|\"?/.*"));
             if (isOfKind && (isCertain || isPossible)) {
-                if (!rule.subList(METHOD, rule.size()).equals(List.of("peer"))) {
+                if (!rule.subList(METHOD, rule.size()).equals(List.of("peer")) || !superuser.equals(SERVER_USER)) {
                     return true;
                 }
                 if (isCertain && databases.contains(kind)) {

@@ -94,4 +94,12 @@ class ListenersTest {
         assertThat(new LocalRules(lines).overrideSuperuser("postgres", areAdopted))
                 .isEqualTo(isOverridden);
     }
+
+    @Test
+    void peer_authentication_keeps_admitting_the_namesake_of_a_superuser_that_is_not_called_postgres() {
+        LocalRules rules = new LocalRules(List.of(new HbaLines.Line(Path.of("pg_hba.conf"), 1, "local all all peer")));
+
+        assertThat(rules.overrideSuperuser("dba", true)).isTrue();
+        assertThat(rules.overrideSuperuser("dba", false)).isFalse();
+    }
 }
