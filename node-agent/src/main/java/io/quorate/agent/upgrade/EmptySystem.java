@@ -50,9 +50,9 @@ final class EmptySystem {
                 "--lc-collate=" + template.get(1).orElseThrow(),
                 "--lc-ctype=" + template.get(2).orElseThrow(),
                 "--wal-segsize=" + (WalSegments.segmentSize(present) >> 20),
-                // This applies only during pg_upgrade, on a private socket. The current pg_hba.conf replaces the file
-                // afterwards.
-                "--auth-local=trust",
+                // pg_upgrade's servers read another file. This one remains if the current data has no pg_hba.conf, as
+                // on Debian, and a new node may then take its rules from it.
+                "--auth-local=peer",
                 "--auth-host=reject"));
         if (majorVersion >= FIRST_WITH_PROVIDERS) {
             // A different locale provider is carried over with each database.

@@ -147,7 +147,7 @@ public final class HbaText {
                 + BEFORE_USER_LINES
                 + userLines
                 + (userLines.isEmpty() || userLines.endsWith("\n") ? "" : "\n")
-                + (sockets == Sockets.PUBLIC && userLines.equals(DEFAULT_USER_LINES) ? DEFAULT_LOCAL_LINES : "")
+                + (sockets != Sockets.PRIVATE && userLines.equals(DEFAULT_USER_LINES) ? DEFAULT_LOCAL_LINES : "")
                 // The blank line ends a preceding line continuation.
                 + (sockets == Sockets.PUBLIC_WITH_SUPERUSER ? "\n" + peerRules(superuser) : "");
     }
@@ -159,9 +159,12 @@ public final class HbaText {
      * @param hasLocalRules true if the file has {@code local} rules and the server has a socket for them
      */
     static boolean areUserLinesUsed(String sharedLines, String userLines, boolean hasLocalRules) {
-        boolean isUneditedDefault = userLines.equals(DEFAULT_USER_LINES) || userLines.equals(DEFAULT_LINES);
-        return !(areAdopted(sharedLines) && isUneditedDefault)
+        return !(areAdopted(sharedLines) && isUneditedDefault(userLines))
                 && (hasLocalRules || !ConfigText.lines(sharedLines).containsAll(CLOSED));
+    }
+
+    static boolean isUneditedDefault(String userLines) {
+        return userLines.equals(DEFAULT_USER_LINES) || userLines.equals(DEFAULT_LINES);
     }
 
     /** Returns true if the cluster-wide rules come from an adopted server. */

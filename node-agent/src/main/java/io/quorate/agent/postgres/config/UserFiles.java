@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Manages the user's own configuration files. They are stored outside the data directory, because clones and rewinds
@@ -32,6 +33,9 @@ public final class UserFiles {
             " has carriage returns but no line feeds, so PostgreSQL reads it as a single line; save it with line feeds";
 
     private static final String CLUSTER_WIDE_PREFIX = "# Now cluster-wide: ";
+
+    private static final Pattern LOCAL_TRUST =
+            Pattern.compile("(?md)^[ \\t]*local[ \\t][^#\\n]*[ \\t]trust[ \\t\\r]*(?:#.*)?$");
 
     private final ServerConfig settings;
     private final ServerFiles files;
@@ -74,11 +78,12 @@ public final class UserFiles {
     /**
      * Comments out the rules if the cluster-wide rules end by rejecting all other clients. Once that rejection is
      * removed, the rules would otherwise apply on this node alone, including those that have since been removed from
-     * the cluster-wide rules.
+     * the cluster-wide rules. In any case, comments out {@code local} rules with {@code trust}: initdb leaves them in
+     * data directories whose server never read them.
      */
     private static String commentOutClusterWideRules(String text, List<String> clusterWide) {
         if (!clusterWide.containsAll(HbaText.REJECT_ALL_RULES)) {
-            return text;
+            return LOCAL_TRUST.matcher(text).replaceAll("# Not taken over from the data directory: $0");
         }
         StringBuilder kept = new StringBuilder();
         for (String line : ConfigText.lines(text)) {
@@ -181,7 +186,7 @@ public final class UserFiles {
         boolean areNeeded = clusterWide.hbaLines().contains(HbaText.PER_NODE_RULES_MARKER)
                 && !clusterWide.hbaLines().containsAll(HbaText.REJECT_ALL_RULES);
         boolean areThere = Files.exists(file)
-                && !RawText.read(file).equals(HbaText.DEFAULT_USER_LINES)
+                && !HbaText.isUneditedDefault(RawText.read(file))
                 && RawText.read(file)
                         .lines()
                         .map(String::strip)

@@ -122,6 +122,27 @@ class UserFilesTest {
                         + "# Now cluster-wide: \thost all bob all md5");
     }
 
+    /** A major upgrade by an earlier version has left initdb's file in data that had none. */
+    @Test
+    void local_trust_rules_of_a_cloned_data_directory_are_not_taken_over() throws Exception {
+        write(data.resolve("postgresql.conf"), "");
+        write(data.resolve("pg_hba.conf"), "local   all  all    trust\r\nlocal all trust peer # not trust\n");
+
+        files.createIfMissing();
+
+        assertThat(HbaLines.of(hba)).extracting(HbaLines.Line::text).containsExactly("local all trust peer");
+    }
+
+    @Test
+    void default_rules_do_not_count_if_each_node_needs_its_own() throws Exception {
+        files.createIfMissing();
+        write(hba, HbaText.DEFAULT_LINES);
+
+        assertThat(files.missingRulesProblem(
+                        new PostgresSettings(Map.of(), List.of(HbaText.PER_NODE_RULES_MARKER), List.of())))
+                .isPresent();
+    }
+
     @Test
     void a_managed_configuration_file_is_not_taken_over() throws Exception {
         Path managed = root.resolve("postgresql.conf");
