@@ -68,7 +68,31 @@ public final class UpgradeRun {
         }
         List<String> arguments = arguments(context.files().data(), deadline);
         arguments.add("--check");
-        return PgUpgradeErrors.of(later.runIn(fresh, "pg_upgrade", arguments, deadline), fresh);
+        ProgramRun run = later.runIn(fresh, "pg_upgrade", arguments, deadline);
+        if (!run.isSuccess()
+                && !run.isTimedOut()
+                && !context.sessions().loginRole().equals(context.settings().superuser())) {
+            run = runWithReservedSuperuser(later, arguments, deadline);
+        }
+        return PgUpgradeErrors.of(run, fresh);
+    }
+
+    /**
+     * Runs pg_upgrade while Quorate's rule for the superuser precedes the user's {@code local} rules, which may ask for a
+     * password. pg_upgrade accepts no other role.
+     */
+    private ProgramRun runWithReservedSuperuser(PostgresPrograms later, List<String> arguments, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        try {
+            try (ServerSession session = context.sessions().open(deadline.atMost(CONNECT))) {
+                context.live().reserveSuperuser(true);
+                context.live().reload(session, deadline);
+            }
+            return later.runIn(fresh, "pg_upgrade", arguments, deadline);
+        } finally {
+            context.live().reserveSuperuser(false);
+            context.programs().reload(Deadline.in(CONNECT));
+        }
     }
 
     /** Removes everything that a dry run has created. */

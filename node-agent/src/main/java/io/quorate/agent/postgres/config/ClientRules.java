@@ -40,7 +40,12 @@ public final class ClientRules {
         return new Generated(HbaText.closed(settings.superuser()), settings.superuser());
     }
 
-    Generated open() throws IOException, OperationFailed {
+    /**
+     * Returns the rules that accept clients.
+     *
+     * @param isSuperuserReserved true if the user's {@code local} rules must not apply to the superuser
+     */
+    Generated open(boolean isSuperuserReserved) throws IOException, OperationFailed {
         String superuser = settings.superuser();
         String shared = read(files.clusterHbaRules());
         String own = userFiles.hbaLines();
@@ -51,9 +56,10 @@ public final class ClientRules {
         if (isPublic) {
             List<HbaLines.Line> all = new ArrayList<>(lines(files.clusterHbaRules()));
             all.addAll(isOwnUsed ? ownLines : List.of());
-            sockets = new LocalRules(all).overrideSuperuser(superuser, HbaText.areAdopted(shared))
-                    ? Sockets.PUBLIC_WITH_SUPERUSER
-                    : Sockets.PUBLIC;
+            sockets =
+                    !isSuperuserReserved && new LocalRules(all).overrideSuperuser(superuser, HbaText.areAdopted(shared))
+                            ? Sockets.PUBLIC_WITH_SUPERUSER
+                            : Sockets.PUBLIC;
         }
         return new Generated(
                 HbaText.open(superuser, sockets, shared, isOwnUsed ? own : ""),

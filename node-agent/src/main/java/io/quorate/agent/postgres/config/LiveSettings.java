@@ -52,6 +52,7 @@ public final class LiveSettings {
     private final UserFiles userFiles;
     private final DurableFiles writer;
     private final PromiseFile promise;
+    private boolean isSuperuserReserved;
 
     LiveSettings(ServerConfig settings, ServerFiles files, UserFiles userFiles, DurableFiles writer) {
         this.settings = settings;
@@ -176,7 +177,7 @@ public final class LiveSettings {
     /** Writes the pg_hba.conf that accepts or rejects clients. Returns true if a reload is needed. */
     public synchronized boolean writeAdmission(boolean isOpen) throws IOException, OperationFailed {
         ClientRules rules = new ClientRules(settings, files, userFiles);
-        ClientRules.Generated hba = isOpen ? rules.open() : rules.closed();
+        ClientRules.Generated hba = isOpen ? rules.open(isSuperuserReserved) : rules.closed();
         boolean hasChanged = writer.writeChangedForThisRun(files.hba(), RawText.bytes(hba.text()));
         boolean unused = writer.writeChangedForThisRun(files.loginRole(), hba.loginRole());
         return writer.writeChangedForThisRun(files.admission(), HbaText.admission(isOpen)) || hasChanged;
@@ -204,6 +205,16 @@ public final class LiveSettings {
      */
     public synchronized boolean refreshAdmission() throws IOException, OperationFailed {
         return writeAdmission(isAdmissionOpen());
+    }
+
+    /**
+     * Rewrites pg_hba.conf so that only the server's operating system user can log in as the superuser through a socket,
+     * or so that the user's {@code local} rules decide again. The caller must reload. The choice is not stored, so a
+     * restarted agent restores the user's rules.
+     */
+    public synchronized void reserveSuperuser(boolean isReserved) throws IOException, OperationFailed {
+        isSuperuserReserved = isReserved;
+        boolean unused = refreshAdmission();
     }
 
     /** Returns true if the server was last configured to accept clients. */

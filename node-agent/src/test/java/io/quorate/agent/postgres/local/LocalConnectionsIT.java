@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.HbaText;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.upgrade.UpgradeRun;
+import io.quorate.agent.upgrade.model.UpgradeOrder;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
@@ -23,6 +28,7 @@ import java.util.Map;
 import java.util.Properties;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the public socket, its {@code local} rules and further listen addresses with a real server. */
@@ -98,6 +104,27 @@ class LocalConnectionsIT {
         assertThat(a.server().problems()).isEmpty();
         Files.delete(a.settings().state().resolve("login_role"));
         assertThat(a.query("SELECT current_user::text")).as("fallback").containsExactly("quorate_agent");
+    }
+
+    @Test
+    @Tag("slow")
+    void rules_that_ask_every_local_client_for_a_password_allow_an_upgrade() throws Exception {
+        a.done(a.server().admitClients(LIMIT));
+        List<String> adopted = new ArrayList<>(List.of("local all all scram-sha-256"));
+        adopted.addAll(HbaText.REJECT_ALL_RULES);
+        apply(Map.of("unix_socket_directories", run.toString()), adopted.toArray(String[]::new));
+        String socket = a.settings().state().resolve("socket").toString();
+        servers.await(() -> psql(socket, "postgres").contains("no password supplied"), a::endOfLog);
+        ServerContext context = a.server().context();
+        int version = DataDirectoryProbe.majorVersion(a.settings().data()).orElseThrow();
+
+        assertThat(new UpgradeRun(context, UpgradeOrder.toVersion(version, false, true)).prepare(Deadline.in(LIMIT)))
+                .isEmpty();
+
+        servers.await(() -> psql(socket, "postgres").contains("no password supplied"), a::endOfLog);
+        assertThat(context.files().upgrading().resolve("pg_hba.conf"))
+                .content()
+                .doesNotContainPattern("(?m)^local.*trust");
     }
 
     @Test
