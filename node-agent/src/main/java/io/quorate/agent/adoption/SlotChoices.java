@@ -8,7 +8,7 @@ import java.util.Set;
  *
  * @param keep the slots that become permanent, whatever their names suggest
  * @param drop the slots that are dropped
- * @param otherNodes the host of each other node, by node name
+ * @param otherNodes the host of each other data node, by node name
  */
 public record SlotChoices(Set<String> keep, Set<String> drop, Map<String, String> otherNodes) {
     public static final SlotChoices NONE = new SlotChoices(Set.of(), Set.of(), Map.of());

@@ -27,6 +27,7 @@ import io.quorate.agent.service.AgentLock;
 import io.quorate.agent.service.ShippedLibraries;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.MemberKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -66,9 +67,11 @@ public final class LocalDataDirectories implements DataDirectoryOperations {
                 slotChoices(config));
     }
 
+    /** Omits the witnesses, because a standby that runs on the host of a witness is not replaced and needs its slot. */
     static SlotChoices slotChoices(AgentConfig config) {
         Map<String, String> otherNodes = config.members().stream()
-                .filter(member -> !member.id().equals(config.node()))
+                .filter(member ->
+                        member.kind() == MemberKind.DATA && !member.id().equals(config.node()))
                 .collect(Collectors.toMap(
                         member -> member.id().name(),
                         member -> Address.parse(member.apiAddress()).host()));

@@ -43,6 +43,19 @@ class LocalDataDirectoriesTest {
         config = ConfigFile.read(file, Map.of()).config();
     }
 
+    @Test
+    void a_witness_does_not_replace_the_standby_on_its_host() throws Exception {
+        Path file = directory.resolve("agent.yaml");
+        Files.writeString(file, Files.readString(file).replace("}]", """
+                }, {name: b, raft: "127.0.0.2:1", api: "127.0.0.2:2", postgres: "127.0.0.2:3"},\
+                 {name: w, raft: "127.0.0.3:1", api: "127.0.0.3:2"}]"""));
+
+        assertThat(LocalDataDirectories.slotChoices(
+                                ConfigFile.read(file, Map.of()).config())
+                        .otherNodes())
+                .isEqualTo(Map.of("b", "127.0.0.2"));
+    }
+
     /** This also applies while the agent is still waiting for the other nodes and has no Raft log. */
     @Test
     void refuses_to_detach_or_reattach_data_while_an_agent_runs() throws Exception {
