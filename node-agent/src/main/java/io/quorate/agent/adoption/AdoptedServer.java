@@ -119,18 +119,24 @@ public final class AdoptedServer {
         AdoptedSettings adopted = AdoptedSettings.read(context, clusterWide);
         List<SlotPlan.Entry> plan =
                 SlotPlan.of(context.files(), slotChoices, adopted.settings().slots());
-        storeNames(context.files().formerSlots(), plan.stream().filter(entry -> !entry.isDropped()));
-        storeNames(obsoleteSlots(), plan.stream().filter(SlotPlan.Entry::isDropped));
+        storeNames(
+                context.files().formerSlots(),
+                plan.stream().filter(entry -> !entry.isDropped()).map(SlotPlan.Entry::slot));
+        storeNames(
+                obsoleteSlots(), plan.stream().filter(SlotPlan.Entry::isDropped).map(SlotPlan.Entry::slot));
         return adopted;
     }
 
-    private void storeNames(Path file, Stream<SlotPlan.Entry> slots) throws IOException {
-        String names = slots.map(entry -> entry.slot() + "\n").collect(Collectors.joining());
-        if (!names.isEmpty()) {
+    private void storeNames(Path file, Stream<String> slots) throws IOException {
+        String names = slots.map(slot -> slot + "\n").collect(Collectors.joining());
+        if (names.equals(Files.exists(file) ? Files.readString(file) : "")) {
+            return;
+        }
+        if (names.isEmpty()) {
+            context.writer().delete(file);
+        } else {
             context.writer().makeDirectory(context.files().state());
             context.writer().write(file, names);
-        } else if (Files.exists(file)) {
-            context.writer().delete(file);
         }
     }
 
@@ -145,7 +151,8 @@ public final class AdoptedServer {
 
     /**
      * Drops the slots of the former standbys, and returns the names of those that this call dropped. A slot that is in
-     * use, or a server that is down, is left to a later call. A slot that has become permanent meanwhile is kept.
+     * use, or a server that is down, is left to a later call. A slot that has become permanent meanwhile is kept, and
+     * so is one that the operator creates again with the name of a dropped slot.
      */
     List<String> dropObsoleteSlots(PostgresSettings clusterWide, Duration limit) throws IOException {
         if (!nextDrop.hasPassed()) {
@@ -160,9 +167,10 @@ public final class AdoptedServer {
                                     + " AND NOT active",
                             names)
                     .forEach(row -> dropped.add(row.get(0).orElseThrow()));
-            if (session.rows("SELECT slot_name" + NAMED_SLOTS, names).isEmpty()) {
-                context.writer().delete(obsoleteSlots());
-            }
+            storeNames(
+                    obsoleteSlots(),
+                    session.rows("SELECT slot_name" + NAMED_SLOTS + " ORDER BY 1", names).stream()
+                            .map(row -> row.get(0).orElseThrow()));
         } catch (SQLException e) {
             LOG.atDebug().setCause(e).log("could not drop the replication slots of the former standbys yet");
         }
