@@ -44,6 +44,9 @@ final class StoredCatalog implements Catalog {
     private final String versionDirectory;
     private final int persistenceOffset;
 
+    /** Only a shutdown checkpoint writes the rows of unlogged tables. Until then, their pages on disk may be empty. */
+    private final boolean areRowsOnDisk;
+
     private record Table(long schema, String name, Path file, boolean isHeap) {}
 
     StoredCatalog(Path data, int majorVersion, ControlData control) {
@@ -51,6 +54,7 @@ final class StoredCatalog implements Catalog {
         this.heap = new HeapFiles(data, Integer.parseInt(control.fields().getOrDefault("Database block size", "8192")));
         this.versionDirectory = "PG_" + majorVersion + "_" + control.fields().get("Catalog version number");
         this.persistenceOffset = RELPERSISTENCE + (majorVersion >= FIRST_WITH_RELALLFROZEN ? Integer.BYTES : 0);
+        this.areRowsOnDisk = control.isCleanlyShutDown();
     }
 
     @Override
@@ -101,8 +105,9 @@ final class StoredCatalog implements Catalog {
         for (Table table : tables.values().stream()
                 .sorted(Comparator.comparing(Table::schema).thenComparing(Table::name))
                 .toList()) {
-            RowCheck rows =
-                    () -> table.isHeap() ? heap.anyRow(table.file(), row -> true) : Files.size(table.file()) > 0;
+            RowCheck rows = () -> table.isHeap() && areRowsOnDisk
+                    ? heap.anyRow(table.file(), row -> true)
+                    : Files.size(table.file()) > 0;
             if (!visitor.visit(schemas.getOrDefault(table.schema(), "?") + "." + table.name(), rows)) {
                 return;
             }

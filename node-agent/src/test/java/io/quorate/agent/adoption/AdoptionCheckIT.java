@@ -61,6 +61,12 @@ class AdoptionCheckIT {
         String application = sql("postgres", APPLICATION);
 
         AdoptionReport running = preflight(CHOICES).check(false, LIMIT);
+        sql("postgres", "ALTER DATABASE appdb ALLOW_CONNECTIONS false", "CHECKPOINT");
+        assertThat(preflight(CHOICES).check(false, LIMIT).warnings().get(0))
+                .as("rows that are only in shared buffers, in a database that refuses the connection")
+                .contains("appdb.cache.renamed")
+                .doesNotContain("a_never_filled");
+        sql("postgres", "ALTER DATABASE appdb ALLOW_CONNECTIONS true");
         run("pg_ctl", "stop", "-w", "-m", "fast", "-D", data(a));
         AdoptionReport stopped = preflight(CHOICES).check(false, LIMIT);
 
