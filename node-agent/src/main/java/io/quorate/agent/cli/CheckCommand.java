@@ -7,6 +7,7 @@ import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.config.LoadedConfig.EffectiveValue;
 import io.quorate.agent.config.StartChecks;
+import io.quorate.agent.service.AgentLock;
 import io.quorate.consensus.ratis.RaftDirectory;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -92,12 +94,26 @@ final class CheckCommand implements Callable<Integer> {
         AgentConfig checked = loaded.config();
         List<String> failures = new ArrayList<>();
         StartChecks.certificateFailure(checked).ifPresent(failures::add);
-        if (machine) {
+        if (machine && isAgentRunning(checked, err)) {
+            Set<String> changed = differences.stream().map(Difference::path).collect(Collectors.toSet());
+            err.println("note: the agent is running, so the ports that it is using were not checked");
+            failures.addAll(StartChecks.failuresOfRunningNode(checked, changed));
+            StartChecks.warningsOfRunningNode(checked, changed).forEach(warning -> err.println("warning: " + warning));
+        } else if (machine) {
             failures.addAll(context.startChecks().apply(checked));
             StartChecks.warnings(checked).forEach(warning -> err.println("warning: " + warning));
         }
         failures.forEach(err::println);
         return (failures.isEmpty() ? AgentExit.OK : AgentExit.PRECONDITION).code();
+    }
+
+    private static boolean isAgentRunning(AgentConfig config, PrintWriter err) {
+        try {
+            return AgentLock.isHeld(config.directories().state());
+        } catch (IOException e) {
+            err.println("note: could not determine whether the agent is running and is using its ports: " + e);
+            return false;
+        }
     }
 
     /** Compares the configuration with the values that the agent has stored, and prints a note if they are unknown. */

@@ -14,6 +14,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,16 +28,36 @@ public final class StartChecks {
 
     private final AgentConfig config;
     private final Machine machine;
+    private final Predicate<String> isPortChecked;
     private final List<String> failures = new ArrayList<>();
 
     StartChecks(AgentConfig config, Machine machine) {
+        this(config, machine, path -> true);
+    }
+
+    private StartChecks(AgentConfig config, Machine machine, Predicate<String> isPortChecked) {
         this.config = config;
         this.machine = machine;
+        this.isPortChecked = isPortChecked;
     }
 
     /** Returns a message for each failed check, or an empty list if the agent may start. */
     public static List<String> failures(AgentConfig config) {
         return new StartChecks(config, new ThisMachine()).run();
+    }
+
+    /**
+     * Works like {@link #failures} while the node's agent is running, and so holds its ports.
+     *
+     * @param changed the settings whose values the agent is not using; only their ports are checked
+     */
+    public static List<String> failuresOfRunningNode(AgentConfig config, Set<String> changed) {
+        return new StartChecks(config, new ThisMachine(), changed::contains).run();
+    }
+
+    /** Works like {@link #warnings} while the node's agent is running; see {@link #failuresOfRunningNode}. */
+    public static List<String> warningsOfRunningNode(AgentConfig config, Set<String> changed) {
+        return new StartChecks(config, new ThisMachine(), changed::contains).clientPorts();
     }
 
     /**
@@ -185,6 +207,7 @@ public final class StartChecks {
 
     private void listening(Setting<Address> setting, Address address) {
         machine.whyNotListenable(address)
+                .filter(reason -> setting.equals(Schema.POSTGRES_LISTEN) || isPortChecked.test(setting.path()))
                 .ifPresent(reason -> failures.add(setting.path() + ": cannot listen on " + address + ": " + reason));
     }
 

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
@@ -64,6 +65,15 @@ public final class AgentLock implements AutoCloseable {
         }
         FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
         return held(file, file.tryLock(0, Long.MAX_VALUE, true));
+    }
+
+    /** Returns true if an agent, or a command that excludes agents, holds the lock. Creates no file. The holder must not call this. */
+    public static boolean isHeld(Path stateDirectory) throws IOException {
+        try (FileChannel file = FileChannel.open(path(stateDirectory), StandardOpenOption.READ)) {
+            return file.tryLock(0, Long.MAX_VALUE, true) == null;
+        } catch (NoSuchFileException neverStarted) {
+            return false;
+        }
     }
 
     /** Retries {@link #tryAcquire} until the other process exits. Returns empty if the timeout expires first. */

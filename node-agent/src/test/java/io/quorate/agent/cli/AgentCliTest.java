@@ -11,9 +11,12 @@ import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.config.SlotLists;
 import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.service.AgentLockTest;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -150,6 +153,31 @@ class AgentCliTest {
         assertThat(run("check", "--config", file.toString())).isZero();
         assertThat(run("check", "--machine", "--config", file.toString())).isEqualTo(AgentExit.PRECONDITION.code());
         assertThat(err.toString()).contains("user: the agent runs as root");
+    }
+
+    @Test
+    void check_reports_a_busy_port_of_a_running_agent_only_if_the_setting_has_changed() throws Exception {
+        InetAddress loopback = InetAddress.getByName("127.0.0.1");
+        Process agent = AgentLockTest.start(root);
+        try (ServerSocket own = new ServerSocket(0, 1, loopback);
+                ServerSocket foreign = new ServerSocket(0, 1, loopback)) {
+            assertThat(agent.inputReader().readLine()).isEqualTo("true");
+            String text = Files.readString(file).replace("/srv/quorate/state", root.toString());
+            Files.writeString(file, text + "listen: {api: \"127.0.0.1:" + own.getLocalPort() + "\"}\n");
+            ActiveSettings.of(
+                            ConfigFile.read(file, Map.of()),
+                            TestCluster.healthy().state())
+                    .write(root);
+
+            run("check", "--machine", "--config", file.toString());
+            assertThat(err.toString()).contains("postgres.binaries:").doesNotContain("listen.api: cannot listen");
+
+            Files.writeString(file, text + "listen: {api: \"127.0.0.1:" + foreign.getLocalPort() + "\"}\n");
+            run("check", "--machine", "--config", file.toString());
+            assertThat(err.toString()).contains("listen.api: cannot listen on 127.0.0.1:" + foreign.getLocalPort());
+        } finally {
+            agent.destroyForcibly();
+        }
     }
 
     @Test
