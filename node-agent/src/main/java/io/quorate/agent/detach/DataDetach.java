@@ -125,12 +125,22 @@ public final class DataDetach {
         if (isDetached) {
             requireUntouched(deadline);
         }
-        changes.revert();
+        revertChanges();
         context.fence().restore();
         if (isDetached) {
             record.restoreIncarnation();
         }
         return List.of(context.files().data() + " belongs to the cluster again; start the agent");
+    }
+
+    /**
+     * Reverts what a complete or interrupted detach changed in the data directory. Changes from before the last start of
+     * a server are left alone, because the directory may have been edited or replaced since.
+     */
+    private void revertChanges() throws IOException {
+        if (record.isDataUnchanged()) {
+            changes.revert();
+        }
     }
 
     /**
@@ -187,9 +197,12 @@ public final class DataDetach {
             done.add("removed the empty history files of timelines " + orphans);
         }
         forgetLastStart();
-        recordDetach(control);
-        // A start lock may be the only fence, and it is in a file that the next step rewrites.
+        // A start lock may be the only fence, and it is in a file that the next steps rewrite.
         context.fence().unlockStarts();
+        revertChanges();
+        // The changes of an earlier detach must be forgotten before the record says that they belong to this data.
+        changes.begin();
+        recordDetach(control);
         List<String> standalone = new StandaloneServer(context, changes, debianRoot).prepare(deadline);
         reportResult(control, done);
         done.addAll(standalone);

@@ -78,6 +78,7 @@ final class DetachChanges {
                 String name = String.valueOf(entry.getFileName());
                 if (name.endsWith(PREVIOUS)) {
                     context.writer().write(original(name, PREVIOUS), Files.readAllBytes(entry));
+                    applyGroupAccess(original(name, PREVIOUS));
                 } else if (name.endsWith(ABSENT)) {
                     context.writer().delete(original(name, ABSENT));
                 }

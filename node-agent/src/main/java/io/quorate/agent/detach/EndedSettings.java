@@ -1,5 +1,6 @@
 package io.quorate.agent.detach;
 
+import io.quorate.agent.adoption.LikelySecrets;
 import io.quorate.agent.detach.ConfigurationRestore.ClusterSettings;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.consensus.model.PostgresSettings;
@@ -29,8 +30,7 @@ final class EndedSettings {
                 last.parameters().entrySet().stream()
                         .filter(each -> !GeneratedConfiguration.isBackupSetting(each.getKey())
                                 && !own.has(each.getKey(), each.getValue()))
-                        .map(each -> ConfigText.setting(each.getKey(), each.getValue())
-                                .strip())
+                        .map(each -> describe(each.getKey(), each.getValue()))
                         .toList(),
                 report);
         cluster.adopted().ifPresent(adopted -> {
@@ -62,12 +62,22 @@ final class EndedSettings {
         return report;
     }
 
+    /** Omits a value that appears to be a secret, because the agent also writes the report to its log. */
+    private static String describe(String name, String value) {
+        return LikelySecrets.isParameter(name, value)
+                ? name + " (its value may contain a secret)"
+                : ConfigText.setting(name, value).strip();
+    }
+
     private static List<String> rulesOnlyIn(PostgresSettings one, PostgresSettings other) {
         return Stream.concat(
                         one.hbaLines().stream().filter(line -> !other.hbaLines().contains(line)),
                         one.identLines().stream()
                                 .filter(line -> !other.identLines().contains(line))
                                 .map(line -> "pg_ident.conf: " + line))
+                .map(line -> LikelySecrets.isInLine(line)
+                        ? line.replaceFirst("\\S*(ldapbindpasswd|radiussecrets).*", "...")
+                        : line)
                 .toList();
     }
 

@@ -14,6 +14,7 @@ import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -72,13 +73,25 @@ record GeneratedConfiguration(ServerContext context, PostgresSettings settings) 
             // Only Quorate's own rules admitted the superuser, by its operating system user.
             text.append(RawText.of("local all \"" + context.settings().superuser() + "\" peer\n"));
         }
-        settings.hbaLines().stream()
-                .filter(line -> !HbaText.REJECT_ALL_RULES.contains(line) && !line.equals(HbaText.PER_NODE_RULES_MARKER))
+        withoutFinalRejections(settings.hbaLines()).stream()
+                .filter(line -> !line.equals(HbaText.PER_NODE_RULES_MARKER))
                 .forEach(line -> text.append(RawText.of(line)).append('\n'));
         boolean didOwnRulesApply = !settings.hbaLines().containsAll(HbaText.REJECT_ALL_RULES)
                 && Files.exists(context.settings().userHba())
                 && context.userFiles().missingRulesProblem(settings).isEmpty();
         return text + (didOwnRulesApply ? context.userFiles().hbaLines() : "");
+    }
+
+    /**
+     * Removes the rules that the adoption appended. The same rule in an earlier position stays, because the rules after
+     * it would otherwise start to accept clients.
+     */
+    private static List<String> withoutFinalRejections(List<String> rules) {
+        int end = rules.size();
+        while (end > 0 && HbaText.REJECT_ALL_RULES.contains(rules.get(end - 1))) {
+            end--;
+        }
+        return rules.subList(0, end);
     }
 
     String ident() {

@@ -32,7 +32,6 @@ final class StandaloneServer {
 
     /** Restores the configuration, and returns the report for the operator. Must be called only once. */
     List<String> prepare(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        changes.begin();
         OwnConfiguration own = OwnConfiguration.find(context, debianRoot);
         ClusterSettings cluster = clusterSettings();
         RoleRemoval roles =

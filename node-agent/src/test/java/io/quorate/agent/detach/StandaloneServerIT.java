@@ -97,12 +97,25 @@ class StandaloneServerIT {
                 odd,
                 "-c",
                 "CREATE TABLE t (); ALTER TABLE t OWNER TO quorate_agent; GRANT ALL ON t TO quorate_replication");
-        changeClusterWide(a, Map.of("work_mem", "32MB", "backup.repository", "/srv/backup"));
+        changeClusterWide(
+                a,
+                Map.of(
+                        "work_mem",
+                        "32MB",
+                        "backup.repository",
+                        "/srv/backup",
+                        "archive_command",
+                        "put --password s3cret %p"));
         a.done(a.server().stopFast(LIMIT));
 
+        a.done(detacher(a).detach(LIMIT));
+        // This is the state after an interruption before the last step.
+        new StandingFence(a.settings().data()).restore();
         List<String> report = a.done(detacher(a).detach(LIMIT));
 
         assertThat(report)
+                .noneMatch(line -> line.contains("an earlier version") || line.contains("s3cret"))
+                .contains("  archive_command (its value may contain a secret)")
                 .contains("  work_mem = '32MB'", "  systemctl start postgresql@" + version + "-main")
                 .contains("  echo auto > " + config.resolveSibling("start.conf"))
                 .contains("  host all added 127.0.0.1/32 scram-sha-256")
@@ -191,7 +204,8 @@ class StandaloneServerIT {
                 .anyMatch(line -> line.contains("an earlier version of Quorate adopted this server"))
                 .anyMatch(line -> line.startsWith("warning: correct ssl_ca_file in " + config));
         assertThat(ParameterValues.read(a.dataFile(AUTO)).values())
-                .isEqualTo(Map.of("work_mem", "11MB", "log_min_duration_statement", "2s"));
+                .isEqualTo(Map.of(
+                        "work_mem", "11MB", "log_min_duration_statement", "2s", "listen_addresses", "127.0.0.1"));
         assertThat(fence.isMarked()).isFalse();
     }
 
@@ -199,6 +213,8 @@ class StandaloneServerIT {
     @Test
     @Tag("slow")
     void the_trust_rules_of_a_major_upgrade_are_replaced_and_the_old_debian_server_is_named() throws IOException {
+        String shadowed = "host all all all reject\nhost all all 0.0.0.0/0 scram-sha-256\n";
+        Files.writeString(config.resolveSibling("pg_hba.conf"), shadowed, StandardOpenOption.APPEND);
         adopt();
         a.done(a.server().stopFast(LIMIT));
         Path fresh = home(a).resolve("fresh");
@@ -213,7 +229,8 @@ class StandaloneServerIT {
         assertThat(report).anyMatch(line -> line.contains("a purge of postgresql-12 would delete it"));
         assertThat(contentOf(a.dataFile("pg_hba.conf").toFile()))
                 .contains("host all all 127.0.0.1/32")
-                .doesNotContain("reject");
+                .endsWith(shadowed)
+                .containsOnlyOnce("reject");
         assertThat(ParameterValues.read(a.dataFile("postgresql.conf")).values()).containsEntry("work_mem", "11MB");
     }
 
