@@ -1,0 +1,196 @@
+package io.quorate.deploy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Runs the commands of {@code migrating.md} on Debian 13 hosts, from a three-node Patroni cluster with tags to Quorate
+ * and back.
+ */
+@Tag("slow")
+class PatroniSystemdIT {
+    private static final List<String> STANDBYS = List.of("db2", "db3");
+    private static final String PATRONICTL = "patronictl -c /etc/patroni/config.yml ";
+
+    private static final String PATRONI = """
+            scope: demo
+            name: n@
+            restapi: {listen: "10.77.0.1@:8008", connect_address: "10.77.0.1@:8008"}
+            etcd3: {host: "db1:2379"}
+            bootstrap:
+              dcs:
+                maximum_lag_on_failover: 1048576
+                synchronous_mode: true
+                slots: {outside: {type: physical}}
+                postgresql:
+                  use_pg_rewind: true
+                  parameters: {max_connections: 120, work_mem: 12MB}
+                  recovery_conf: {archive_cleanup_command: /bin/true}
+                  pg_hba:
+                  - local all all peer
+                  - host replication replicator all scram-sha-256
+                  - host all all all scram-sha-256
+              initdb: [data-checksums, {encoding: UTF8}]
+            postgresql:
+              listen: 127.0.0.1,10.77.0.1@:5432
+              connect_address: 10.77.0.1@:5432
+              data_dir: /var/lib/postgresql/17/main
+              bin_dir: /usr/lib/postgresql/17/bin
+              pgpass: /var/lib/postgresql/patroni.pgpass
+              authentication:
+                superuser: {username: postgres, password: super}
+                replication: {username: replicator, password: replicate}
+              parameters: {unix_socket_directories: /var/run/postgresql}
+            """;
+
+    private static final List<String> TAGS = List.of(
+            "tags: {nofailover: false, noloadbalance: false, nosync: false}",
+            "tags: {failover_priority: 2}",
+            "tags: {nofailover: true, noloadbalance: true, nosync: true}");
+
+    @Test
+    void a_patroni_cluster_migrates_with_its_tags_and_rolls_back() throws IOException {
+        ManualPage page = new ManualPage("migrating.md");
+        try (SystemdHosts hosts = SystemdHosts.start("patroni", "python3-etcd", "etcd-server", "curl")) {
+            startPatroni(hosts);
+            sql(hosts, "db1", "CREATE TABLE orders AS SELECT generate_series(1, 1000) AS id");
+            sql(hosts, "db1", "ALTER SYSTEM SET work_mem = '20MB'");
+            sql(hosts, "db1", "SELECT pg_reload_conf()");
+            List<String> checks = healthChecks(hosts);
+
+            String printed = prepare(hosts, page.take("Prepare"));
+            switchToQuorate(hosts, page.take("Switch to Quorate"), printed);
+            List<String> finish = page.take("Check and finish");
+            run(hosts, "db1", finish.subList(0, 4));
+            hosts.succeed(
+                    "db1",
+                    printed.substring(
+                            printed.indexOf("clusterctl settings set"), printed.indexOf("# Settings without")));
+            assertThat(healthChecks(hosts))
+                    .isEqualTo(checks)
+                    .containsExactly("200 503 200", "503 200 200", "503 503 503");
+            assertMigrated(hosts);
+
+            run(hosts, "db1", finish.subList(4, finish.size()));
+            hosts.succeed("db2", "clusterctl wait --for healthy --timeout 5min; curl -f http://db2:8008/primary");
+            sql(hosts, "db2", "INSERT INTO orders VALUES (1001)");
+            rollBack(hosts, page.take("Roll back to Patroni"));
+            assertThat(sql(hosts, "db3", "SELECT count(*), current_setting('work_mem') FROM orders"))
+                    .isEqualTo("1001|20MB");
+        }
+    }
+
+    private static void startPatroni(SystemdHosts hosts) throws IOException {
+        hosts.succeed("db1", """
+                printf '%s\\n' ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 ETCD_ADVERTISE_CLIENT_URLS=http://db1:2379 > /etc/default/etcd
+                systemctl restart etcd
+                """);
+        for (int i = 0; i < TAGS.size(); i++) {
+            String host = SystemdHosts.NAMES.get(i);
+            Files.writeString(
+                    hosts.shared(host + ".yml"), PATRONI.replace("@", Integer.toString(i + 1)) + TAGS.get(i) + "\n");
+            hosts.succeed(host, """
+                    if [ -d /etc/postgresql/17/main ]; then pg_dropcluster --stop 17 main; fi
+                    cp $(hostname).yml /etc/patroni/config.yml
+                    systemctl enable --now patroni
+                    """);
+            hosts.await(host, "curl -f http://db1:8008/primary", output -> true);
+        }
+        awaitPatroniStandbys(hosts);
+    }
+
+    private static void awaitPatroniStandbys(SystemdHosts hosts) {
+        hosts.await("db1", PATRONICTL + "list | grep -c streaming", "2"::equals);
+        hosts.await("db1", "curl -f http://db2:8008/sync", output -> true);
+    }
+
+    /** Returns what the import and init printed. The packages are installed already, so that command is skipped. */
+    private static String prepare(SystemdHosts hosts, List<String> commands) {
+        hosts.succeed("db1", "cp db2.yml db3.yml /root");
+        String printed = run(hosts, "db1", commands.subList(1, 4));
+        assertThat(printed).contains("\n" + commands.get(3) + "\n").doesNotContain("The files disagree");
+        assertThat(commands).hasSize(5);
+        ProgramRun check = hosts.run("db1", commands.get(4));
+        assertThat(check.exitCode()).as(check.output()).isEqualTo(4);
+        assertThat(check.output().lines().filter(line -> line.startsWith("refused:")))
+                .singleElement()
+                .asString()
+                .contains("a server is running");
+        return printed;
+    }
+
+    private static void switchToQuorate(SystemdHosts hosts, List<String> commands, String printed) {
+        List<String> joins = printed.lines()
+                .filter(line -> line.startsWith("quorate-agent join "))
+                .toList();
+        run(hosts, "db1", commands.subList(0, 2));
+        for (int i = 0; i < STANDBYS.size(); i++) {
+            String join = joins.get(i);
+            assertThat(run(
+                            hosts,
+                            STANDBYS.get(i),
+                            commands.subList(2, 5).stream()
+                                    .map(line -> line.endsWith("TOKEN") ? join : line)
+                                    .toList()))
+                    .contains("listen.http: " + STANDBYS.get(i) + ":8008");
+        }
+        run(hosts, "db1", commands.subList(5, 6));
+        // Patroni's primary still accepts writes and answers the load balancer.
+        sql(hosts, "db1", "UPDATE orders SET id = id WHERE id = 1");
+        hosts.succeed("db1", "curl -f http://db1:8008/primary");
+        run(hosts, "db1", commands.subList(6, commands.size()));
+    }
+
+    private static void assertMigrated(SystemdHosts hosts) {
+        for (String host : SystemdHosts.NAMES) {
+            assertThat(
+                            sql(
+                                    hosts,
+                                    host,
+                                    "SELECT count(*), current_setting('work_mem'), current_setting('max_connections'), current_setting('archive_cleanup_command') FROM orders"))
+                    .isEqualTo("1000|20MB|120|/bin/true");
+            hosts.succeed(host, "PGPASSWORD=super psql -h localhost -U postgres -c 'SELECT 1'");
+        }
+        assertThat(sql(hosts, "db1", "SHOW synchronous_standby_names"))
+                .contains("n2")
+                .doesNotContain("n3");
+        assertThat(sql(hosts, "db1", "SELECT slot_name FROM pg_replication_slots WHERE slot_name !~ '^quorate_'"))
+                .isEqualTo("outside");
+        assertThat(hosts.succeed("db1", "clusterctl settings show")).containsOnlyOnce("replicator");
+        assertThat(hosts.run("db1", "clusterctl explain why-not n3").output()).contains("priority");
+    }
+
+    private static void rollBack(SystemdHosts hosts, List<String> commands) {
+        run(hosts, "db1", commands.subList(0, 2));
+        SystemdHosts.NAMES.forEach(host -> run(hosts, host, commands.subList(2, 4)));
+        run(hosts, "db1", commands.subList(4, 6));
+        hosts.await("db1", "curl -f http://db1:8008/primary", output -> true);
+        STANDBYS.forEach(host -> run(hosts, host, commands.subList(6, commands.size())));
+        awaitPatroniStandbys(hosts);
+    }
+
+    /** Returns the status codes of /primary, /replica and /read-only on each host. */
+    private static List<String> healthChecks(SystemdHosts hosts) {
+        return SystemdHosts.NAMES.stream()
+                .map(host -> hosts.succeed(
+                        "db1",
+                        "for path in primary replica read-only; do curl -s -o /dev/null -w '%{http_code} ' http://"
+                                + host + ":8008/$path; done"))
+                .toList();
+    }
+
+    /** Runs commands of the page, and answers the prompts of those that ask for confirmation. */
+    private static String run(SystemdHosts hosts, String host, List<String> commands) {
+        return hosts.succeed(
+                host, String.join("\n", commands).replaceAll("(?m)^clusterctl (switchover|detach).*", "$0 --yes"));
+    }
+
+    private static String sql(SystemdHosts hosts, String host, String statement) {
+        return hosts.succeed(host, "runuser -u postgres -- psql -Atc \"" + statement + "\"");
+    }
+}
