@@ -21,7 +21,7 @@ run_parts() {
     require_known_parts
     [[ $commit && ! $again ]] || rm -f "$passed_parts" "$project_root"/target/endurance-*.txt
     # A record would have this run go on after the lives that the last one has convicted.
-    rm -f "$project_root/target/simulated-lives.tsv" "$project_root/target/simulated-eager-lives.tsv"
+    rm -f "$project_root"/target/simulated-*.tsv
     all_parts
     tell_parts
 }
@@ -67,6 +67,8 @@ all_parts() {
         -Dsimulation.record="$project_root/target/simulated-lives.tsv"
     part "simulated lives with eager failover" -Pcomputing -pl node-agent "${only[@]}" -Dit.test=SimulationRangesIT \
         -Dsimulation.minutes=10 -Dsimulation.eager=true -Dsimulation.record="$project_root/target/simulated-eager-lives.tsv"
+    part "simulated restarts in place" -Pcomputing -pl node-agent "${only[@]}" -Dit.test=SimulationRangesIT \
+        -Dsimulation.minutes=5 -Dsimulation.restarts=true -Dsimulation.record="$project_root/target/simulated-restarts.tsv"
     part "a round of endurance" -Pendurance "${only[@]}" -Dit.test='*IT' -Dendurance.rounds=1 \
         -Dendurance.record="$project_root/target/endurance-$commit.txt"
     part "a round of the benchmark" -pl deploy "${only[@]}" -Dit.test=BenchmarkIT -Dbenchmark.rounds=1 \
