@@ -103,8 +103,8 @@ final class SystemdHosts implements AutoCloseable {
         StringBuilder text = new StringBuilder();
         for (String host : NAMES) {
             text.append("\n--- journal of ").append(host).append(": ");
-            text.append(
-                    run(host, "journalctl --no-pager --lines=40 --output=cat").output());
+            text.append(run(host, "journalctl --no-pager --lines=40 --output=cat -u 'quorate*' -u 'postgresql*'")
+                    .output());
         }
         return text.toString();
     }
