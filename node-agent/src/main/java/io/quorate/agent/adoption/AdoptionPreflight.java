@@ -57,7 +57,7 @@ public final class AdoptionPreflight {
 
     /**
      * Returns the slot choices, extended by what the running server shows about the consumers of its slots. The old
-     * standbys have to stop before the adoption, and their slots cannot be told from others after that.
+     * standbys have to stop before the adoption, and their slots cannot be recognized after that.
      *
      * @throws IOException if the slots cannot be read, or if a running server does not accept the agent's login
      */
