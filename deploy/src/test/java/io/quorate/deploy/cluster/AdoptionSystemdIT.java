@@ -176,6 +176,7 @@ class AdoptionSystemdIT {
         }
         List<String> commands = report.lines()
                 .dropWhile(line -> !line.startsWith("to start the server"))
+                .takeWhile(line -> !line.startsWith("the script runs"))
                 .filter(line -> line.startsWith("  "))
                 .toList();
         assertThat(report).contains("WAL archiving");

@@ -67,7 +67,8 @@ final class DebianWorkload {
 
     DebianWorkload(SystemdHosts hosts) {
         this.hosts = hosts;
-        hosts.succeed(HOST, SERVER + CLIENTS);
+        // The files of an established server are on disk, and survive the loss of power in the test.
+        hosts.succeed(HOST, SERVER + CLIENTS + "sync");
     }
 
     /** Runs SQL as the superuser in the database {@code shop}, and returns the rows. */
