@@ -23,7 +23,7 @@ public final class SettingsCopy {
             """;
     private static final String IDENT = "ident ";
     private static final String SLOT = "slot ";
-    private static final String HBA = "(local|host(ssl|nossl|gssenc|nogssenc)?)\\s.*";
+    private static final String HBA = "(local|host(ssl|nossl|gssenc|nogssenc)?) .*";
 
     private SettingsCopy() {}
 

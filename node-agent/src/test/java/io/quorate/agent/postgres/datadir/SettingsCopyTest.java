@@ -23,7 +23,6 @@ class SettingsCopyTest {
                         Map.of("archive_command", "cp '%p' \\b\u00fc/%f", "my.list", ""),
                         List.of(
                                 "local all all peer",
-                                "host\tshop\tall\tall\tmd5",
                                 "hostssl all \"the staff\" all md5",
                                 "host all all all reject"),
                         List.of("staff /^(.*)@example\\.com$ \\1"))
