@@ -145,7 +145,7 @@ public final class AgentRun {
                             this::waitForOtherNodes,
                             transport.connections())
                     .run(isBootstrap);
-            return bootstrap.accept(new AfterBootstrap(config, local, transport));
+            return bootstrap.accept(new AfterBootstrap(local, transport));
         } catch (IdentityException e) {
             return refuse(AgentExit.PRECONDITION, String.valueOf(e.getMessage()));
         } catch (UncheckedIOException e) {
@@ -204,13 +204,11 @@ public final class AgentRun {
     }
 
     private final class AfterBootstrap implements BootstrapResult.Handler<AgentExit> {
-        private final AgentConfig config;
         private final LocalServer local;
         private final LocalTransport transport;
 
-        AfterBootstrap(AgentConfig config, LocalServer local, LocalTransport transport) {
+        AfterBootstrap(LocalServer local, LocalTransport transport) {
             this.transport = transport;
-            this.config = config;
             this.local = local;
         }
 

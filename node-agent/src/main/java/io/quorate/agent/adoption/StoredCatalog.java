@@ -105,7 +105,7 @@ final class StoredCatalog implements Catalog {
         for (Table table : tables.values().stream()
                 .sorted(Comparator.comparing(Table::schema).thenComparing(Table::name))
                 .toList()) {
-            RowCheck rows = () -> table.isHeap() && areRowsOnDisk
+            RowCheck rows = () -> (table.isHeap() && areRowsOnDisk)
                     ? heap.anyRow(table.file(), row -> true)
                     : Files.size(table.file()) > 0;
             if (!visitor.visit(schemas.getOrDefault(table.schema(), "?") + "." + table.name(), rows)) {

@@ -20,9 +20,13 @@ final class TlsGate extends ByteToMessageDecoder {
     /** The content type of a handshake record (RFC 8446, section 5.1). */
     private static final byte HANDSHAKE = 22;
 
-    private static final String REFUSAL =
-            "HTTP/1.1 400 Bad Request\r\nconnection: close\r\ncontent-type: text/plain\r\n\r\n"
-                    + "this port requires HTTPS: use an https:// URL\n";
+    private static final String REFUSAL = """
+            HTTP/1.1 400 Bad Request\r
+            connection: close\r
+            content-type: text/plain\r
+            \r
+            this port requires HTTPS: use an https:// URL
+            """;
 
     private final Supplier<SSLContext> tls;
     private boolean isRefused;

@@ -157,7 +157,7 @@ class AgentCliTest {
 
     @Test
     void check_reports_a_busy_port_of_a_running_agent_only_if_the_setting_has_changed() throws Exception {
-        InetAddress loopback = InetAddress.getByName("127.0.0.1");
+        InetAddress loopback = InetAddress.getLoopbackAddress();
         Process agent = AgentLockTest.start(root);
         try (ServerSocket own = new ServerSocket(0, 1, loopback);
                 ServerSocket foreign = new ServerSocket(0, 1, loopback)) {

@@ -153,11 +153,13 @@ class StandaloneServerIT {
         adopt();
         a.executeIn(a.query("SELECT datname FROM pg_database WHERE oid > 16383").get(0), "CREATE TABLE used ()");
         // These stand for values that were valid on the adopted host, with an earlier major version.
-        Files.writeString(
-                a.dataFile(OriginalConfiguration.AUTO_CONFIG_COPY),
-                "wal_keep_segments = '8'\nshared_preload_libraries = 'absent'\nssl = 'on'\nssl_cert_file = '/no/such'\n"
-                        + "listen_addresses = '192.0.2.1'\n",
-                StandardOpenOption.APPEND);
+        Files.writeString(a.dataFile(OriginalConfiguration.AUTO_CONFIG_COPY), """
+                wal_keep_segments = '8'
+                shared_preload_libraries = 'absent'
+                ssl = 'on'
+                ssl_cert_file = '/no/such'
+                listen_addresses = '192.0.2.1'
+                """, StandardOpenOption.APPEND);
         changeClusterWide(b, Map.of("wal_level", "logical", "max_prepared_transactions", "5"));
         servers.makeStandby(b, a);
         a.done(a.server().stopFast(LIMIT));

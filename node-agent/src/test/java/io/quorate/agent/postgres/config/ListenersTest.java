@@ -31,7 +31,7 @@ class ListenersTest {
     @Test
     void further_addresses_never_take_the_place_of_the_nodes_own() throws IOException {
         int port;
-        try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = other.getLocalPort();
             assertThat(select("127.0.0.1", port, "127.0.0.3")).containsExactly("127.0.0.1");
             assertThat(select("127.0.0.2", port, "*")).containsExactly("127.0.0.2");

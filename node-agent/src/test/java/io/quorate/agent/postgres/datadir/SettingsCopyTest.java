@@ -21,10 +21,7 @@ class SettingsCopyTest {
     void what_was_written_is_read_again() throws IOException {
         PostgresSettings settings = new PostgresSettings(
                         Map.of("archive_command", "cp '%p' \\b\u00fc/%f", "my.list", ""),
-                        List.of(
-                                "local all all peer",
-                                "hostssl all \"the staff\" all md5",
-                                "host all all all reject"),
+                        List.of("local all all peer", "hostssl all \"the staff\" all md5", "host all all all reject"),
                         List.of("staff /^(.*)@example\\.com$ \\1"))
                 .withSlots(List.of(new PermanentSlot("barman", "", ""), new PermanentSlot("cdc", "a:b", "pgoutput")));
         Path file = directory.resolve("settings");
