@@ -15,6 +15,9 @@ public final class AgentSettingNames {
     private static final Set<String> MEMBER_PROPERTIES =
             Set.of(PeerSettings.PRIORITY.path(), PeerSettings.SYNC.path(), Schema.PEERS);
 
+    /** The extension pgsql-http uses this prefix too, as in {@code http.timeout_msec}. */
+    private static final String EXTENSION_PREFIX = "http.";
+
     private AgentSettingNames() {}
 
     /**
@@ -39,6 +42,7 @@ public final class AgentSettingNames {
     /** Explains why the name is not allowed, if it begins with the name of a section of the agent configuration file. */
     public static Optional<String> explainPrefix(String name) {
         return section(name)
+                .filter(prefix -> !prefix.equals(EXTENSION_PREFIX))
                 .filter(prefix -> PATHS.stream().anyMatch(path -> path.startsWith(prefix)))
                 .map(prefix -> "names that begin with \"" + prefix
                         + "\" belong to the agent configuration file, which 'quorate-agent check' lists");

@@ -116,6 +116,7 @@ final class SettingsCallsTest {
                 "leas.duration|resembles the agent setting lease.duration",
                 "lease.ttl|belong to the agent configuration file",
                 "primary_crash.action|restart the agent",
+                "http.cert_file|restart the agent",
                 "priority|clusterctl member",
                 "backup.kep|unknown backup parameter",
                 "dumps.times|the dump parameters begin with",
@@ -135,6 +136,8 @@ final class SettingsCallsTest {
                 "pgaudit.role",
                 "app.timeout",
                 "cron.host",
+                "http.timeout_msec",
+                "http.keepalive",
                 "cluster_name",
                 "wal_sender_timeout",
                 "wal_receiver_timeout");
