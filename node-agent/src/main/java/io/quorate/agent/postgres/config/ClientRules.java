@@ -74,7 +74,14 @@ public final class ClientRules {
         if (hasPublicSocket() || !hasPublicSocket(proposed)) {
             return List.of();
         }
-        return new LocalRules(lines(settings.userHba()))
+        List<HbaLines.Line> own;
+        try {
+            own = HbaLines.of(settings.userHba());
+        } catch (IOException e) {
+            return List.of("could not check " + settings.userHba() + " for local rules with trust, which would now"
+                    + " take effect: " + e.getMessage() + "; correct that file first");
+        }
+        return new LocalRules(own)
                 .trusting().stream()
                         .map(rule ->
                                 "the rule '" + rule + "' in " + settings.userHba() + " has had no effect, and would"

@@ -31,6 +31,7 @@ class UserFilesTest {
     private Path hba;
     private SettingsFiles shared;
     private UserFiles files;
+    private ClientRules rules;
 
     @BeforeEach
     void create() throws IOException {
@@ -56,6 +57,18 @@ class UserFilesTest {
         ServerFiles serverFiles = new ServerFiles(data, settings.state());
         shared = new SettingsFiles(serverFiles, DurableFiles.ofAgent());
         files = new UserFiles(settings, serverFiles, DurableFiles.ofAgent(), shared);
+        rules = new ClientRules(settings, serverFiles, files);
+    }
+
+    @Test
+    void the_public_socket_is_refused_while_the_own_rules_cannot_be_checked_for_trust() throws Exception {
+        Files.createDirectories(root.resolve("own"));
+        write(hba, "local all all trust\nhost all @missing all md5\n");
+        PostgresSettings optIn =
+                new PostgresSettings(Map.of("unix_socket_directories", "/run/postgresql"), List.of(), List.of());
+
+        assertThat(rules.dormantTrustRules(optIn)).singleElement().asString().contains(hba.toString(), "missing");
+        assertThat(rules.dormantTrustRules(PostgresSettings.NONE)).isEmpty();
     }
 
     @Test
