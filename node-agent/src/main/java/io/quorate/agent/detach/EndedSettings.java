@@ -62,6 +62,17 @@ final class EndedSettings {
         return report;
     }
 
+    /** Lists the cluster-wide access rules, for a server whose own rules from before the cluster are not known. */
+    static List<String> endedRules(PostgresSettings last) {
+        List<String> report = new ArrayList<>();
+        list(
+                "warning: these cluster-wide access rules no longer apply, and the server's own pg_hba.conf may accept"
+                        + " clients that they rejected; review that file before you start the server:",
+                rulesOnlyIn(last, PostgresSettings.NONE),
+                report);
+        return report;
+    }
+
     /** Omits a value that appears to be a secret, because the agent also writes the report to its log. */
     private static String describe(String name, String value) {
         return LikelySecrets.isParameter(name, value)

@@ -42,6 +42,9 @@ final class StandaloneServer {
                 + context.settings().userHba()
                 + ", and the TLS certificate that the agent provided no longer apply");
         report.addAll(EndedSettings.report(cluster, values));
+        if (cluster.adopted().isEmpty() && own.exists()) {
+            report.addAll(EndedSettings.endedRules(cluster.last()));
+        }
         retainSettingsCopy();
         reportRetainedData();
         Path script = changes.file(RoleRemoval.SCRIPT);

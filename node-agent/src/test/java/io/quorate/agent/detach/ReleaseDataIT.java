@@ -63,8 +63,10 @@ class ReleaseDataIT {
     void a_server_that_is_started_afterwards_is_writable_also_when_the_leases_deadline_has_passed() throws IOException {
         Duration deadline = clock.now().plusSeconds(8);
         guard.arm(deadline);
+        Files.writeString(a.dataFile("quorate.settings"), "host all all all reject\n");
 
         assertThat(String.join("\n", a.done(detachOperation().detach(LIMIT))))
+                .contains("may accept clients that they rejected", "\n  host all all all reject\n")
                 .contains("stopped the guards", "quorate_node_b, quorate_node_c")
                 .contains("pg_drop_replication_slot('barman')");
 
