@@ -1,5 +1,6 @@
 package io.quorate.client.settings;
 
+import io.quorate.common.HbaRuleTypes;
 import io.quorate.proto.v1.Parameter;
 import io.quorate.proto.v1.PermanentSlot;
 import io.quorate.proto.v1.SettingsVersion;
@@ -37,7 +38,6 @@ public record SettingsDraft(
     private static final Pattern ASSIGNMENT = Pattern.compile("([A-Za-z_][A-Za-z0-9_$.]*)\\s*=\\s*(.*)");
     private static final Pattern QUOTED = Pattern.compile("'((?:[^'\\\\]|''|\\\\.)*)'\\s*(?:#.*)?");
     private static final Pattern SLOT_FORM = Pattern.compile("([^:\\s]+)(?::([^:].*:[^:\\s]+))?");
-    private static final Pattern HBA = Pattern.compile("(?:host|hostssl|hostnossl|hostgssenc|hostnogssenc|local)\\s.*");
 
     public SettingsDraft {
         parameters = Collections.unmodifiableSortedMap(new TreeMap<>(parameters));
@@ -217,7 +217,7 @@ public record SettingsDraft(
         for (String each : text) {
             String line = each.strip();
             Matcher assignment = ASSIGNMENT.matcher(line);
-            if (HBA.matcher(line).matches()) {
+            if (HbaRuleTypes.isRule(line)) {
                 hbaLines.add(line);
             } else if (line.startsWith(IDENT)) {
                 identLines.add(line.substring(IDENT.length()).strip());

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -53,21 +54,15 @@ public final class SharedSettings {
      */
     public static Map<String, String> withRecorded(Map<String, String> specified, ClusterSettings recorded) {
         Map<String, String> texts = new TreeMap<>(specified);
-        Map.<Setting<?>, Object>of(
-                        Schema.LEASE_DURATION, recorded.leaseDuration(),
-                        Schema.LEASE_MARGIN, recorded.leaseMargin(),
-                        Schema.LEASE_RENEWAL_INTERVAL, recorded.renewalInterval(),
-                        Schema.DURABILITY, recorded.durability(),
-                        Schema.ACKNOWLEDGEMENTS, recorded.acknowledgements(),
-                        Schema.MAX_LAG_ON_FAILOVER, recorded.maxLagOnFailoverBytes(),
-                        Schema.EAGER_FAILOVER, recorded.eagerFailover())
-                .forEach((setting, value) -> {
-                    if (setting.isDefault(value)) {
-                        texts.remove(setting.path());
-                    } else {
-                        texts.put(setting.path(), EffectiveValue.text(value));
-                    }
-                });
+        Map<String, Setting<?>> known = Schema.within(Schema.NODE_SETTINGS, "");
+        ActiveSettings.FIXED_AT_CREATION.forEach((path, getter) -> {
+            Object value = getter.apply(recorded);
+            if (Objects.requireNonNull(known.get(path), path).isDefault(value)) {
+                texts.remove(path);
+            } else {
+                texts.put(path, EffectiveValue.text(value));
+            }
+        });
         return texts;
     }
 

@@ -2,6 +2,7 @@ package io.quorate.agent.detach;
 
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ConfigTree;
+import io.quorate.agent.postgres.config.ListenerSettings;
 import io.quorate.agent.postgres.datadir.ConfigLine;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import java.io.IOException;
@@ -53,11 +54,8 @@ record ParameterValues(Map<String, String> values) {
         return !OFF.contains(get(name, "").toLowerCase(Locale.ROOT));
     }
 
-    /** Splits the value of a parameter that is a comma-separated list. */
+    /** Splits the value of a parameter that is a comma-separated list. An invalid list has no elements. */
     static List<String> elements(String value) {
-        return Stream.of(value.split(",", -1))
-                .map(element -> element.strip().replace("\"", ""))
-                .filter(element -> !element.isEmpty())
-                .toList();
+        return ListenerSettings.split(value).orElse(List.of());
     }
 }

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.common.HbaRuleTypes;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import java.util.ArrayList;
@@ -17,8 +18,6 @@ import java.util.TreeMap;
  * effects.
  */
 public final class SettingsRules {
-    private static final Set<String> HBA_TYPES =
-            Set.of("local", "host", "hostssl", "hostnossl", "hostgssenc", "hostnogssenc");
 
     /**
      * The values of synchronous_commit, including PostgreSQL's synonyms, with which a commit waits until the standbys
@@ -162,9 +161,7 @@ public final class SettingsRules {
     }
 
     private static void checkLine(String line, List<Refusal> refusals) {
-        List<String> fields = List.of(line.strip().split("\\s+"));
-        String type = fields.get(0);
-        if (!HBA_TYPES.contains(type)) {
+        if (!HbaRuleTypes.isRule(line)) {
             refusals.add(new Refusal(
                     Optional.empty(),
                     "invalid pg_hba.conf rule '" + line

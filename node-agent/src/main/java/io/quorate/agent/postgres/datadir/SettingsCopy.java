@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.os.RawText;
+import io.quorate.common.HbaRuleTypes;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
@@ -23,7 +24,6 @@ public final class SettingsCopy {
             """;
     private static final String IDENT = "ident ";
     private static final String SLOT = "slot ";
-    private static final String HBA = "(local|host(ssl|nossl|gssenc|nogssenc)?) .*";
 
     private SettingsCopy() {}
 
@@ -65,7 +65,7 @@ public final class SettingsCopy {
         List<String> identLines = new ArrayList<>();
         List<PermanentSlot> slots = new ArrayList<>();
         for (String line : text.lines().map(String::strip).toList()) {
-            if (line.matches(HBA)) {
+            if (HbaRuleTypes.isRule(line)) {
                 hbaLines.add(line);
             } else if (line.startsWith(IDENT)) {
                 identLines.add(line.substring(IDENT.length()));
