@@ -146,6 +146,10 @@ class AdoptionSystemdIT {
         assertThat(Files.readAllLines(hosts.shared("starts")))
                 .hasSizeGreaterThan(RESTARTS)
                 .doesNotContain("in recovery: false");
+        assertThat(hosts.succeed(HOST, "cat /tmp/by-hand/log"))
+                .as("the start lock, and not a mistake in the loop, has stopped the starts")
+                .contains("quorate-start-lock")
+                .doesNotContain("ready to accept connections");
     }
 
     private static void rebootAndLosePower(SystemdHosts hosts, DebianWorkload workload) {
@@ -179,7 +183,7 @@ class AdoptionSystemdIT {
                 .takeWhile(line -> !line.startsWith("the script runs"))
                 .filter(line -> line.startsWith("  "))
                 .toList();
-        assertThat(report).contains("WAL archiving");
+        assertThat(report).contains("WAL archiving").doesNotContain("local =", "max_connections");
         assertThat(commands).as(report).isNotEmpty();
         commands.forEach(command -> hosts.succeed(HOST, command));
     }
