@@ -16,7 +16,7 @@ import java.util.List;
 public final class ClusterRoles {
     /**
      * The comment on an application role or database that Quorate has created. It is replicated and backed up with the
-     * object, so that any node can tell the object from one that existed before an adoption.
+     * object, so that any node can distinguish the object from one that existed before an adoption.
      */
     public static final String CREATED_COMMENT = "Created by Quorate";
 
