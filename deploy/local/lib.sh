@@ -212,7 +212,7 @@ install_unstarted() {
     update-rc.d "$service" disable
 }
 
-# Installs what is missing of: jdk maven postgresql iproute2 debootstrap docker haproxy pgbouncer prometheus chromium curl libfaketime shellcheck etcd patroni. Without the right to install it says what to install, and ends.
+# Installs what is missing of: jdk maven postgresql iproute2 debootstrap docker haproxy pgbouncer prometheus chromium curl libfaketime shellcheck etcd patroni tini. Without the right to install it says what to install, and ends.
 ensure() {
     local tool missing=() packages=()
     for tool in "$@"; do
@@ -228,13 +228,13 @@ ensure() {
             xfsprogs) have xfs_io || missing+=(xfsprogs) packages+=(xfsprogs) ;;
             systemd-container) have systemd-nspawn || missing+=(systemd-container) packages+=(systemd-container) ;;
             debootstrap) have debootstrap || missing+=(debootstrap) packages+=(debootstrap) ;;
-            haproxy | pgbouncer | prometheus | curl | docker-compose | pgbackrest | shellcheck) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
+            haproxy | pgbouncer | prometheus | curl | docker-compose | pgbackrest | shellcheck | tini) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
             etcd) have etcd || missing+=(etcd) packages+=(etcd-server) ;;
             patroni) have patroni || missing+=(patroni) packages+=(patroni python3-etcd) ;;
             chromium) { have chromium && have chromedriver; } || missing+=(chromium) packages+=(chromium chromium-driver) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, shellcheck, etcd, patroni" ;;
+            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, shellcheck, etcd, patroni, tini" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then
@@ -247,7 +247,7 @@ ensure() {
     fi
     for tool in "${missing[@]}"; do
         case $tool in
-            maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | pgbackrest | shellcheck) apt_install "$tool" ;;
+            maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | pgbackrest | shellcheck | tini) apt_install "$tool" ;;
             *) "install_$tool" ;;
         esac
     done

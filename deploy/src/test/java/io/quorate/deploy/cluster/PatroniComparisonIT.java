@@ -1,5 +1,6 @@
 package io.quorate.deploy.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
@@ -7,6 +8,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -24,6 +26,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PatroniComparisonIT {
     private final BenchmarkReport report = new BenchmarkReport();
+
+    @BeforeAll
+    void require_that_orphans_are_reaped_at_once() {
+        Stream<String> ancestors = Stream.iterate(
+                        ProcessHandle.current().parent(),
+                        Optional::isPresent,
+                        process -> process.flatMap(ProcessHandle::parent))
+                .flatMap(Optional::stream)
+                .flatMap(process -> process.info().command().stream());
+        assertThat(ancestors)
+                .as("a slow init process would prolong Patroni's outages; run deploy/local/bench --patroni")
+                .anyMatch(command -> command.endsWith("/tini"));
+    }
 
     @BeforeAll
     void record_the_conditions() throws IOException {
