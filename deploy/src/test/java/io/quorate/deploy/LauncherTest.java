@@ -89,6 +89,7 @@ class LauncherTest {
 
     @Test
     void a_class_archive_is_used_only_with_the_java_version_that_created_it() throws IOException {
+        reportUserId(UNPRIVILEGED_UID);
         for (String program : List.of("agent", "clusterctl")) {
             Path record = record(program);
             String launcher = program.equals("agent") ? "quorate-agent" : program;
@@ -139,6 +140,23 @@ class LauncherTest {
             Files.setAttribute(path, "unix:uid", 0);
         }
         assertThat(start("clusterctl").output()).contains("SharedArchiveFile");
+    }
+
+    @Test
+    void root_does_not_use_the_class_archive_of_the_agent() throws IOException {
+        Path record = record("agent");
+        environment.put("JAVA_HOME", java("17.0.15"));
+        reportUserId(UNPRIVILEGED_UID);
+        assertThat(start("quorate-agent", "stop").output()).contains(record.toString());
+        reportUserId(0);
+        assertThat(start("quorate-agent", "stop").output()).endsWith("stop\n").doesNotContain("SharedArchiveFile");
+    }
+
+    /** Replaces the id command, so that the result does not depend on the user who runs the test. */
+    private void reportUserId(int uid) throws IOException {
+        Path stubs = Files.createDirectories(folder.resolve("stubs"));
+        makeExecutable(Files.writeString(stubs.resolve("id"), "#!/bin/sh\necho " + uid + "\n"));
+        environment.put("PATH", stubs + ":/usr/bin:/bin");
     }
 
     private Path record(String program) throws IOException {
