@@ -33,7 +33,7 @@ public final class PausedRecovery {
      */
     public Map<String, String> lacking(Duration limit) throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(limit);
-        try (ServerSession session = context.sessions().open(deadline)) {
+        try (ServerSession session = context.sessions().openQuickly(deadline)) {
             return SessionObservation.of(session).isReplayPaused()
                     ? new RequiredMinimums(context).lacking(session, deadline)
                     : Map.of();

@@ -62,6 +62,15 @@ class KeptSessionsIT {
         assertThat(b.done(b.server().stopReceiver(new Epoch(2), LIMIT)).lsn()).isGreaterThan(end.lsn());
     }
 
+    @Test
+    void the_periodic_check_for_paused_replay_needs_no_new_session() throws Exception {
+        long before = logins();
+
+        assertThat(b.nodeSettings().lackingForReplay(LIMIT)).isEmpty();
+
+        assertThat(logins()).isPositive().isEqualTo(before);
+    }
+
     private long logins() {
         return b.log().lines().filter(line -> line.contains(LOGIN)).count();
     }
