@@ -185,7 +185,7 @@ public final class DataDetach {
             return done;
         }
         requireCompleteData();
-        List<Long> unused = context.programs().killLeftOver(deadline);
+        List<Long> unused = context.programs().killLeftOver();
         ControlData control = context.programs().controlData(context.files().data(), deadline);
         if (context.processes().all().isEmpty()) {
             dropSlots(done);

@@ -195,8 +195,11 @@ public final class UpgradeRun {
                 throw new OperationFailed(String.join("; ", errors));
             }
         } finally {
-            List<Long> unused = context.programs().killLeftOver(deadline);
-            fence.restore();
+            try {
+                List<Long> unused = context.programs().killLeftOver();
+            } finally {
+                fence.restore();
+            }
         }
         new UserFileCopier(context.writer()).copy(old.data(), fresh);
         new UpgradeServerConfig(context).keepOriginLimit(fresh);

@@ -161,12 +161,13 @@ public final class PostgresPrograms {
 
     /**
      * Kills the programs that a previous agent left running when it died. Call this before an operation, because it
-     * would also kill the programs of a running operation.
+     * would also kill the programs of a running operation. It has its own timeout, so that it can also clean up after
+     * an operation whose deadline has passed.
      *
      * @return the pids of the killed processes
      */
-    public List<Long> killLeftOver(Deadline deadline) throws IOException, InterruptedException {
-        return leftOvers.killAll(deadline.atMost(KILL_TIMEOUT).remaining());
+    public List<Long> killLeftOver() throws IOException, InterruptedException {
+        return leftOvers.killAll(KILL_TIMEOUT);
     }
 
     /** Runs a program in the given working directory, for programs that write files there. */

@@ -194,7 +194,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public ActionResult<Void> initialise(Duration deadline) {
         return attemptVoid("initialise", deadline, limit -> {
-            beginChange(limit);
+            beginChange();
             own.forgetSystem();
             new Initialisation(context).run(limit);
         });
@@ -205,7 +205,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         return attempt("start", deadline, limit -> {
             catchUp.stop();
             own.acquire();
-            killLeftoverProgramsOnce(limit);
+            killLeftoverProgramsOnce();
             // Read this before the system identifier, because updateClusterState writes them in the opposite order.
             boolean mayBeRecorded = isHolder;
             ReplacementDirectories.settleAll(context, own.clusterSystem(), mayBeRecorded);
@@ -225,7 +225,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public ActionResult<WalPosition> stopReceiver(Epoch promised, Duration deadline) {
         return attempt("stop the WAL receiver", deadline, limit -> {
-            killLeftoverProgramsOnce(limit);
+            killLeftoverProgramsOnce();
             return catchUp.stopForPromise(remaining -> new WalReceiverStop(context).run(promised, remaining), limit);
         });
     }
@@ -337,7 +337,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public ActionResult<Void> cloneFrom(Upstream upstream, Duration deadline, Runnable begins) {
         return attemptVoid("clone", deadline, limit -> {
-            beginChange(limit);
+            beginChange();
             if (standbyUpgrade.tryUpgrade(upstream)) {
                 return;
             }
@@ -348,7 +348,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public Optional<Rebuilder> rebuilder() {
         return Optional.of((cluster, request, stallLimit, onStart) -> attemptVoid("clone", stallLimit, limit -> {
-            beginChange(limit);
+            beginChange();
             Upstream primary = Upstream.of(cluster.state(), cluster.statuses());
             if (request.isPresent()) {
                 // The operator has asked for a new copy, perhaps because the standby's files are damaged.
@@ -364,7 +364,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     public ActionResult<Void> rewindTo(Upstream upstream, Duration deadline) {
         return attemptVoid("rewind", deadline, limit -> {
             context.live().promise().requireAllowed(upstream);
-            beginChange(limit);
+            beginChange();
             new RewindRun(context, upstream, deadline).run();
         });
     }
@@ -373,18 +373,18 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
      * Kills leftover programs at most once, for frequent or urgent operations. One scan of all processes is enough
      * until another program is started.
      */
-    private void killLeftoverProgramsOnce(Deadline deadline) throws IOException, InterruptedException {
+    private void killLeftoverProgramsOnce() throws IOException, InterruptedException {
         if (!isNoProgramLeft) {
-            killLeftoverPrograms(deadline);
+            killLeftoverPrograms();
             isNoProgramLeft = true;
         }
     }
 
-    private void beginChange(Deadline deadline) throws IOException, OperationNotStarted, InterruptedException {
+    private void beginChange() throws IOException, OperationNotStarted, InterruptedException {
         own.acquire();
         catchUp.stop();
         isNoProgramLeft = false;
-        killLeftoverPrograms(deadline);
+        killLeftoverPrograms();
     }
 
     /**
@@ -392,8 +392,8 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
      * be gone before the directory is touched and before a WAL position is reported. Must not be called during an
      * operation, whose own programs would be killed too.
      */
-    private void killLeftoverPrograms(Deadline deadline) throws IOException, InterruptedException {
-        List<Long> killed = context.programs().killLeftOver(deadline);
+    private void killLeftoverPrograms() throws IOException, InterruptedException {
+        List<Long> killed = context.programs().killLeftOver();
         if (!killed.isEmpty()) {
             Path data = context.files().data();
             LOG.atWarn()

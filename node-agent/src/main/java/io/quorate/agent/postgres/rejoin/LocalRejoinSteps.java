@@ -44,7 +44,7 @@ public final class LocalRejoinSteps implements RejoinSteps {
      */
     @FunctionalInterface
     public interface Takeover {
-        void run(Deadline deadline) throws IOException, OperationFailed, InterruptedException;
+        void run() throws IOException, OperationFailed, InterruptedException;
     }
 
     public LocalRejoinSteps(ServerContext context, Takeover takeover) {
@@ -79,7 +79,7 @@ public final class LocalRejoinSteps implements RejoinSteps {
     public ActionResult<Void> resumeRewind(Upstream upstream, Duration stallLimit) {
         return Attempts.runAndCatch("rewind", stallLimit, limit -> {
             context.live().promise().requireAllowed(upstream);
-            takeover.run(limit);
+            takeover.run();
             new RewindRun(context, upstream, stallLimit).resume();
             return ActionResult.done();
         });
@@ -97,7 +97,7 @@ public final class LocalRejoinSteps implements RejoinSteps {
                 record = probe.blockingRecord();
             }
             if (record.isPresent()) {
-                takeover.run(limit);
+                takeover.run();
                 new ServerStop(context).run(limit);
                 long segmentBytes = context.programs()
                         .controlData(context.files().data(), Deadline.in(stallLimit))
