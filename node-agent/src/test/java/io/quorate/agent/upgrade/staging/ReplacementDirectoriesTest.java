@@ -6,22 +6,28 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.LeftOverPrograms;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.Staging;
 import io.quorate.agent.postgres.rejoin.RetainedDataReport;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
+import io.quorate.agent.upgrade.UpgradeRun;
+import io.quorate.agent.upgrade.model.UpgradeOrder;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -388,5 +394,36 @@ class ReplacementDirectoriesTest {
 
         assertInUse("15");
         assertThat(ReplacementDirectories.retained(context, 13_000)).isPresent();
+    }
+
+    @Test
+    void a_timeout_of_pg_upgrade_kills_its_server_and_fences_the_old_data() throws IOException {
+        Path staging = Files.createDirectories(context.files().upgrading());
+        writeProgram("postgres", "echo 'postgres (PostgreSQL) 18.0'");
+        writeProgram("pg_controldata", """
+                echo "Database system identifier: 15000
+                Database cluster state: shut down
+                Latest checkpoint's TimeLineID: 1
+                Latest checkpoint location: 0/1000028
+                Min recovery ending loc's timeline: 0
+                Data page checksum version: 1"
+                """);
+        // Like a postmaster, the first sleep is not a descendant of pg_upgrade.
+        writeProgram("pg_upgrade", "(sleep 60 >/dev/null 2>&1 &); touch started; exec sleep 60");
+        UpgradeRun upgrade = new UpgradeRun(context, UpgradeOrder.toVersion(18, false, true));
+
+        assertThatThrownBy(() -> upgrade.createNewData(Deadline.in(Duration.ofSeconds(5))))
+                .isInstanceOf(OperationFailed.class);
+
+        assertThat(staging.resolve("started")).exists();
+        assertThat(new LeftOverPrograms(context.files().data()).all()).isEmpty();
+        assertThat(new StandingFence(context.files().beforeUpgrade()).isRaised())
+                .isTrue();
+    }
+
+    private void writeProgram(String name, String script) throws IOException {
+        Path file = Files.createDirectories(directory.resolve("bin")).resolve(name);
+        Files.writeString(file, "#!/bin/sh\n" + script + "\n");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 }
