@@ -70,8 +70,8 @@ final class AdoptCheckCommand implements Callable<Integer> {
             arguments.add("--all");
         }
         try {
-            Optional<Integer> exitCodeAsOwner =
-                    RunAsOwner.runFor(loaded.get().toServerSettings().data(), arguments, err);
+            Optional<Integer> exitCodeAsOwner = RunAsOwner.runForConfigured(
+                    loaded.get().toServerSettings().data(), config.path(context.environment()), arguments, err);
             return exitCodeAsOwner.isPresent()
                     ? exitCodeAsOwner.get()
                     : context.dataDirectories()

@@ -68,7 +68,8 @@ final class DetachDataCommand implements Callable<Integer> {
             arguments.add("--undo");
         }
         try {
-            Optional<Integer> exitCodeAsOwner = new RunAsOwner(loaded.get()).run(arguments, "nothing to detach", err);
+            Optional<Integer> exitCodeAsOwner = new RunAsOwner(loaded.get())
+                    .run(config.path(context.environment()), arguments, "nothing to detach", err);
             return exitCodeAsOwner.isPresent() ? exitCodeAsOwner.get() : run(loaded.get());
         } catch (IOException e) {
             err.println("run this command as the agent's user or as root (" + e + ")");

@@ -33,9 +33,10 @@ final class RunAsOwner {
      * Runs this program with the given arguments as the agent's user, and returns its exit code. Returns empty if the
      * user does not need to change.
      *
+     * @param file the agent configuration file
      * @param nothingToDoMessage the message to print if no agent has ever run here, so that there is nothing to do
      */
-    Optional<Integer> run(List<String> arguments, String nothingToDoMessage, PrintWriter err)
+    Optional<Integer> run(Path file, List<String> arguments, String nothingToDoMessage, PrintWriter err)
             throws IOException, InterruptedException {
         if (!isRoot(SELF)) {
             return Optional.empty();
@@ -45,24 +46,22 @@ final class RunAsOwner {
             err.println(nothingToDoMessage + ": node " + config.node() + " was never started on this machine");
             return Optional.of(AgentExit.OK.code());
         }
-        return run(findAgentOwnedPath.get(), arguments, err);
+        return runForConfigured(findAgentOwnedPath.get(), file, arguments, err);
     }
 
     /**
-     * Works like {@link #run(List, String, PrintWriter)} whether or not an agent has ever run here.
+     * Works like {@link #run(Path, List, String, PrintWriter)} whether or not an agent has ever run here.
      *
      * @param file the agent configuration file
      */
     Optional<Integer> runOnAnyNode(Path file, List<String> arguments, PrintWriter err)
             throws IOException, InterruptedException {
         Optional<Path> owned = isRoot(SELF) ? findAgentOwnedPath() : Optional.empty();
-        return owned.isPresent() && !isRoot(owned.get())
-                ? run(owned.get(), arguments, err)
-                : runNew(file, arguments, err);
+        return owned.isPresent() ? runForConfigured(owned.get(), file, arguments, err) : runNew(file, arguments, err);
     }
 
     /**
-     * Works like {@link #run(List, String, PrintWriter)} for a node that is still being set up. The agent's user is
+     * Works like {@link #run(Path, List, String, PrintWriter)} for a node that is still being set up. The agent's user is
      * taken from the owner of the configuration directory, which the system packages create.
      *
      * @param file the agent configuration file
@@ -90,6 +89,17 @@ final class RunAsOwner {
     static Optional<Integer> runFor(Path directory, List<String> arguments, PrintWriter err)
             throws IOException, InterruptedException {
         return isRoot(SELF) && Files.exists(directory) ? run(directory, arguments, err) : Optional.empty();
+    }
+
+    /**
+     * Works like {@link #runFor} for a path that the configuration file names. If that path is missing or belongs to
+     * root, the owner of the configuration directory is used. That user chooses {@code postgres.binaries}, and must not
+     * be able to make root run those programs.
+     */
+    static Optional<Integer> runForConfigured(Path path, Path file, List<String> arguments, PrintWriter err)
+            throws IOException, InterruptedException {
+        Optional<Integer> exitCode = runFor(path, arguments, err);
+        return exitCode.isPresent() ? exitCode : runNew(file, arguments, err);
     }
 
     private static Optional<Integer> run(Path owned, List<String> arguments, PrintWriter err)

@@ -71,7 +71,8 @@ final class StopCommand implements Callable<Integer> {
                 config.path(context.environment()).toAbsolutePath().toString()));
         timeout.ifPresent(seconds -> arguments.addAll(List.of("--timeout", seconds.toString())));
         try {
-            Optional<Integer> exitCodeAsOwner = new RunAsOwner(loaded.get()).run(arguments, "nothing to stop", err);
+            Optional<Integer> exitCodeAsOwner = new RunAsOwner(loaded.get())
+                    .run(config.path(context.environment()), arguments, "nothing to stop", err);
             return exitCodeAsOwner.isPresent() ? exitCodeAsOwner.get() : stop(loaded.get());
         } catch (IOException e) {
             err.println("could not stop this node as user " + System.getProperty("user.name")

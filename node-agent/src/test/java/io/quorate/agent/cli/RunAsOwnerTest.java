@@ -84,24 +84,17 @@ class RunAsOwnerTest {
     /** Such an agent has neither a data directory nor a Raft log. */
     @Test
     void bootstrapping_agent_is_also_stopped_as_its_user() throws Exception {
-        Path file = Files.writeString(folder.resolve("agent.yaml"), """
-                cluster: demo
-                node: node-a
-                state_directory: %1$s/state
-                raft_directory: %1$s/raft
-                peers: [{name: node-a, raft: "127.0.0.1:1", api: "127.0.0.1:2", postgres: "127.0.0.1:3"}]
-                postgres: {data: %1$s/data, binaries: /srv/bin}
-                """.formatted(folder));
+        Path file = writeConfig(folder);
         RunAsOwner program = new RunAsOwner(ConfigFile.read(file, Map.of()).config());
         PrintWriter out = new PrintWriter(err, true);
-        assertThat(program.run(List.of("stop"), "nothing to stop", out)).contains(0);
+        assertThat(program.run(file, List.of("stop"), "nothing to stop", out)).contains(0);
         assertThat(err.toString()).contains("nothing to stop");
 
         Path lock = AgentLock.path(Files.createDirectory(folder.resolve("state")));
         Files.setAttribute(Files.createFile(lock), "unix:uid", UNPRIVILEGED_ID);
         Files.setAttribute(lock, "unix:gid", UNPRIVILEGED_ID);
 
-        assertThat(program.run(List.of("stop"), "nothing to stop", out)).contains(5);
+        assertThat(program.run(file, List.of("stop"), "nothing to stop", out)).contains(5);
         assertThat(folder.resolve("heard")).content().isEqualTo(UNPRIVILEGED_ID + " stop\n");
     }
 
@@ -111,5 +104,30 @@ class RunAsOwnerTest {
         assertThat(run(Files.createDirectory(folder.resolve("roots")).resolve("quorate-agent.yaml")))
                 .isEmpty();
         assertThat(folder.resolve("heard")).doesNotExist();
+    }
+
+    @Test
+    void a_configuration_that_names_a_directory_of_root_is_used_as_its_own_user() throws Exception {
+        Path etc = Files.createDirectory(folder.resolve("etc"));
+        Files.setAttribute(etc, "unix:uid", UNPRIVILEGED_ID);
+        Files.createDirectory(folder.resolve("data"));
+        Path file = writeConfig(etc);
+        RunAsOwner program = new RunAsOwner(ConfigFile.read(file, Map.of()).config());
+
+        assertThat(program.run(file, List.of("stop"), "nothing to stop", new PrintWriter(err, true)))
+                .contains(5);
+
+        assertThat(folder.resolve("heard")).content().isEqualTo(UNPRIVILEGED_ID + " stop\n");
+    }
+
+    private Path writeConfig(Path directory) throws IOException {
+        return Files.writeString(directory.resolve("agent.yaml"), """
+                cluster: demo
+                node: node-a
+                state_directory: %1$s/state
+                raft_directory: %1$s/raft
+                peers: [{name: node-a, raft: "127.0.0.1:1", api: "127.0.0.1:2", postgres: "127.0.0.1:3"}]
+                postgres: {data: %1$s/data, binaries: /srv/bin}
+                """.formatted(folder));
     }
 }
