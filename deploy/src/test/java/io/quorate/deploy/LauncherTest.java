@@ -152,6 +152,15 @@ class LauncherTest {
         assertThat(start("quorate-agent", "stop").output()).endsWith("stop\n").doesNotContain("SharedArchiveFile");
     }
 
+    @Test
+    void the_class_archive_of_the_agent_is_not_used_if_the_user_is_unknown() throws IOException {
+        Path record = record("agent");
+        environment.put("JAVA_HOME", java("17.0.15"));
+        reportUserId(UNPRIVILEGED_UID);
+        Files.writeString(folder.resolve("stubs/id"), "#!/bin/sh\nexit 1\n");
+        assertThat(start("quorate-agent", "stop").output()).endsWith("stop\n").doesNotContain(record.toString());
+    }
+
     /** Replaces the id command, so that the result does not depend on the user who runs the test. */
     private void reportUserId(int uid) throws IOException {
         Path stubs = Files.createDirectories(folder.resolve("stubs"));
