@@ -157,6 +157,25 @@ public final class WalHistory {
         return Optional.empty();
     }
 
+    /** Returns the recorded promotion that created the timeline. */
+    public Optional<Promotion> promotionTo(Timeline timeline) {
+        return Optional.ofNullable(byTimeline.get(timeline));
+    }
+
+    /**
+     * Returns the promotion with which the history of the newest timeline left the given one. If that history passes
+     * through a promotion that was never reported, the next reported one is returned, whose fork is not earlier.
+     */
+    public Optional<Promotion> promotionFrom(Timeline timeline) {
+        Optional<Promotion> child = newest().flatMap(this::promotionTo);
+        while (child.isPresent()
+                && child.get().parentTimeline().isAfter(timeline)
+                && byTimeline.containsKey(child.get().parentTimeline())) {
+            child = promotionTo(child.get().parentTimeline());
+        }
+        return child.filter(promotion -> !timeline.isAfter(promotion.parentTimeline()));
+    }
+
     /** The result of {@link #relationTo}. */
     public enum Relation {
         IN_LINE,
