@@ -71,4 +71,9 @@ public record ServerObservation(
                 known.writesHang,
                 version);
     }
+
+    /** Returns the end of the last record that a standby has replayed. */
+    public Optional<WalPosition> replayPosition() {
+        return position.flatMap(end -> replayLsn.map(lsn -> new WalPosition(end.timeline(), lsn)));
+    }
 }

@@ -47,6 +47,11 @@ public interface PostgresServer {
         return Optional.empty();
     }
 
+    /** Returns the operations that detect lost WAL, or empty if this node has no server. */
+    default Optional<WalSteps> walSteps() {
+        return Optional.empty();
+    }
+
     /** Returns the operations that restart a primary on its timeline, or empty if this node has no server. */
     default Optional<RestartSteps> restartSteps() {
         return Optional.empty();

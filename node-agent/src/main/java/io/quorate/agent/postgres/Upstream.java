@@ -3,9 +3,9 @@ package io.quorate.agent.postgres;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
-import io.quorate.consensus.model.Promotion;
 import java.util.Map;
 import java.util.Optional;
 
@@ -40,7 +40,11 @@ public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean 
 
     /** Returns a data member as the source of a clone, with the epoch of the recorded primary. */
     public static Upstream of(NodeId node, ClusterState state, Map<NodeId, SeenStatus> others) {
-        Promotion primary = state.primary().orElseThrow();
+        return of(node, state, others, state.primary().orElseThrow().epoch());
+    }
+
+    /** Returns a data member's server with the given epoch, whether or not there is a primary. */
+    public static Upstream of(NodeId node, ClusterState state, Map<NodeId, SeenStatus> others, Epoch epoch) {
         Member member = Optional.ofNullable(state.members().get(node)).orElseThrow();
         int colon = member.postgresAddress().lastIndexOf(':');
         String host = member.postgresAddress().substring(0, colon).replaceAll("[\\[\\]]", "");
@@ -48,11 +52,11 @@ public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean 
                 node,
                 host,
                 Integer.parseInt(member.postgresAddress().substring(colon + 1)),
-                primary.epoch(),
+                epoch,
                 Optional.ofNullable(others.get(node))
                         .flatMap(seen -> seen.status().acceptsTls())
                         .orElse(false),
-                state.lease().orElseThrow().renewals());
+                state.lease().map(Lease::renewals).orElse(0L));
     }
 
     /** Returns a copy that specifies whether the upstream is known to accept TLS. */

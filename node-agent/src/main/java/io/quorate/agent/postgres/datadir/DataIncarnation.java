@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class DataIncarnation {
     private static final Logger LOG = LoggerFactory.getLogger(DataIncarnation.class);
-    private static final Pattern RECORD = Pattern.compile("([0-9a-f]{16}) born=(\\S+) (inode=.*)");
+    private static final Pattern RECORD = Pattern.compile("([0-9a-f]{16}) born=(\\S+) (damaged )?(inode=.*)");
     private static final String TOPIC = "incarnation";
     private static final String UNKNOWN = "?";
     private static final Duration STAT_TIMEOUT = Duration.ofMillis(500);
@@ -43,7 +43,8 @@ public final class DataIncarnation {
     private final UnfinishedRejoin rejoin;
     private final Problems problems;
     private final SecureRandom random = new SecureRandom();
-    private Optional<IncarnationRecord> known = Optional.empty();
+    private final FlushedWalFile flushedWal;
+    private volatile Optional<IncarnationRecord> known = Optional.empty();
 
     public DataIncarnation(ServerFiles files, DurableFiles writer, UnfinishedRejoin rejoin, Problems problems) {
         this.files = files;
@@ -51,6 +52,17 @@ public final class DataIncarnation {
         this.fence = new StandingFence(files.data());
         this.rejoin = rejoin;
         this.problems = problems;
+        this.flushedWal = new FlushedWalFile(files.flushedWal(), writer);
+    }
+
+    /** Returns the record of the WAL that this incarnation has flushed. */
+    public FlushedWalFile flushedWal() {
+        return flushedWal;
+    }
+
+    /** Returns the ID that was last read or written, if that incarnation is marked as damaged. Never blocks. */
+    public Optional<String> damagedId() {
+        return known.filter(IncarnationRecord::isDamaged).map(IncarnationRecord::id);
     }
 
     /**
@@ -115,7 +127,18 @@ public final class DataIncarnation {
 
     /** Durably starts a new incarnation after an initdb, a clone or a rewind has finished. */
     public synchronized String renew() throws IOException, InterruptedException {
-        return begin(DirectoryIdentity.of(files), "an initdb, a clone or a rewind has finished");
+        return begin(DirectoryIdentity.of(files), false, "an initdb, a clone or a rewind has finished");
+    }
+
+    /** Durably starts a new incarnation that is marked as damaged. Both are one write, so a crash cannot separate them. */
+    public synchronized void renewAsDamaged() throws IOException, InterruptedException {
+        String unused = begin(DirectoryIdentity.of(files), true, "it has lost flushed WAL");
+    }
+
+    /** Durably removes the mark of {@link #renewAsDamaged}, and keeps the ID. */
+    public synchronized void acceptDamage() throws IOException {
+        IncarnationRecord entry = known.orElseThrow(() -> new IOException("the data directory has no incarnation"));
+        record(new IncarnationRecord(entry.id(), entry.createdAt(), false, entry.identity()));
     }
 
     /** Durably removes the record, so that the directory stops belonging to this node as soon as it has no fence. */
@@ -134,7 +157,7 @@ public final class DataIncarnation {
         Optional<IncarnationRecord> present =
                 known.isPresent() || Files.notExists(files.incarnation()) ? known : recorded();
         if (present.isPresent()) {
-            record(new IncarnationRecord(present.get().id(), creationTime(next), DirectoryIdentity.of(next)));
+            record(new IncarnationRecord(present.get().id(), creationTime(next), false, DirectoryIdentity.of(next)));
         }
     }
 
@@ -152,7 +175,7 @@ public final class DataIncarnation {
             return Optional.of(entry.id());
         }
         if (entry.identity().mayBeSameAs(present) && isSameCreationTime(entry.createdAt(), creationTime(files))) {
-            record(new IncarnationRecord(entry.id(), entry.createdAt(), present));
+            record(new IncarnationRecord(entry.id(), entry.createdAt(), entry.isDamaged(), present));
             return Optional.of(entry.id());
         }
         return beginIfFenced(present, "the recorded data directory has been replaced by a different one");
@@ -164,12 +187,13 @@ public final class DataIncarnation {
      */
     private Optional<String> beginIfFenced(DirectoryIdentity present, String why)
             throws IOException, InterruptedException {
-        return fence.isMarked() ? Optional.of(begin(present, why)) : Optional.empty();
+        return fence.isMarked() ? Optional.of(begin(present, false, why)) : Optional.empty();
     }
 
-    private String begin(DirectoryIdentity identity, String why) throws IOException, InterruptedException {
-        IncarnationRecord entry =
-                new IncarnationRecord(String.format("%016x", random.nextLong()), creationTime(files), identity);
+    private String begin(DirectoryIdentity identity, boolean isDamaged, String why)
+            throws IOException, InterruptedException {
+        IncarnationRecord entry = new IncarnationRecord(
+                String.format("%016x", random.nextLong()), creationTime(files), isDamaged, identity);
         record(entry);
         LOG.atInfo()
                 .addKeyValue("incarnation", entry.id())
@@ -186,8 +210,9 @@ public final class DataIncarnation {
     private Optional<IncarnationRecord> recorded() throws IOException {
         Matcher matcher = RECORD.matcher(Files.readString(files.incarnation()).strip());
         return matcher.matches()
-                ? DirectoryIdentity.parse(matcher.group(3))
-                        .map(identity -> new IncarnationRecord(matcher.group(1), matcher.group(2), identity))
+                ? DirectoryIdentity.parse(matcher.group(4))
+                        .map(identity -> new IncarnationRecord(
+                                matcher.group(1), matcher.group(2), matcher.group(3) != null, identity))
                 : Optional.empty();
     }
 
@@ -226,10 +251,11 @@ public final class DataIncarnation {
      * The stored record of an incarnation.
      *
      * @param createdAt the creation time of the PG_VERSION file; {@link #UNKNOWN} if it cannot be determined
+     * @param isDamaged whether this incarnation began because the directory had lost flushed WAL
      */
-    private record IncarnationRecord(String id, String createdAt, DirectoryIdentity identity) {
+    private record IncarnationRecord(String id, String createdAt, boolean isDamaged, DirectoryIdentity identity) {
         String text() {
-            return id + " born=" + createdAt + " " + identity.text() + "\n";
+            return id + " born=" + createdAt + (isDamaged ? " damaged " : " ") + identity.text() + "\n";
         }
     }
 }

@@ -219,6 +219,11 @@ public record ServerFiles(Path data, Path state) {
         return state.resolve("initdb_system_identifier");
     }
 
+    /** Returns the file that records how much WAL the data directory has flushed. */
+    Path flushedWal() {
+        return state.resolve("flushed_wal");
+    }
+
     /** Returns the file that identifies the current incarnation of the data directory. */
     Path incarnation() {
         return state.resolve("incarnation");

@@ -110,6 +110,7 @@ public final class CrossingRecord {
     void discard() throws IOException, OperationFailed, InterruptedException {
         new ServerStop(context).run(Deadline.in(STOP_STALL));
         for (WalPosition record : records) {
+            context.incarnation().flushedWal().limitTo(record);
             wal.discardFrom(record);
             LOG.atInfo()
                     .addKeyValue("node", context.settings().node())

@@ -90,12 +90,23 @@ public final class UpstreamProbe {
     /** Reads the history of the upstream's timeline. */
     TimelineHistory history() throws SQLException, OperationFailed {
         try (ServerSession session = open()) {
-            String system = session.text("IDENTIFY_SYSTEM");
-            if (!isOwnSystem(system)) {
-                throw new OperationFailed(foreignSystem(system));
-            }
-            return history(session, StandbyPosition.of(session).timeline());
+            return history(session, walEnd(session).timeline());
         }
+    }
+
+    /** Reads where the other server's WAL ends. That server may be a standby. */
+    WalPosition walEnd() throws SQLException, OperationFailed {
+        try (ServerSession session = open()) {
+            return walEnd(session);
+        }
+    }
+
+    private WalPosition walEnd(ServerSession session) throws SQLException, OperationFailed {
+        String system = session.text("IDENTIFY_SYSTEM");
+        if (!isOwnSystem(system)) {
+            throw new OperationFailed(foreignSystem(system));
+        }
+        return StandbyPosition.of(session);
     }
 
     private boolean isOwnSystem(String system) {

@@ -34,7 +34,7 @@ public final class WalReceiverStop {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
 
     private static final Duration QUICK_POLL = Duration.ofMillis(5);
-    private static final String IS_SLEEPING = "SELECT EXISTS (SELECT FROM pg_stat_activity"
+    static final String IS_SLEEPING = "SELECT EXISTS (SELECT FROM pg_stat_activity"
             + " WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval')";
 
     private final ServerContext context;

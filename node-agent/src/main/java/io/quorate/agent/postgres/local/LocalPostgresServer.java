@@ -16,6 +16,7 @@ import io.quorate.agent.postgres.ServerStatistics;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.WalSteps;
 import io.quorate.agent.postgres.archive.FinalArchiveMark;
 import io.quorate.agent.postgres.catchup.ArchiveCatchUp;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -29,6 +30,7 @@ import io.quorate.agent.postgres.lifecycle.ClientAdmission;
 import io.quorate.agent.postgres.lifecycle.CommitWaits;
 import io.quorate.agent.postgres.lifecycle.LocalRestartSteps;
 import io.quorate.agent.postgres.lifecycle.LocalSuspicionSteps;
+import io.quorate.agent.postgres.lifecycle.LocalWalSteps;
 import io.quorate.agent.postgres.lifecycle.PromotionRun;
 import io.quorate.agent.postgres.lifecycle.ServerStart;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
@@ -108,6 +110,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
             CloneSettings clones,
             UnfinishedRejoin.Hook hook) {
         this.context = ServerContext.of(settings, account, processes, hook);
+        context.incarnation().flushedWal().load();
         this.own = own;
         this.rebuilds = new Rebuilds(context, own.claim(), clones);
         this.observer = new ServerObserver(context, own);
@@ -159,6 +162,11 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public Optional<RejoinSteps> rejoinSteps() {
         return Optional.of(new LocalRejoinSteps(context, this::beginChange));
+    }
+
+    @Override
+    public Optional<WalSteps> walSteps() {
+        return Optional.of(new LocalWalSteps(context));
     }
 
     @Override
@@ -425,6 +433,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     public void close() {
         catchUp.stop();
         observer.close();
+        context.incarnation().flushedWal().close();
     }
 
     private ActionResult<Void> inSession(String operation, Duration deadline, SessionStep step) {

@@ -102,6 +102,7 @@ public final class LocalRejoinSteps implements RejoinSteps {
                 long segmentBytes = context.programs()
                         .controlData(context.files().data(), Deadline.in(stallLimit))
                         .walSegmentBytes();
+                context.incarnation().flushedWal().limitTo(record.get());
                 new WalFiles(context.files().wal(), segmentBytes).discardFrom(record.get());
                 LOG.atInfo()
                         .addKeyValue("node", context.settings().node())

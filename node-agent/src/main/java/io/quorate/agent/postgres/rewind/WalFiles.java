@@ -54,6 +54,33 @@ public final class WalFiles {
     }
 
     /**
+     * Returns whether the flushed position lies inside the record that begins at {@code start}, and every page up to
+     * that position continues this record. PostgreSQL flushes and sends a part of a record only up to a page boundary
+     * (walsender.c, XLogSendPhysical), so any other position is the end of a complete record.
+     */
+    public boolean isInsideRecord(WalPosition start, Lsn flushed) throws IOException {
+        Path first = fileOf(start);
+        long pageBytes = hasPage(first, start.lsn().value() / segmentBytes * segmentBytes) ? pageBytes(first) : 0;
+        if (pageBytes < SMALLEST_PAGE || flushed.value() % pageBytes != 0) {
+            return false;
+        }
+        long position = skipHeader(start.lsn().value(), pageBytes);
+        long remaining = read(first, position % segmentBytes, Integer.BYTES).getInt(0);
+        for (long page = position / pageBytes * pageBytes; page < flushed.value(); page += pageBytes) {
+            Path file = fileOf(new WalPosition(start.timeline(), new Lsn(page)));
+            if (!hasPage(file, page)
+                    || (page > position
+                            && read(file, page % segmentBytes + REMAINING_LENGTH_OFFSET, Integer.BYTES)
+                                            .getInt(0)
+                                    != remaining)) {
+                return false;
+            }
+            remaining -= page + pageBytes - Math.max(position, skipHeader(page, pageBytes));
+        }
+        return remaining > 0;
+    }
+
+    /**
      * Returns whether recovery would read the record at the given position up to the end of its segment, and then lack the rest of it. Recovery
      * reads whole pages from {@code pg_wal}, so a part of the segment's last page is enough.
      *
