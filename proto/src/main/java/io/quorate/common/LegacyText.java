@@ -273,6 +273,14 @@ public final class LegacyText {
     }
 
     /**
+     * Returns the end of the stored reason for an election that had too few promises without that of a former primary.
+     * Agents read it before a rewind.
+     */
+    public static String reliedOnPromise(String formerPrimary) {
+        return "; the election relied on the promise of " + formerPrimary;
+    }
+
+    /**
      * Determines the cause of a promotion from its stored reason. Only the start of the reason is examined, because the
      * rest can contain a user name or a server message.
      */

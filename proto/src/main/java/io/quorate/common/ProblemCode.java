@@ -200,6 +200,18 @@ public enum ProblemCode {
             ProblemSeverity.NODE, "could not determine the incarnation of the data directory", Hints.AGENT_LOG),
     TIMELINE_UNKNOWN(
             ProblemSeverity.NODE, "the WAL is on a timeline that this cluster did not create", Hints.AGENT_LOG),
+    WAL_LOST(
+            ProblemSeverity.NODE,
+            "the node has lost WAL that it had flushed",
+            Hint.of(
+                    "check the storage of NODE; the node is rebuilt automatically once another node is the primary",
+                    "clusterctl events")),
+    REWIND_REFUSED(
+            ProblemSeverity.WRITES_MISSING,
+            "the standby has WAL that the primary has lost",
+            Hint.of(
+                    "copy the missing rows from NODE, which is not rewound; then run 'clusterctl reinit NODE'",
+                    "clusterctl reinit NODE")),
     TABLESPACE_SHARED(ProblemSeverity.NODE, "a tablespace shares a directory with retained data", Hints.AGENT_LOG),
     RETAINED_DATA_UNREADABLE(
             ProblemSeverity.NODE, "could not inspect the retained WAL and data directories", Hints.AGENT_LOG),

@@ -4,6 +4,8 @@ package io.quorate.common;
 public enum ProblemSeverity {
     NO_PRIMARY,
     WRITES_WAIT,
+    /** The primary may lack acknowledged writes. */
+    WRITES_MISSING,
     NO_SUCCESSOR,
     NODE,
     /** Nothing is broken, but a change is recommended. */
@@ -14,7 +16,7 @@ public enum ProblemSeverity {
     /** Returns the severity that JSON output and metrics show: critical, warning or note. */
     public String severity() {
         return switch (this) {
-            case NO_PRIMARY, WRITES_WAIT -> "critical";
+            case NO_PRIMARY, WRITES_WAIT, WRITES_MISSING -> "critical";
             case NO_SUCCESSOR, NODE, ADVICE -> "warning";
             case NOTE -> "note";
         };

@@ -2,6 +2,8 @@ package io.quorate.agent.decision;
 
 import io.quorate.agent.decision.sync.StandbySelection;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.common.Hint;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
@@ -15,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -29,6 +32,7 @@ import java.util.stream.Collectors;
  *     having replayed that WAL, then by priority, then by name
  * @param promises all promises, including those of nodes that are not candidates
  * @param obstacles at least one reason for every data member that is not a candidate
+ * @param affectedByLostWal the nodes that report a {@link LostWal#obstacle}; a candidate need not have their WAL
  * @param introduction see {@link PromiseSource#introduction}
  */
 public record Candidacy(
@@ -36,10 +40,12 @@ public record Candidacy(
         List<Promise> candidates,
         List<Promise> promises,
         Map<NodeId, List<Obstacle>> obstacles,
+        Set<NodeId> affectedByLostWal,
         String introduction) {
     public Candidacy {
         candidates = List.copyOf(candidates);
         promises = List.copyOf(promises);
+        affectedByLostWal = Set.copyOf(affectedByLostWal);
         obstacles = Collections.unmodifiableMap(new TreeMap<>(obstacles));
     }
 
@@ -88,7 +94,13 @@ public record Candidacy(
             }
         }
         candidates.sort(order(vacant));
-        return new Candidacy(vacant.state(), candidates, promises, refusals, source.introduction());
+        Set<NodeId> affected = refusals.keySet().stream()
+                .filter(node -> vacant.fresh(node)
+                        .flatMap(NodeStatus::notElectable)
+                        .filter(LostWal::isObstacle)
+                        .isPresent())
+                .collect(Collectors.toSet());
+        return new Candidacy(vacant.state(), candidates, promises, refusals, affected, source.introduction());
     }
 
     private static Comparator<Promise> order(ClusterView vacant) {
@@ -131,7 +143,27 @@ public record Candidacy(
      * over all others, even if it lacks WAL.
      */
     public Choice choice() {
-        return manualFailover().map(this::manualFailover).orElseGet(this::best);
+        return manualFailover().map(this::manualFailover).orElseGet(() -> withLostWalHint(best()));
+    }
+
+    /** Adds the command that accepts the loss to an election that is blocked while a node is affected by lost WAL. */
+    private Choice withLostWalHint(Choice choice) {
+        if (choice.obstacle().isEmpty() || affectedByLostWal.isEmpty()) {
+            return choice;
+        }
+        return promises.stream()
+                .filter(promise -> obstacles.getOrDefault(promise.node(), List.of()).stream()
+                        .allMatch(Obstacle::isWaivable))
+                .max(Comparator.comparing(Promise::position, state.walHistory()::compare)
+                        .thenComparing(promise -> !affectedByLostWal.contains(promise.node())))
+                .map(best -> "clusterctl failover --to " + best.node())
+                .map(command -> Choice.none(choice.obstacle()
+                        .get()
+                        .withHint(Hint.of(
+                                "start any data node that is down, because it may have the lost WAL; otherwise run '"
+                                        + command + "' to accept the loss",
+                                command))))
+                .orElse(choice);
     }
 
     /** Returns the pending manual failover, if there is one. */

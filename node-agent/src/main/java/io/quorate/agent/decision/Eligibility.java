@@ -151,8 +151,10 @@ public final class Eligibility {
         status.notElectable()
                 .filter(reason ->
                         seen.stream().noneMatch(obstacle -> obstacle.what().equals(ALSO_DERIVED.get(reason.code()))))
-                .map(Remark::text)
-                .map(reason -> Obstacle.blocking(reason, status.node() + " " + LegacyText.CANNOT_TAKE_OVER + reason))
+                .map(reason -> LostWal.isObstacle(reason)
+                        ? Obstacle.waivable(reason.text(), status.node() + " " + reason.text())
+                        : Obstacle.blocking(
+                                reason.text(), status.node() + " " + LegacyText.CANNOT_TAKE_OVER + reason.text()))
                 .ifPresent(all::add);
         all.addAll(seen);
         return all;

@@ -8,7 +8,10 @@ import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
+import io.quorate.consensus.command.Promises;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.SyncReplication;
 import io.quorate.consensus.model.Vacancy;
 import java.time.Duration;
 import java.util.List;
@@ -91,7 +94,26 @@ final class GrantRules {
                         view,
                         best.node(),
                         new Evidence.Promises(candidacy.promisesFor(best)),
-                        reason(view, best.node()))));
+                        reason(view, best.node()) + reliance(view.state(), best.node(), candidacy.promisesFor(best)))));
+    }
+
+    /**
+     * Returns a note for the grant reason if the election of another node is safe only as long as the last primary has
+     * lost no WAL. See {@link LostWal#lossyPromotion}.
+     */
+    private static String reliance(ClusterState state, NodeId to, List<Promise> promises) {
+        boolean isCounted = !state.activeSettings().isAsync()
+                && state.vacancy().filter(Vacancy::positionIsFinal).isEmpty();
+        return state.sync()
+                .map(SyncReplication::holder)
+                .filter(last -> isCounted && !last.equals(to))
+                .filter(last -> !Promises.coverAllAcknowledgedWrites(
+                        state,
+                        promises.stream()
+                                .filter(promise -> !promise.node().equals(last))
+                                .toList()))
+                .map(last -> LegacyText.reliedOnPromise(last.name()))
+                .orElse("");
     }
 
     private static ClusterAction granted(Choice choice, Function<Promise, ClusterAction> granting) {

@@ -21,6 +21,17 @@ final class LineageEvaluation {
     private LineageEvaluation() {}
 
     static Lineage read(NodeView view) {
+        if (!FactEvaluation.isPrimaryRecorded(view)) {
+            return Lineage.NOT_TOLD;
+        }
+        if (LostWal.isDamaged(view)) {
+            return Lineage.DAMAGED;
+        }
+        return LostWal.lossyPromotion(view).isPresent() ? Lineage.LOST_BY_PRIMARY : ofTimeline(view);
+    }
+
+    /** Compares the timeline histories, regardless of whether a node has lost WAL. */
+    static Lineage ofTimeline(NodeView view) {
         Optional<Relation> recorded = recorded(view);
         if (recorded.isEmpty()) {
             return Lineage.NOT_TOLD;

@@ -42,7 +42,9 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
     long missingBytes() {
         WalHistory history = candidacy.state().walHistory();
         Stream<WalPosition> last = candidacy.state().vacancy().flatMap(Vacancy::position).stream();
-        Stream<WalPosition> reported = candidacy.promises().stream().map(Promise::position);
+        Stream<WalPosition> reported = candidacy.promises().stream()
+                .filter(promise -> !candidacy.affectedByLostWal().contains(promise.node()))
+                .map(Promise::position);
         return Stream.concat(last, reported)
                 .mapToLong(at -> history.missingBytes(candidate.position(), at).orElse(UNKNOWN_BYTES))
                 .max()
@@ -125,7 +127,8 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
         }
         boolean isEach = promised.equals(Set.copyOf(copies));
         String why = "the data directory of " + Wording.list(copies)
-                + " was copied or replaced, so it may not contain every acknowledged write";
+                + (candidacy.affectedByLostWal().containsAll(copies) ? " has lost WAL" : " was copied or replaced")
+                + ", so it may not contain every acknowledged write";
         return Obstacle.waivable(what, isEach ? why : tooFew(recorded, promised) + "; " + why)
                 .withHint(Hint.of(
                         "if all nodes were moved by copying their data, run 'clusterctl failover --to "

@@ -122,7 +122,7 @@ public record NodeFacts(
     private boolean canKeepData() {
         return switch (lineage) {
             case NOT_TOLD, IN_LINE -> true;
-            case DIVERGED, WAL_GONE -> false;
+            case DIVERGED, WAL_GONE, DAMAGED, LOST_BY_PRIMARY -> false;
         };
     }
 
@@ -270,6 +270,10 @@ public record NodeFacts(
          * The WAL is part of the primary's timeline history, but the primary has removed WAL that this node still
          * needs.
          */
-        WAL_GONE
+        WAL_GONE,
+        /** This node has lost flushed WAL, so its data pages may be newer than its WAL. */
+        DAMAGED,
+        /** The WAL has diverged because a primary lost flushed WAL, of which this node may have the last copy. */
+        LOST_BY_PRIMARY
     }
 }

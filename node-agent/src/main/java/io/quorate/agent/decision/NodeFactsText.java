@@ -89,6 +89,8 @@ public final class NodeFactsText {
         return switch (facts.lineage()) {
             case DIVERGED -> "this node's WAL has diverged from the primary's timeline history";
             case WAL_GONE -> "the primary has removed WAL that this node still needs";
+            case DAMAGED -> "this node has lost flushed WAL";
+            case LOST_BY_PRIMARY -> "this node has WAL that a primary flushed and then lost";
             case NOT_TOLD, IN_LINE ->
                 switch (facts.receiver()) {
                     case CUT -> "the WAL receiver is stopped";

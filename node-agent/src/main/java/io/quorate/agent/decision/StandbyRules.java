@@ -68,7 +68,15 @@ final class StandbyRules {
             new NodeRule(
                     "N56",
                     "PostgreSQL repeatedly exited at startup because of its data, a primary is up, and no election needs this node: make a new clone",
-                    facts -> facts.is(Fact.DATA_UNUSABLE) && facts.is(Fact.PRIMARY_UP) && !facts.is(Fact.COUNTED),
+                    facts -> facts.is(Fact.DATA_UNUSABLE)
+                            && facts.lineage() != Lineage.LOST_BY_PRIMARY
+                            && facts.is(Fact.PRIMARY_UP)
+                            && !facts.is(Fact.COUNTED),
+                    NodeAction.CLONE),
+            new NodeRule(
+                    "N77",
+                    "this node has lost flushed WAL, so a rewind could not repair its data, and no election needs this node: make a new clone",
+                    facts -> facts.lineage() == Lineage.DAMAGED && facts.is(Fact.PRIMARY_UP) && !facts.is(Fact.COUNTED),
                     NodeAction.CLONE),
             new NodeRule(
                     "N76",
@@ -124,6 +132,11 @@ final class StandbyRules {
                     "an operator requested a restart of this standby: stop PostgreSQL, which is then started again",
                     facts -> facts.is(Fact.PRIMARY_RECORDED) && facts.request() == ServerRequest.RESTART,
                     NodeAction.RESTART),
+            new NodeRule(
+                    "N78",
+                    "this node has WAL that a primary flushed and then lost: keep the data directory until an operator rebuilds this node",
+                    facts -> facts.lineage() == Lineage.LOST_BY_PRIMARY,
+                    NodeAction.WAIT),
             new NodeRule(
                     "N52",
                     "this node needs a rewind or a new clone, but an election would still need its promise: wait until the cluster no longer relies on it",

@@ -8,6 +8,7 @@ import io.quorate.agent.decision.NodeRules;
 import io.quorate.agent.decision.sync.SyncWork;
 import io.quorate.agent.fencing.OwnEpoch;
 import io.quorate.agent.loop.eager.SuspicionMonitor;
+import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.LeaseView;
 import io.quorate.agent.observation.NodeView;
@@ -431,6 +432,10 @@ public final class AgentLoop implements AutoCloseable {
                 .rejoinSteps()
                 .filter(RejoinSteps::canResumeRewind)
                 .isPresent());
+        parts.server().walSteps().ifPresent(wal -> {
+            FlushedWal.advance(wal.flushed(), observation).ifPresent(wal::recordFlushed);
+            memory.recordWal(wal.flushed(), wal.damagedIncarnation());
+        });
         sync.update(observation, state);
         boolean serves = observation.process().isPrimary() && parts.clock().isSafe();
         if (serves) {

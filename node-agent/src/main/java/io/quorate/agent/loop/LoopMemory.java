@@ -7,6 +7,7 @@ import io.quorate.agent.observation.CrashHistory;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.DetectorResult;
 import io.quorate.agent.observation.ElectionPromise;
+import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.observation.NodeMemory;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.OrphanTracker;
@@ -23,6 +24,7 @@ import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
 import io.quorate.common.Remark;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
@@ -109,6 +111,8 @@ final class LoopMemory {
     private int lostRewindSources;
     private boolean restartInPlace;
     private Optional<WalPosition> servedPosition = Optional.empty();
+    private Optional<FlushedWal> flushedWal = Optional.empty();
+    private Optional<Incarnation> damagedIncarnation = Optional.empty();
     private long failedSwitchover;
     private ServerRequest request = ServerRequest.NONE;
     private int failedStarts;
@@ -148,6 +152,8 @@ final class LoopMemory {
                 hasInterruptedRewind && !rewindTried,
                 restartInPlace,
                 servedPosition,
+                flushedWal,
+                damagedIncarnation,
                 crashes.at(uptime.elapsed()),
                 failedSwitchover,
                 handOver.reason(),
@@ -373,6 +379,11 @@ final class LoopMemory {
                 case FOR_DATA -> true;
             };
         }
+    }
+
+    void recordWal(Optional<FlushedWal> flushed, Optional<Incarnation> damaged) {
+        flushedWal = flushed;
+        damagedIncarnation = damaged;
     }
 
     void recordInterruptedRewind(boolean canBeResumed) {

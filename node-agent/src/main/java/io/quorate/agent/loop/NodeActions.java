@@ -274,7 +274,7 @@ final class NodeActions {
         // more.
         Epoch promised = hasNoHolder ? after.next() : after;
         Optional<Long> suspicion = view.suspicionOfOtherHolder();
-        operations.run(() -> standby.stopReceiver(promised, suspicion), (result, observation) -> {
+        operations.run(() -> standby.stopReceiver(view, promised, suspicion), (result, observation) -> {
             if (result instanceof ActionResult.Done<WalPosition> done && (hasNoHolder || suspicion.isPresent())) {
                 finishOperation(name, recordPromise(after, suspicion, done, observation), observation);
             } else {

@@ -49,6 +49,7 @@ final class PromoteOperation {
     private final SyncSet set;
     private final Epoch epoch;
     private final LeaseCheck lease;
+    private final WalCheck wal;
 
     /**
      * Creates the operation.
@@ -62,6 +63,7 @@ final class PromoteOperation {
         this.set = set;
         this.epoch = view.state().lastEpoch();
         this.lease = new LeaseCheck(parts, epoch);
+        this.wal = new WalCheck(parts.server(), view);
     }
 
     ActionResult<Promoted> run() {
@@ -72,6 +74,7 @@ final class PromoteOperation {
         // Record the system identifier before reserving a timeline. Once one is reserved, only the last lease holder
         // may become the first primary.
         Optional<String> refusal = view.state().systemIdentifier().isEmpty() ? recordIdentity() : Optional.empty();
+        refusal = refusal.or(() -> wal.beforePromotion(lease::isSafe, PROMOTION));
         if (refusal.isPresent()) {
             return ActionResult.failed(refusal.get());
         }
@@ -154,6 +157,10 @@ final class PromoteOperation {
     }
 
     private ActionResult<Promoted> afterPromotion(Promoted promoted) {
+        Optional<String> refusal = wal.afterPromotion(promoted);
+        if (refusal.isPresent()) {
+            return ActionResult.failed(refusal.get());
+        }
         if (view.state().history().isEmpty()) {
             ActionResult<Void> prepared = parts.server().prepareForClients(PREPARATION);
             if (prepared instanceof ActionResult.Failed<Void> failed) {

@@ -2,6 +2,7 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.observation.UpstreamAnswer.Verdict;
@@ -96,7 +97,17 @@ final class StandbyActions {
                     ? server.follow(upstream, SHORT)
                     : result;
         };
-        return runner.run(OperationCode.FOLLOW.named("following"), false, following, result -> {});
+        return runner.run(OperationCode.FOLLOW.named("following"), false, afterWalCheck(view, following), result -> {});
+    }
+
+    /** Prevents the operation on a server that has lost flushed WAL, which only a clone repairs. */
+    private Supplier<ActionResult<Void>> afterWalCheck(NodeView view, Supplier<ActionResult<Void>> operation) {
+        return view.server().process() == ServerProcess.IN_RECOVERY
+                ? () -> new WalCheck(server, view)
+                        .beforeRejoin()
+                        .map(ActionResult::<Void>failedBeforeStart)
+                        .orElseGet(operation)
+                : operation;
     }
 
     /**
@@ -105,13 +116,20 @@ final class StandbyActions {
      *
      * @param suspicion the renewal count of that epoch's lease, if the lease is suspected
      */
-    ActionResult<WalPosition> stopReceiver(Epoch epoch, Optional<Long> suspicion) {
+    ActionResult<WalPosition> stopReceiver(NodeView view, Epoch epoch, Optional<Long> suspicion) {
         if (suspicion.isPresent()
                 && server.suspicionSteps().orElseThrow().promise(epoch, suspicion.get())
                         instanceof ActionResult.Failed<Void> failed) {
             return ActionResult.failed(failed.reason());
         }
-        return server.stopReceiver(epoch, SHORT);
+        ActionResult<WalPosition> result = server.stopReceiver(epoch, SHORT);
+        boolean isPromise = suspicion.isPresent() || view.state().lease().isEmpty();
+        return isPromise && result instanceof ActionResult.Done<WalPosition> done
+                ? new WalCheck(server, view)
+                        .beforePromise(done.value())
+                        .map(ActionResult::<WalPosition>failed)
+                        .orElse(result)
+                : result;
     }
 
     boolean queryPrimary(NodeView view) {
@@ -197,7 +215,7 @@ final class StandbyActions {
         Supplier<ActionResult<Void>> rewinding = view.server().dataDirectory() == DataDirectory.UNFINISHED
                         && view.memory().canResumeRewind()
                 ? () -> server.rejoinSteps().orElseThrow().resumeRewind(upstream, REWIND_STALL)
-                : () -> server.rewindTo(upstream, REWIND_STALL);
+                : afterWalCheck(view, () -> server.rewindTo(upstream, REWIND_STALL));
         return runner.run(REWINDING, false, rewinding, memory::rewound);
     }
 

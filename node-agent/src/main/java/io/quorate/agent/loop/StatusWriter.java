@@ -2,6 +2,7 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.decision.Eligibility;
 import io.quorate.agent.decision.Fact;
+import io.quorate.agent.decision.LostWal;
 import io.quorate.agent.decision.NodeFacts;
 import io.quorate.agent.decision.NodeFactsReader;
 import io.quorate.agent.decision.sync.SyncWork;
@@ -243,6 +244,10 @@ final class StatusWriter {
     private Optional<Remark> notElectable(NodeView view, Optional<Epoch> releasedEpoch) {
         if (view.memory().isStopping()) {
             return Optional.of(ProblemCode.NODE_STOPPING.remark("the node is being stopped"));
+        }
+        Optional<Remark> lostWal = LostWal.obstacle(view);
+        if (lostWal.isPresent()) {
+            return lostWal;
         }
         if (releasedEpoch.isPresent()) {
             return Optional.of(ProblemCode.LEASE_RETURNED.remark(

@@ -2,6 +2,7 @@ package io.quorate.agent.observation;
 
 import io.quorate.common.Operation;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.Optional;
@@ -21,6 +22,8 @@ import java.util.Optional;
  *     cancelled after the shutdown
  * @param servedPosition the last WAL position that the server reported as primary; empty if anything but a planned stop
  *     has happened to the server since, or if the lease has been unsafe
+ * @param flushedWal the furthest position that this node has observed as flushed, also under earlier agents
+ * @param damagedIncarnation the incarnation that began because the data directory had lost flushed WAL
  * @param crashes the events that decide whether a crashed primary is restarted in place
  * @param failedSwitchover the ID of the last switchover that this node cancelled, or 0
  * @param postponedHandOver why a switchover is currently postponed while clients keep writing; empty if it is not
@@ -50,6 +53,8 @@ public record NodeMemory(
         boolean canResumeRewind,
         boolean restartInPlace,
         Optional<WalPosition> servedPosition,
+        Optional<FlushedWal> flushedWal,
+        Optional<Incarnation> damagedIncarnation,
         CrashHistory crashes,
         long failedSwitchover,
         Optional<String> postponedHandOver,

@@ -1,6 +1,7 @@
 package io.quorate.agent.observation;
 
 import io.quorate.common.Operation;
+import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
@@ -83,6 +84,13 @@ public record NodeStatus(
     /** Returns all messages that the node reports for operators. */
     public List<String> problems() {
         return remarks.all().stream().map(Remark::text).toList();
+    }
+
+    /** Returns true if the node keeps WAL that a primary has lost, and so does not follow until it is rebuilt. */
+    public boolean isRewindRefused() {
+        return notElectable
+                .filter(reason -> reason.code() == ProblemCode.REWIND_REFUSED)
+                .isPresent();
     }
 
     /** Returns true if, according to its control loop, the node accepts writes from clients. */

@@ -103,6 +103,7 @@ class NodeRulesExhaustiveTest {
                         || facts.is(Fact.DATA_UNUSABLE)
                         || facts.request() == ServerRequest.REINIT
                         || facts.lineage() == Lineage.WAL_GONE
+                        || facts.lineage() == Lineage.DAMAGED
                         || (facts.lineage() == Lineage.DIVERGED && facts.is(Fact.REWIND_TRIED));
             default -> true;
         });

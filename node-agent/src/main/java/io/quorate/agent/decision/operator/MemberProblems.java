@@ -1,5 +1,6 @@
 package io.quorate.agent.decision.operator;
 
+import io.quorate.agent.decision.LostWal;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
@@ -120,7 +121,8 @@ final class MemberProblems {
             return Stream.empty();
         }
         if (status.state() != NodeState.STREAMING) {
-            return Stream.of(notStreaming(member.id(), status));
+            Finding finding = notStreaming(member.id(), status);
+            return Stream.of(status.isRewindRefused() ? finding.withHint(Hint.NONE) : finding);
         }
         return when(
                 !status.upstream().equals(primary),
@@ -196,12 +198,13 @@ final class MemberProblems {
 
     private static Stream<Finding> cannotBeChosen(ClusterView view, Member member, NodeStatus status) {
         return status.notElectable().stream()
-                .filter(reason -> isPossibleSuccessor(view, member) && !status.replayPaused())
+                .filter(reason ->
+                        isPossibleSuccessor(view, member) && (!status.replayPaused() || LostWal.isObstacle(reason)))
                 .map(reason -> notElectable(member.id(), reason));
     }
 
     private static Finding notElectable(NodeId node, Remark reason) {
-        if (reason.code() == ProblemCode.ADOPTION_WAITING) {
+        if (reason.code() == ProblemCode.ADOPTION_WAITING || LostWal.isObstacle(reason)) {
             return Finding.of(node, reason);
         }
         Finding finding = Finding.of(node, ProblemCode.NOT_ELECTABLE, LegacyText.CANNOT_TAKE_OVER + reason.text());

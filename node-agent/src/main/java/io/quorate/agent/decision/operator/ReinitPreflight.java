@@ -26,7 +26,7 @@ public final class ReinitPreflight {
                     "the primary has every write: it is reachable, and its epoch is established",
                     server -> when(
                             server.view().primary().isEmpty()
-                                    || server.view().state().established().isEmpty(),
+                                    || (server.view().state().established().isEmpty() && !isRewindRefused(server)),
                             "no primary is known to have every write, so the data of " + server.node()
                                     + " may still be needed")));
 
@@ -54,6 +54,14 @@ public final class ReinitPreflight {
         TargetServer server = new TargetServer(view, node);
         List<String> refusals = DATA.refusals(server);
         return refusals.isEmpty() && !mayBeLastCopy ? COPIES.refusals(server) : refusals;
+    }
+
+    /** Returns true for a standby without which a strict cluster might never establish its epoch. */
+    private static boolean isRewindRefused(TargetServer server) {
+        return server.view()
+                .fresh(server.node())
+                .filter(NodeStatus::isRewindRefused)
+                .isPresent();
     }
 
     private static Optional<String> writes(TargetServer server) {

@@ -1,0 +1,103 @@
+package io.quorate.agent.decision;
+
+import io.quorate.agent.observation.FlushedWal;
+import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.ServerObservation;
+import io.quorate.common.LegacyText;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.PromotionCause;
+import io.quorate.common.Remark;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Incarnation;
+import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.ReservedTimeline;
+import io.quorate.consensus.model.WalHistory;
+import io.quorate.consensus.model.WalPosition;
+import java.util.Optional;
+
+/**
+ * Determines how a loss of flushed WAL affects this node. Either its own data directory is damaged, or it has WAL that a
+ * primary lost without noticing, because this node was unreachable at the time.
+ */
+public final class LostWal {
+    private LostWal() {}
+
+    /** Returns true if the data directory was found to have lost flushed WAL, and no operator has accepted that. */
+    public static boolean isDamaged(NodeView view) {
+        Optional<Incarnation> damaged = view.memory().damagedIncarnation();
+        return damaged.isPresent() && damaged.equals(view.server().incarnation());
+    }
+
+    /** Returns true if an operator has forced the election of this node's data directory as it is now. */
+    public static boolean isAccepted(NodeView view) {
+        return view.state()
+                .lease()
+                .filter(lease -> isForced(lease.reason())
+                        && lease.incarnation().equals(view.server().incarnation()))
+                .isPresent();
+    }
+
+    /** Returns the reason why only an operator may choose this node, if lost WAL is such a reason. */
+    public static Optional<Remark> obstacle(NodeView view) {
+        if (isDamaged(view)) {
+            return Optional.of(ProblemCode.WAL_LOST.remark("has lost WAL that it had flushed to disk"));
+        }
+        return lossyPromotion(view)
+                .map(promotion -> ProblemCode.REWIND_REFUSED.remark("has WAL after " + promotion.forkLsn()
+                        + " that the primary had flushed and then lost, so timeline " + promotion.timeline()
+                        + " may lack acknowledged commits"));
+    }
+
+    /** Returns true if the remark is a result of {@link #obstacle}. */
+    public static boolean isObstacle(Remark remark) {
+        return remark.code() == ProblemCode.WAL_LOST || remark.code() == ProblemCode.REWIND_REFUSED;
+    }
+
+    /**
+     * Returns the promotion that should have included complete records that this node has beyond its fork. It should
+     * have if it trusted the primary that wrote those records to have all of its own WAL. After any other promotion, the
+     * promises of the standbys have shown that such records were never acknowledged.
+     */
+    static Optional<Promotion> lossyPromotion(NodeView view) {
+        ClusterState state = view.state();
+        Optional<WalPosition> end = endOfCompleteRecords(view)
+                .filter(at ->
+                        !state.lastTimeline().map(ReservedTimeline::timeline).equals(Optional.of(at.timeline())));
+        if (end.isEmpty()
+                || state.activeSettings().isAsync()
+                || !view.server().systemIdentifier().equals(state.systemIdentifier())) {
+            return Optional.empty();
+        }
+        WalHistory history = state.walHistory();
+        return history.promotionTo(end.get().timeline())
+                .flatMap(writer -> history.promotionFrom(writer.timeline())
+                        .filter(next -> end.get().lsn().isAfter(next.forkLsn()))
+                        .filter(next -> !isForced(next.reason())
+                                && next.epoch().recovery() == writer.epoch().recovery())
+                        .filter(next -> next.holder().equals(writer.holder())
+                                || next.reason()
+                                        .endsWith(LegacyText.reliedOnPromise(
+                                                writer.holder().name()))));
+    }
+
+    /**
+     * Returns how far this node's complete records reach. Unreplayed WAL counts once it is known to be more than one
+     * incomplete record. For a server that cannot start, the last observed position is all that is known.
+     */
+    private static Optional<WalPosition> endOfCompleteRecords(NodeView view) {
+        ServerObservation server = view.server();
+        if (view.memory().isDataUnusable()) {
+            return view.memory()
+                    .flushedWal()
+                    .filter(flushed -> flushed.appliesTo(server))
+                    .map(FlushedWal::position);
+        }
+        return LineageEvaluation.ofTimeline(view) == NodeFacts.Lineage.DIVERGED
+                ? server.position()
+                : server.replayPosition();
+    }
+
+    private static boolean isForced(String reason) {
+        return LegacyText.promotionCause(reason) == PromotionCause.FORCED_FAILOVER;
+    }
+}
