@@ -1,5 +1,6 @@
 package io.quorate.agent.simulation;
 
+import io.quorate.agent.observation.NodeStatus;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
@@ -24,6 +25,7 @@ final class Checks implements Invariant {
                 new LossIsBounded(world),
                 new NothingAcknowledgedLost(world),
                 new NothingSeenLost(world),
+                new NoFalseAlarm(world),
                 new PromotedAsHolder(world),
                 new OneHolderPerEpoch(world),
                 new IncompleteDataNeverStarted(world)));
@@ -99,6 +101,11 @@ final class Checks implements Invariant {
     @Override
     public void read(SimPostgres primary, Wal upTo) {
         all.forEach(invariant -> invariant.read(primary, upTo));
+    }
+
+    @Override
+    public void published(NodeStatus status) {
+        all.forEach(invariant -> invariant.published(status));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.quorate.agent.simulation;
 
 import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.postgres.PromiseInMemory;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
@@ -12,6 +13,12 @@ final class Disk {
     DataDirectory directory = DataDirectory.EMPTY;
     Optional<Long> systemIdentifier = Optional.empty();
     Optional<Incarnation> incarnation = Optional.empty();
+
+    /** True if the current incarnation began because the agent had detected lost WAL. */
+    boolean isMarkedDamaged;
+
+    /** The durable flush record. It is in the agent's state directory, so it outlives the data directory. */
+    Optional<FlushedWal> flushRecord = Optional.empty();
 
     /** The written WAL. The last records may not be flushed yet. */
     Wal wal = Wal.EMPTY;
@@ -64,6 +71,7 @@ final class Disk {
 
     /** Assigns a new incarnation after the content of the directory has been replaced. */
     void setIncarnation(long number) {
+        isMarkedDamaged = false;
         incarnation = Optional.of(new Incarnation(String.format("%016x", number)));
     }
 
@@ -118,6 +126,7 @@ final class Disk {
 
     /** Simulates replacing the disk with an empty one. */
     void lose() {
+        isMarkedDamaged = false;
         directory = DataDirectory.EMPTY;
         isHalfCopied = false;
         systemIdentifier = Optional.empty();

@@ -1,5 +1,6 @@
 package io.quorate.agent.simulation;
 
+import io.quorate.agent.observation.NodeStatus;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
@@ -38,6 +39,9 @@ interface Invariant {
 
     /** Called when a client has read all writes up to the given position. */
     default void read(SimPostgres primary, Wal upTo) {}
+
+    /** Called when an agent publishes its status. */
+    default void published(NodeStatus status) {}
 
     /** Called when a command was applied without being rejected. */
     default void committed(ClusterCommand command) {}

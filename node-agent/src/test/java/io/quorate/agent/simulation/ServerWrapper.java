@@ -9,6 +9,7 @@ import io.quorate.agent.postgres.RestartSteps;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.SuspicionSteps;
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.WalSteps;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
@@ -37,6 +38,11 @@ public class ServerWrapper implements PostgresServer {
     @Override
     public Optional<RestartSteps> restartSteps() {
         return real.restartSteps();
+    }
+
+    @Override
+    public Optional<WalSteps> walSteps() {
+        return real.walSteps();
     }
 
     @Override

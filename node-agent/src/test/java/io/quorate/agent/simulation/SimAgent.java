@@ -13,6 +13,7 @@ import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.consensus.model.LeaseArithmetic;
 import io.quorate.consensus.model.NodeId;
@@ -69,6 +70,8 @@ public final class SimAgent {
         LeaseClock clock = new LeaseClock(parts.leaseTime(host));
         SimServerPort port = new SimServerPort(host.postgres(), world, threads, dice.split());
         AgentLog log = new AgentLog(host.raft(), world.network(), process, this::wake, dice.split());
+        PostgresServer server =
+                new SimDoubtSteps(new SimRestartSteps(port, host, world, threads), host.postgres(), world, threads);
         this.fence = new SteppedFence(clock, host.clock(), () -> port.kill(Duration.ZERO));
         this.loop = new SteppedLoop(new NodeParts(
                 host.id(),
@@ -78,10 +81,7 @@ public final class SimAgent {
                 world.bootstrapCommand(),
                 log,
                 parts.proposals(host, new LateCommands(world, host, log::route)),
-                parts.server(
-                        host,
-                        new SimDoubtSteps(
-                                new SimRestartSteps(port, host, world, threads), host.postgres(), world, threads)),
+                parts.server(host, new SimWalSteps(server, host.postgres(), world, threads, process)),
                 new SimProcesses(host.postgres()),
                 clock,
                 parts.guard(host, host.guard()),
@@ -207,6 +207,7 @@ public final class SimAgent {
         @Override
         public void publish(NodeStatus own, boolean atOnce) {
             status = Optional.of(own);
+            world.check().published(own);
             if (atOnce) {
                 process.after(0, SimAgent.this::send);
             }

@@ -331,6 +331,19 @@ final class SimPostgres {
         replayed = isReplayPaused ? replayed : Math.max(replayed, disk.flushed);
     }
 
+    /** Replays all flushed WAL for a promotion, which terminates the sessions that slow down replay. */
+    void finishReplay() {
+        replayed = Math.max(replayed, disk.flushed);
+    }
+
+    /** Returns true if this server would respond to a query from the other node, and has the same database system. */
+    boolean respondsTo(SimPostgres other) {
+        return (process == ServerProcess.IN_RECOVERY || process == ServerProcess.PRIMARY)
+                && simProcess.isRunning()
+                && world.network().isOpenBothWays(node, other.node)
+                && disk.systemIdentifier.equals(other.disk.systemIdentifier);
+    }
+
     private boolean canStream(SimPostgres primary) {
         return primary.process == ServerProcess.PRIMARY
                 && primary.simProcess.isRunning()
