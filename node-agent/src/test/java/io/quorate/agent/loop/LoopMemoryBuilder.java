@@ -2,11 +2,14 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.ElectionPromise;
+import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.observation.NodeMemory;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Incarnation;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -43,6 +46,11 @@ public final class LoopMemoryBuilder {
 
     public LoopMemoryBuilder withInterruptedRewind() {
         memory.recordInterruptedRewind(true);
+        return this;
+    }
+
+    public LoopMemoryBuilder withWal(Optional<FlushedWal> flushed, Optional<Incarnation> damaged) {
+        memory.recordWal(flushed, damaged);
         return this;
     }
 

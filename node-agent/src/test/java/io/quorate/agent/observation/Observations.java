@@ -65,13 +65,17 @@ public final class Observations {
 
     /** Returns a copy of the status with a reason why the node is not electable. */
     public static NodeStatus refusing(NodeStatus status, String reason) {
+        return refusing(status, LegacyText.remark(reason));
+    }
+
+    public static NodeStatus refusing(NodeStatus status, Remark reason) {
         return status(
                 status.node(),
                 status.state(),
                 status.dataDirectory(),
                 status.upstream(),
                 status.promise(),
-                Optional.of(LegacyText.remark(reason)));
+                Optional.of(reason));
     }
 
     private static NodeStatus status(

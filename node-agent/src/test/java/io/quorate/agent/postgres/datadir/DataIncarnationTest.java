@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Incarnation;
+import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -13,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -40,6 +45,48 @@ class DataIncarnationTest {
         assertThat(id).matches("[0-9a-f]{16}");
         assertThat(incarnation.read()).contains(id);
         assertThat(ofRestartedAgent().read()).contains(id);
+    }
+
+    @Test
+    void damage_begins_an_incarnation_whose_mark_lasts_until_it_is_accepted() throws IOException, InterruptedException {
+        String before = incarnation.read().orElseThrow();
+        incarnation.renewAsDamaged();
+        DataIncarnation restarted = ofRestartedAgent();
+        String damaged = restarted.read().orElseThrow();
+        assertThat(damaged).isNotEqualTo(before);
+        assertThat(restarted.damagedId()).contains(damaged);
+
+        restarted.acceptDamage();
+        DataIncarnation accepted = ofRestartedAgent();
+        assertThat(accepted.read()).contains(damaged);
+        assertThat(accepted.damagedId()).isEmpty();
+    }
+
+    @Test
+    void the_flushed_position_survives_an_agent_restart_and_a_damaged_file_is_ignored() throws IOException {
+        Incarnation id = new Incarnation(incarnation.read().orElseThrow());
+        WalPosition discardedFrom = ClusterStates.position("1/3000100");
+        incarnation.flushedWal().close();
+        incarnation.flushedWal().record(new FlushedWal(id, -7, ClusterStates.position("1/3002000"), true));
+        incarnation.flushedWal().limitTo(discardedFrom);
+        assertThat(storedPosition()).contains(new FlushedWal(id, -7, discardedFrom, true));
+
+        byte[] intact = Files.readAllBytes(files.flushedWal());
+        for (int i = 0; i < intact.length; i++) {
+            Files.write(files.flushedWal(), Arrays.copyOf(intact, i));
+            assertThat(storedPosition()).isEmpty();
+            byte[] damaged = intact.clone();
+            damaged[i] = -1;
+            Files.write(files.flushedWal(), damaged);
+            assertThat(storedPosition()).isEmpty();
+        }
+    }
+
+    private Optional<FlushedWal> storedPosition() {
+        try (FlushedWalFile file = ofRestartedAgent().flushedWal()) {
+            file.load();
+            return file.latest();
+        }
     }
 
     @Test

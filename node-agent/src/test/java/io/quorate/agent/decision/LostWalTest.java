@@ -1,0 +1,198 @@
+package io.quorate.agent.decision;
+
+import static io.quorate.consensus.model.ClusterStates.EPOCH;
+import static io.quorate.consensus.model.ClusterStates.NODE_A;
+import static io.quorate.consensus.model.ClusterStates.NODE_B;
+import static io.quorate.consensus.model.ClusterStates.NODE_C;
+import static io.quorate.consensus.model.ClusterStates.TIMELINE;
+import static io.quorate.consensus.model.ClusterStates.incarnation;
+import static io.quorate.consensus.model.ClusterStates.position;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.decision.operator.FailoverPreflight;
+import io.quorate.agent.decision.operator.Preflight;
+import io.quorate.agent.loop.LoopMemoryBuilder;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.FlushedWal;
+import io.quorate.agent.observation.GuardView;
+import io.quorate.agent.observation.LeaseView;
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.Observations;
+import io.quorate.agent.observation.RenewalView;
+import io.quorate.agent.observation.ServerBuilder;
+import io.quorate.agent.observation.ServerProcess;
+import io.quorate.common.LegacyText;
+import io.quorate.common.ProblemCode;
+import io.quorate.consensus.command.Promise;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Lease;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.ReservedTimeline;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the decisions about lost WAL. node-a has written timeline 2, and its last renewal recorded 0/3000000. */
+class LostWalTest {
+    private static final WalPosition RENEWED = position("0/3000000");
+    private static final WalPosition LATER = position("0/3000100");
+    private static final ClusterState HEALTHY = ClusterStates.quorum(ClusterStates.healthy());
+    private static final ClusterState VACANT = ClusterStates.quorum(ClusterStates.expired());
+
+    private final LoopMemoryBuilder memory = new LoopMemoryBuilder();
+
+    @Test
+    void the_renewal_and_the_standbys_are_evidence_only_about_the_data_that_wrote_the_timeline() {
+        assertThat(evidence(view(NODE_A, HEALTHY, server(NODE_A)))).containsExactly(RENEWED, LATER);
+        assertThat(evidence(view(NODE_B, HEALTHY, server(NODE_B)))).isEmpty();
+        ServerBuilder cloned = server(NODE_A).incarnation(Optional.of(incarnation(NODE_A, 7)));
+        assertThat(evidence(view(NODE_A, HEALTHY, cloned))).isEmpty();
+    }
+
+    @Test
+    void the_own_record_applies_to_one_incarnation_and_one_database_system() {
+        memory.withWal(FlushedWal.advance(Optional.empty(), server(NODE_B).build()), Optional.empty());
+        assertThat(evidence(view(NODE_B, HEALTHY, server(NODE_B)))).containsExactly(LATER);
+        assertThat(evidence(view(NODE_B, HEALTHY, server(NODE_B).systemIdentifier(5))))
+                .isEmpty();
+        ServerBuilder rewound = server(NODE_B).incarnation(Optional.of(incarnation(NODE_B, 7)));
+        assertThat(evidence(view(NODE_B, HEALTHY, rewound))).isEmpty();
+    }
+
+    @Test
+    void a_server_that_returns_with_less_wal_does_not_move_the_own_record_back() {
+        Optional<FlushedWal> known =
+                FlushedWal.advance(Optional.empty(), server(NODE_B).build());
+        assertThat(FlushedWal.advance(known, server(NODE_B).position(RENEWED).build()))
+                .isEmpty();
+        assertThat(FlushedWal.advance(
+                        known, server(NODE_B).position(position(1, "0/9000000")).build()))
+                .isEmpty();
+    }
+
+    @Test
+    void a_damaged_node_neither_follows_nor_is_rewound_until_it_has_another_incarnation() {
+        memory.withWal(Optional.empty(), Optional.of(incarnation(NODE_B)));
+        assertThat(LineageEvaluation.read(view(NODE_B, HEALTHY, server(NODE_B))))
+                .isEqualTo(NodeFacts.Lineage.DAMAGED);
+        ServerBuilder cloned = server(NODE_B).incarnation(Optional.of(incarnation(NODE_B, 7)));
+        assertThat(LineageEvaluation.read(view(NODE_B, HEALTHY, cloned))).isEqualTo(NodeFacts.Lineage.IN_LINE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "node-a, restarted in place, LOST_BY_PRIMARY",
+        "node-a, the lease of node-a expired, LOST_BY_PRIMARY",
+        "node-c, the lease of node-a expired; the election relied on the promise of node-a, LOST_BY_PRIMARY",
+        "node-c, the lease of node-a expired, DIVERGED",
+        "node-a, failover to node-a by root, DIVERGED"
+    })
+    void a_rewind_is_refused_only_if_the_promotion_trusted_the_former_primary(
+            String promoted, String reason, NodeFacts.Lineage expected) {
+        ClusterState state = forkedAtRenewal(new NodeId(promoted), reason);
+        assertThat(LineageEvaluation.read(view(NODE_B, state, server(NODE_B)))).isEqualTo(expected);
+    }
+
+    @Test
+    void a_rewind_is_not_refused_for_an_incomplete_record_or_with_async_durability() {
+        ClusterState state = forkedAtRenewal(NODE_A, LegacyText.RESTART_REASON);
+        assertThat(LostWal.obstacle(view(NODE_B, state, server(NODE_B).replayed(RENEWED.lsn()))))
+                .isEmpty();
+        ClusterState async = state.change().settings(ClusterStates.ASYNC).build();
+        assertThat(LostWal.obstacle(view(NODE_B, async, server(NODE_B)))).isEmpty();
+    }
+
+    @Test
+    void the_standbys_elect_one_of_themselves_although_the_damaged_node_and_the_renewal_are_ahead() {
+        WalPosition behind = position("0/2800000");
+        Candidacy election = Candidacy.of(Observations.coordinatorView(
+                        VACANT,
+                        damaged(NODE_A),
+                        Observations.promised(NODE_B, EPOCH, behind),
+                        Observations.promised(NODE_C, EPOCH, behind))
+                .cluster());
+        assertThat(election.choice().chosen().map(Promise::node)).contains(NODE_B);
+    }
+
+    @Test
+    void a_blocked_election_names_the_failover_that_loses_least() {
+        ClusterView cluster = Observations.coordinatorView(
+                        VACANT, damaged(NODE_A), Observations.promised(NODE_B, EPOCH, RENEWED))
+                .cluster();
+        assertThat(Candidacy.of(cluster)
+                        .choice()
+                        .obstacle()
+                        .orElseThrow()
+                        .hint()
+                        .commands())
+                .containsExactly("clusterctl failover --to node-a");
+        assertThat(FailoverPreflight.check(cluster, NODE_A)).isInstanceOf(Preflight.Ready.class);
+    }
+
+    @Test
+    void a_grant_records_that_it_needed_the_promise_of_the_former_primary() {
+        NodeStatus former = Observations.promised(NODE_A, EPOCH, RENEWED);
+        NodeStatus ahead = Observations.promised(NODE_B, EPOCH, LATER);
+        NodeStatus third = Observations.promised(NODE_C, EPOCH, RENEWED);
+        assertThat(GrantRules.toMostAdvanced(Observations.coordinatorView(VACANT, former, ahead))
+                        .toString())
+                .contains("relied on the promise of node-a");
+        assertThat(GrantRules.toMostAdvanced(Observations.coordinatorView(VACANT, former, ahead, third))
+                        .toString())
+                .contains("GrantLease")
+                .doesNotContain("relied on");
+    }
+
+    private static NodeStatus damaged(NodeId node) {
+        return Observations.refusing(
+                Observations.promised(node, EPOCH, LATER), ProblemCode.WAL_LOST.remark("has lost WAL"));
+    }
+
+    private static ClusterState forkedAtRenewal(NodeId promoted, String reason) {
+        Timeline next = new Timeline(3);
+        return HEALTHY.change()
+                .history(List.of(
+                        HEALTHY.history().get(0),
+                        new Promotion(EPOCH.next(), 1, promoted, next, TIMELINE, RENEWED.lsn(), reason, 0)))
+                .lease(Optional.of(
+                        new Lease(promoted, EPOCH.next(), Duration.ofSeconds(6), 1, reason, Optional.empty(), 0)))
+                .lastEpoch(EPOCH.next())
+                .lastTimeline(Optional.of(new ReservedTimeline(EPOCH.next(), next)))
+                .build();
+    }
+
+    private static List<WalPosition> evidence(NodeView view) {
+        return FlushEvidence.of(view, Map.of(NODE_C, LATER)).stream()
+                .map(FlushEvidence::position)
+                .toList();
+    }
+
+    private static ServerBuilder server(NodeId node) {
+        return Observations.server(ServerProcess.IN_RECOVERY)
+                .incarnation(Optional.of(incarnation(node)))
+                .position(LATER);
+    }
+
+    private NodeView view(NodeId self, ClusterState state, ServerBuilder server) {
+        return new NodeView(
+                self,
+                state,
+                false,
+                true,
+                server.build(),
+                new LeaseView(false, false),
+                GuardView.IDLE,
+                RenewalView.NOT_DUE,
+                memory.remembered(),
+                Map.of());
+    }
+}
