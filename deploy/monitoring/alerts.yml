@@ -154,6 +154,14 @@ groups:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} needs up to {{ $value | humanizeDuration }} to renew its lease"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoraterenewalsslow
 
+      - alert: QuorateCommitsMissing
+        expr: max by (cluster) (quorate_problem{code="rewind_refused"}) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "A standby of {{ $labels.cluster }} has WAL that the primary has lost"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratecommitsmissing
+
       - alert: QuorateNodeHasProblems
         expr: quorate_problems > 0
         for: 15m

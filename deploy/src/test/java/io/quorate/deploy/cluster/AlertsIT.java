@@ -126,6 +126,20 @@ class AlertsIT {
                         "_x6 1+0x4"));
     }
 
+    @Test
+    void a_refused_rewind_raises_an_alert_at_once() throws IOException {
+        String labels = "{cluster=\"demo\",node=\"n1\"";
+        expect(60, FIRING, "QuorateCommitsMissing");
+
+        runPromtool(
+                "1m",
+                Map.of(
+                        "quorate_is_primary" + labels + "}",
+                        "1+0x2",
+                        "quorate_problem" + labels + ",code=\"rewind_refused\"}",
+                        "1+0x2"));
+    }
+
     /** Expects that exactly these alerts have fired at any time so far. */
     private void expectSoFar(int second, String... alerts) {
         expect(second, "max_over_time(" + FIRING + "[1d])", alerts);
