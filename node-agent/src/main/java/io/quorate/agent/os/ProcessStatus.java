@@ -207,6 +207,19 @@ public record ProcessStatus(String program, char state, long parent, long starte
         return state == 'Z' || state == 'X' || state == 'x';
     }
 
+    /**
+     * Returns true if the process is known to sleep in {@code poll()} or {@code epoll_wait()}. That is how PostgreSQL waits
+     * for a timer, and never for a disk.
+     */
+    public static boolean isPolling(long pid) {
+        try {
+            return Files.readString(Path.of("/proc", Long.toString(pid), "wchan"))
+                    .contains("poll");
+        } catch (IOException exitedOrHidden) {
+            return false;
+        }
+    }
+
     /** Returns true if the process is sleeping in the kernel or is stopped. */
     public boolean isAsleep() {
         return state == 'S' || state == 'D' || isStopped();

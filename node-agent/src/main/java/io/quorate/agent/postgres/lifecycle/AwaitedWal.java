@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.lifecycle;
 import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -11,8 +12,9 @@ import java.util.regex.Pattern;
 /**
  * Detects a WAL segment that a starting server needs but does not have. Behind the fence the server has no upstream to
  * fetch it from, and would wait forever. The title of the startup process names the segment while it is neither in the
- * archive nor in pg_wal. During normal replay, the title shows "recovering" and a changing segment instead. An instance
- * is used for one start.
+ * archive nor in pg_wal. During normal replay, the title shows "recovering" and a changing segment instead. If the
+ * segment exists but its WAL ends too early, the title shows "recovering" while the process sleeps. An instance is used
+ * for one start.
  */
 final class AwaitedWal {
     private static final Pattern WAITS = Pattern.compile("\\bstartup +waiting for ([0-9A-F]{24})\\b");
@@ -25,12 +27,16 @@ final class AwaitedWal {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
+    private static final Pattern RECOVERS = Pattern.compile("\\bstartup +recovering ([0-9A-F]{24})\\b");
+
     private final ServerProcesses processes;
+    private final ServerFiles files;
     private Deadline nextPoll = Deadline.in(Duration.ZERO);
-    private Deadline timeout = Deadline.in(WAIT_TIMEOUT);
+    private Duration waited = Duration.ZERO;
     private Optional<String> awaited = Optional.empty();
 
-    AwaitedWal(ServerProcesses processes) {
+    AwaitedWal(ServerProcesses processes, ServerFiles files) {
+        this.files = files;
         this.processes = processes;
     }
 
@@ -39,14 +45,23 @@ final class AwaitedWal {
         if (nextPoll.hasPassed()) {
             nextPoll = Deadline.in(POLL_INTERVAL);
             Optional<String> now = processes.all().stream()
-                    .flatMap(pid -> segmentInTitle(String.join(" ", ProcessStatus.argumentsOf(pid))).stream())
+                    .flatMap(pid -> awaitedBy(pid).stream())
                     .findAny();
-            if (!now.equals(awaited)) {
+            // The process wakes up for each retry, so a sample without a wait does not end the count.
+            if (now.isPresent()) {
+                waited = now.equals(awaited) ? waited.plus(POLL_INTERVAL) : Duration.ZERO;
                 awaited = now;
-                timeout = Deadline.in(WAIT_TIMEOUT);
             }
         }
-        return awaited.filter(segment -> timeout.hasPassed());
+        return awaited.filter(segment -> waited.compareTo(WAIT_TIMEOUT) >= 0);
+    }
+
+    private Optional<String> awaitedBy(long pid) {
+        String title = String.join(" ", ProcessStatus.argumentsOf(pid));
+        Matcher recovers = RECOVERS.matcher(title);
+        return recovers.find() && StartPhase.isStarting(files) && ProcessStatus.isPolling(pid)
+                ? Optional.of(recovers.group(1))
+                : segmentInTitle(title);
     }
 
     static Optional<String> segmentInTitle(String title) {

@@ -37,7 +37,7 @@ public final class DataUnusable extends OperationFailed {
     /** Returns the failure for a recovery that needs a missing WAL segment. */
     static DataUnusable missingSegment(String segment) {
         return new DataUnusable("PostgreSQL needs WAL segment " + segment
-                + " to reach a consistent state, but the segment is neither in pg_wal nor anywhere else on this node");
+                + " to reach a consistent state, but the segment is missing or incomplete on this node");
     }
 
     /**

@@ -409,7 +409,7 @@ public final class ServerStart {
             throws IOException, OperationFailed, InterruptedException {
         String lastResponse = "none";
         Optional<Deadline> rejectionTimeout = Optional.empty();
-        AwaitedWal awaited = new AwaitedWal(context.processes());
+        AwaitedWal awaited = new AwaitedWal(context.processes(), context.files());
         while (!deadline.hasPassed()) {
             try (ServerSession session = open(deadline)) {
                 Optional<WalPosition> position = replayedWithin(session, deadline);
