@@ -210,7 +210,8 @@ public enum ProblemCode {
             ProblemSeverity.WRITES_MISSING,
             "the standby has WAL that the primary has lost",
             Hint.of(
-                    "copy the missing rows from NODE, which is not rewound; then run 'clusterctl reinit NODE'",
+                    "copy the missing rows with psql on NODE, as the user postgres, and then run 'clusterctl reinit NODE';"
+                            + " to discard the primary's later writes instead, stop its node and run 'clusterctl failover --to NODE'",
                     "clusterctl reinit NODE")),
     TABLESPACE_SHARED(ProblemSeverity.NODE, "a tablespace shares a directory with retained data", Hints.AGENT_LOG),
     RETAINED_DATA_UNREADABLE(

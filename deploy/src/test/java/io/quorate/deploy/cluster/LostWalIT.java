@@ -56,8 +56,12 @@ class LostWalIT {
 
     private static void crashPrimary(boolean hasWitness, String action, Damage damage)
             throws IOException, SQLException {
-        try (LocalCluster cluster = LocalCluster.in(
-                ClusterLocation.singleUse(3), shape(hasWitness), Map.of("QUORATE_PRIMARY_CRASH_ACTION", action))) {
+        try (LocalCluster cluster = action.equals("auto")
+                ? LocalCluster.up(shape(hasWitness))
+                : LocalCluster.in(
+                        ClusterLocation.singleUse(3),
+                        shape(hasWitness),
+                        Map.of("QUORATE_PRIMARY_CRASH_ACTION", action))) {
             Incident incident = Incident.in(cluster, new MeasurementTable());
             String primary = incident.primary();
             AgentLog log = AgentLog.of(cluster.node(primary));
@@ -78,7 +82,7 @@ class LostWalIT {
     @ValueSource(booleans = {false, true})
     void a_primary_that_is_reverted_to_a_snapshot_during_a_pause_is_replaced_and_cloned(boolean hasWitness)
             throws IOException, SQLException {
-        try (LocalCluster cluster = LocalCluster.create(shape(hasWitness))) {
+        try (LocalCluster cluster = LocalCluster.up(shape(hasWitness))) {
             Incident incident = Incident.in(cluster, new MeasurementTable());
             String primary = incident.primary();
             AgentLog log = AgentLog.of(cluster.node(primary));
@@ -108,7 +112,7 @@ class LostWalIT {
     @Tag("slow")
     @Test
     void a_loss_that_no_agent_has_seen_is_found_by_asking_the_standby() throws IOException {
-        try (LocalCluster cluster = LocalCluster.create(ClusterShape.TWO_AND_A_WITNESS)) {
+        try (LocalCluster cluster = LocalCluster.up(ClusterShape.TWO_AND_A_WITNESS)) {
             Incident incident = Incident.in(cluster, new MeasurementTable());
             String standby = incident.standbys().get(0);
             AgentLog log = AgentLog.of(cluster.node(incident.primary()));
@@ -124,7 +128,7 @@ class LostWalIT {
     @Tag("slow")
     @Test
     void a_standby_that_was_unreachable_keeps_the_lost_commits_until_it_is_rebuilt() throws IOException {
-        try (LocalCluster cluster = LocalCluster.create(ClusterShape.TWO_AND_A_WITNESS)) {
+        try (LocalCluster cluster = LocalCluster.up(ClusterShape.TWO_AND_A_WITNESS)) {
             Incident incident = Incident.in(cluster, new MeasurementTable());
             String standby = incident.standbys().get(0);
             loseUnobservedRows(incident, "host");
@@ -146,8 +150,36 @@ class LostWalIT {
 
     @Tag("slow")
     @Test
+    void a_strict_cluster_gets_the_lost_commits_back_by_a_failover_to_the_returning_standby() throws IOException {
+        try (LocalCluster cluster = LocalCluster.up(ClusterShape.TWO_AND_A_WITNESS)) {
+            cluster.succeed("clusterctl", "policy", "set", "durability=strict", "--yes");
+            Incident incident = Incident.in(cluster, new MeasurementTable());
+            String standby = incident.standbys().get(0);
+            AgentLog log = AgentLog.of(cluster.node(incident.primary()));
+            loseUnobservedRows(incident, "host");
+            cluster.await(
+                    "the primary is promoted again",
+                    Incident.WRITABLE,
+                    now -> now.state(incident.primary()).equals("running"));
+            cluster.start(standby);
+            awaitProblem(cluster, "rewind_refused", "clusterctl failover --to " + standby);
+            assertThat(cluster.stop(incident.primary()).exitCode()).isZero();
+            awaitProblem(cluster, "no_lease_holder", "clusterctl failover --to " + standby);
+            ProgramRun failover = cluster.run("clusterctl", "failover", "--to", standby, "--yes", "--timeout", "10s");
+            assertThat(failover.exitCode())
+                    .as("succeeded, or waits for a standby: " + failover.output())
+                    .isIn(0, 4);
+            cluster.start(incident.primary());
+            assertThat(cluster.awaitHealthy(Incident.STREAMS).primary()).contains(standby);
+            assertThat(rowsOn(cluster, standby)).isEqualTo(ROWS);
+            assertThat(log.contains("action=\"CLONE\"")).isTrue();
+        }
+    }
+
+    @Tag("slow")
+    @Test
     void a_standby_that_has_lost_wal_is_not_elected() throws IOException, SQLException {
-        try (LocalCluster cluster = LocalCluster.create(ClusterShape.TWO_AND_A_WITNESS)) {
+        try (LocalCluster cluster = LocalCluster.up(ClusterShape.TWO_AND_A_WITNESS)) {
             Incident incident = Incident.in(cluster, new MeasurementTable());
             String standby = incident.standbys().get(0);
             AgentLog log = AgentLog.of(cluster.node(standby));
@@ -167,7 +199,7 @@ class LostWalIT {
     @Tag("slow")
     @Test
     void a_standby_that_has_too_little_wal_to_become_consistent_is_cloned() throws IOException, SQLException {
-        try (LocalCluster cluster = LocalCluster.create(ClusterShape.TWO_AND_A_WITNESS)) {
+        try (LocalCluster cluster = LocalCluster.up(ClusterShape.TWO_AND_A_WITNESS)) {
             Incident incident = Incident.in(cluster, new MeasurementTable());
             String standby = incident.standbys().get(0);
             try (InsertLoad load = incident.load()) {

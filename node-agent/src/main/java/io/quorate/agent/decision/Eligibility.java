@@ -2,6 +2,7 @@ package io.quorate.agent.decision;
 
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.observation.LeaseReport;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
@@ -152,6 +153,9 @@ public final class Eligibility {
                 .filter(reason ->
                         seen.stream().noneMatch(obstacle -> obstacle.what().equals(ALSO_DERIVED.get(reason.code()))))
                 .map(reason -> LostWal.isObstacle(reason)
+                                && status.leaseReport()
+                                        .flatMap(LeaseReport::notElectable)
+                                        .isEmpty()
                         ? Obstacle.waivable(reason.text(), status.node() + " " + reason.text())
                         : Obstacle.blocking(
                                 reason.text(), status.node() + " " + LegacyText.CANNOT_TAKE_OVER + reason.text()))

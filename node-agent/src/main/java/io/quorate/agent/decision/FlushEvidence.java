@@ -88,7 +88,7 @@ public record FlushEvidence(WalPosition position, String source) {
                 && incarnation.equals(view.server().incarnation());
     }
 
-    /** Returns the position of the last primary's last renewal, and the forks of all promotions. */
+    /** Returns the position of the last primary's last renewal, and the fork of each promotion on both of its timelines. */
     private static Stream<WalPosition> recordedPositions(ClusterState state) {
         Optional<WalPosition> renewed = state.lease()
                 .flatMap(Lease::position)
@@ -96,8 +96,14 @@ public record FlushEvidence(WalPosition position, String source) {
                         .flatMap(Lease::predecessor)
                         .or(state::vacancy)
                         .flatMap(Vacancy::position));
+        // A promotion in the epoch of a restore or an upgrade may belong to the replaced data.
+        Stream<WalPosition> starts = state.history().stream()
+                .filter(promotion -> state.lastReplacement()
+                        .filter(last -> last.epoch().compareTo(promotion.epoch()) >= 0)
+                        .isEmpty())
+                .map(promotion -> new WalPosition(promotion.timeline(), promotion.forkLsn()));
         return Stream.concat(
-                renewed.stream(),
+                Stream.concat(renewed.stream(), starts),
                 state.history().stream()
                         .map(promotion -> new WalPosition(promotion.parentTimeline(), promotion.forkLsn())));
     }
@@ -115,7 +121,9 @@ public record FlushEvidence(WalPosition position, String source) {
                                 .flatMap(timeline -> status.lsn()
                                         .map(lsn -> Map.entry(status.node(), new WalPosition(timeline, lsn))))
                                 .stream());
+        // An operator may have written to a server that is in maintenance mode.
         return Stream.concat(responses.entrySet().stream(), reported)
+                .filter(standby -> !view.state().isInMaintenance(standby.getKey()))
                 .map(standby -> new FlushEvidence(standby.getValue(), "standby " + standby.getKey()));
     }
 }

@@ -24,14 +24,14 @@ final class LineageEvaluation {
         if (!FactEvaluation.isPrimaryRecorded(view)) {
             return Lineage.NOT_TOLD;
         }
-        if (LostWal.isDamaged(view)) {
+        if (LostWal.isDamaged(view) || LostWal.wasPromotedAfterLoss(view)) {
             return Lineage.DAMAGED;
         }
         return LostWal.lossyPromotion(view).isPresent() ? Lineage.LOST_BY_PRIMARY : ofTimeline(view);
     }
 
     /** Compares the timeline histories, regardless of whether a node has lost WAL. */
-    static Lineage ofTimeline(NodeView view) {
+    private static Lineage ofTimeline(NodeView view) {
         Optional<Relation> recorded = recorded(view);
         if (recorded.isEmpty()) {
             return Lineage.NOT_TOLD;
@@ -52,6 +52,16 @@ final class LineageEvaluation {
             // Only the Raft log can confirm that the WAL is compatible, because it also names the primary to follow.
             case NOT_TOLD -> reported.equals(Optional.of(Verdict.DIVERGED)) ? Lineage.DIVERGED : Lineage.NOT_TOLD;
         };
+    }
+
+    /**
+     * Returns true if the unreplayed WAL beyond the fork is known to be more than one incomplete record. After a promotion
+     * that was never reported, the primary is not queried, and only WAL that is still being replayed counts.
+     */
+    static boolean isDivergenceConfirmed(NodeView view) {
+        return view.server().process() == ServerProcess.IN_RECOVERY
+                && ofTimeline(view) == Lineage.DIVERGED
+                && (answer(view).isPresent() || !view.server().isLocalReplayFinished());
     }
 
     private static Lineage of(Verdict verdict) {

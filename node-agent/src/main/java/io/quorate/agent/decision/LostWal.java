@@ -11,6 +11,7 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.ReservedTimeline;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalHistory;
 import io.quorate.consensus.model.WalPosition;
 import java.util.Optional;
@@ -26,6 +27,29 @@ public final class LostWal {
     public static boolean isDamaged(NodeView view) {
         Optional<Incarnation> damaged = view.memory().damagedIncarnation();
         return damaged.isPresent() && damaged.equals(view.server().incarnation());
+    }
+
+    /**
+     * Returns true if this node was promoted from its own timeline, and the cluster has since continued that timeline
+     * from a later position. That shows a loss which no check has noticed.
+     */
+    static boolean wasPromotedAfterLoss(NodeView view) {
+        Optional<Timeline> own = view.memory()
+                .flushedWal()
+                .filter(flushed -> flushed.appliesTo(view.server()))
+                .flatMap(FlushedWal::ownTimeline);
+        if (own.isEmpty()) {
+            return false;
+        }
+        WalHistory history = view.state().walHistory();
+        return history.promotionTo(own.get())
+                .filter(last -> history.promotionTo(last.parentTimeline())
+                        .map(Promotion::holder)
+                        .equals(Optional.of(view.self())))
+                .flatMap(last -> history.promotionFrom(last.parentTimeline())
+                        .filter(other -> other.parentTimeline().equals(last.parentTimeline())
+                                && other.forkLsn().isAfter(last.forkLsn())))
+                .isPresent();
     }
 
     /** Returns true if an operator has forced the election of this node's data directory as it is now. */
@@ -92,9 +116,7 @@ public final class LostWal {
                     .filter(flushed -> flushed.appliesTo(server))
                     .map(FlushedWal::position);
         }
-        return LineageEvaluation.ofTimeline(view) == NodeFacts.Lineage.DIVERGED
-                ? server.position()
-                : server.replayPosition();
+        return LineageEvaluation.isDivergenceConfirmed(view) ? server.position() : server.replayPosition();
     }
 
     private static boolean isForced(String reason) {

@@ -63,7 +63,7 @@ final class PromoteOperation {
         this.set = set;
         this.epoch = view.state().lastEpoch();
         this.lease = new LeaseCheck(parts, epoch);
-        this.wal = new WalCheck(parts.server(), view);
+        this.wal = new WalCheck(parts, view);
     }
 
     ActionResult<Promoted> run() {

@@ -50,6 +50,7 @@ final class StandbyActions {
     /** How long a clone may copy nothing. It begins with a checkpoint of the primary, whose progress cannot be seen from here. */
     private static final Duration CLONE_STALL = Duration.ofMinutes(30);
 
+    private final NodeParts parts;
     private final NodeId self;
     private final PostgresServer server;
     private final LoopMemory memory;
@@ -62,6 +63,7 @@ final class StandbyActions {
     private Optional<Epoch> restartedIn = Optional.empty();
 
     StandbyActions(NodeParts parts, LoopMemory memory, ServerRequests requests, LoopExecutor wake, Runner runner) {
+        this.parts = parts;
         this.self = parts.self();
         this.server = parts.server();
         this.memory = memory;
@@ -103,7 +105,7 @@ final class StandbyActions {
     /** Prevents the operation on a server that has lost flushed WAL, which only a clone repairs. */
     private Supplier<ActionResult<Void>> afterWalCheck(NodeView view, Supplier<ActionResult<Void>> operation) {
         return view.server().process() == ServerProcess.IN_RECOVERY
-                ? () -> new WalCheck(server, view)
+                ? () -> new WalCheck(parts, view)
                         .beforeRejoin()
                         .map(ActionResult::<Void>failedBeforeStart)
                         .orElseGet(operation)
@@ -125,7 +127,7 @@ final class StandbyActions {
         ActionResult<WalPosition> result = server.stopReceiver(epoch, SHORT);
         boolean isPromise = suspicion.isPresent() || view.state().lease().isEmpty();
         return isPromise && result instanceof ActionResult.Done<WalPosition> done
-                ? new WalCheck(server, view)
+                ? new WalCheck(parts, view)
                         .beforePromise(done.value())
                         .map(ActionResult::<WalPosition>failed)
                         .orElse(result)

@@ -2,12 +2,16 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.decision.FlushEvidence;
 import io.quorate.agent.decision.LostWal;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.WalSteps;
+import io.quorate.consensus.command.ClusterCommand.EndSwitchover;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Vacancy;
@@ -18,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Verifies that the data directory still has the WAL that it is known to have flushed, before an operation relies on that
@@ -36,6 +41,13 @@ final class WalCheck {
      */
     private static final Duration CONFIRMATION = Duration.ofSeconds(1);
 
+    /** How long to wait for a synchronous standby whose agent is starting its server, as after a power failure. */
+    private static final Duration STARTING_STANDBY_TIMEOUT = Duration.ofSeconds(15);
+
+    private static final Duration POLL = Duration.ofMillis(50);
+    private static final int WAL_PAGE_BYTES = 8192;
+
+    private final NodeParts parts;
     private final Optional<WalSteps> steps;
     private final NodeView view;
     private List<FlushEvidence> evidence = List.of();
@@ -43,15 +55,16 @@ final class WalCheck {
     /** The end of the WAL that was found to agree with all evidence. */
     private Optional<WalPosition> verified = Optional.empty();
 
-    WalCheck(PostgresServer server, NodeView view) {
-        this.steps = server.walSteps();
+    WalCheck(NodeParts parts, NodeView view) {
+        this.parts = parts;
+        this.steps = parts.server().walSteps();
         this.view = view;
     }
 
     /** Checks a node that is about to follow or to be rewound. A standby that delays its replay passes unchecked. */
     Optional<String> beforeRejoin() {
-        evidence = FlushEvidence.of(view, Map.of());
-        return steps.filter(any -> !verify(view.server().position())).flatMap(this::checkRecoveryEnd);
+        return steps.flatMap(wal -> collectEvidence(wal, false)
+                .or(() -> verify(view.server().position()) ? Optional.empty() : checkRecoveryEnd(wal)));
     }
 
     /** Checks the position that the node is about to promise. */
@@ -86,24 +99,54 @@ final class WalCheck {
             return steps.flatMap(wal -> failure(wal.acceptDamage()));
         }
         WalPosition fork = new WalPosition(promoted.parentTimeline(), promoted.forkLsn());
-        return steps.filter(any -> verified.filter(fork::reaches).isEmpty())
-                .flatMap(wal -> compare(wal, fork, lost -> markDamaged(wal, fork, lost)));
+        // The promotion has renamed or removed the last segments. Without a verified end, a page boundary may be inside
+        // a record.
+        Optional<FlushEvidence> lost = verified.map(end -> Stream.of(new FlushEvidence(end, "its last recovery")))
+                .orElseGet(() -> evidence.stream()
+                        .filter(flushed -> flushed.position().lsn().value() % WAL_PAGE_BYTES != 0))
+                .filter(flushed -> !fork.reaches(flushed.position()))
+                .findFirst();
+        return steps.flatMap(wal -> lost.flatMap(flushed -> markDamaged(wal, fork, flushed)));
     }
 
     private Optional<String> collectEvidence(WalSteps wal, boolean mayAskStandbys) {
-        ClusterState state = view.state();
+        if (view.server().incarnation().isEmpty()) {
+            return Optional.of("could not check the WAL, because the incarnation of the data directory is unknown");
+        }
         ActionResult<Map<NodeId, WalPosition>> responses =
                 mayAskStandbys && FlushEvidence.latestOwnTimeline(view).isPresent()
-                        ? wal.positionsOf(
-                                StandbyStatuses.of(state, view.self()).stream()
-                                        .map(node -> Upstream.of(node, state, view.others(), state.lastEpoch()))
-                                        .toList(),
-                                STANDBY_TIMEOUT)
+                        ? askStandbys(wal)
                         : ActionResult.done(Map.of());
         if (responses instanceof ActionResult.Done<Map<NodeId, WalPosition>> done) {
             evidence = FlushEvidence.of(view, done.value());
         }
         return failure(responses);
+    }
+
+    /** Asks the synchronous standbys, and the others if their agents respond. A host that has long been off causes no delay. */
+    private ActionResult<Map<NodeId, WalPosition>> askStandbys(WalSteps wal) {
+        ClusterState state = view.state();
+        boolean unused = parts.threads().await(() -> !isStandbyStarting(), POLL, STARTING_STANDBY_TIMEOUT);
+        ClusterView cluster = new ClusterView(state, parts.statuses().others(), SeenStatus.FRESH);
+        return wal.positionsOf(
+                StandbyStatuses.of(state, view.self()).stream()
+                        .filter(node -> state.isReliedOn(node) || cluster.isReachable(node))
+                        .map(node -> Upstream.of(node, state, cluster.statuses(), state.lastEpoch()))
+                        .toList(),
+                STANDBY_TIMEOUT);
+    }
+
+    private boolean isStandbyStarting() {
+        ClusterState now = parts.log().applied().state();
+        return now.lastEpoch().equals(view.state().lastEpoch())
+                && parts.statuses().others().values().stream()
+                        .filter(SeenStatus::isFresh)
+                        .map(SeenStatus::status)
+                        .filter(status ->
+                                now.isReliedOn(status.node()) && status.dataDirectory() == DataDirectory.PRESENT)
+                        .filter(status -> status.notElectable().isEmpty())
+                        .anyMatch(
+                                status -> status.state() == NodeState.STARTING || status.state() == NodeState.STOPPED);
     }
 
     /** Accepts a position that reaches all evidence. This is the usual case, and needs no query. */
@@ -149,7 +192,15 @@ final class WalCheck {
         return Optional.empty();
     }
 
-    private static Optional<String> markDamaged(WalSteps wal, WalPosition end, FlushEvidence lost) {
+    /** Cancels a pending failover to this node first, because the operator requested it without knowing of the loss. */
+    private Optional<String> markDamaged(WalSteps wal, WalPosition end, FlushEvidence lost) {
+        parts.log()
+                .applied()
+                .state()
+                .switchover()
+                .filter(pending -> pending.to().equals(view.self()))
+                .ifPresent(pending -> new BlockingProposals(parts.proposals(), parts.log(), parts.threads())
+                        .propose(new EndSwitchover(pending.id(), false, view.self() + " has lost flushed WAL")));
         return Optional.of("this node has lost flushed WAL: its recovery ends at " + end + ", but according to "
                 + lost.source() + " it had flushed up to " + lost.position()
                 + failure(wal.markDamaged())

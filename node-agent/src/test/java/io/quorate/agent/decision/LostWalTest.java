@@ -27,6 +27,7 @@ import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
@@ -34,6 +35,7 @@ import io.quorate.consensus.model.ReservedTimeline;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,7 +54,8 @@ class LostWalTest {
 
     @Test
     void the_renewal_and_the_standbys_are_evidence_only_about_the_data_that_wrote_the_timeline() {
-        assertThat(evidence(view(NODE_A, HEALTHY, server(NODE_A)))).containsExactly(RENEWED, LATER);
+        assertThat(evidence(view(NODE_A, HEALTHY, server(NODE_A))))
+                .containsExactly(RENEWED, position("0/2000000"), LATER);
         assertThat(evidence(view(NODE_B, HEALTHY, server(NODE_B)))).isEmpty();
         ServerBuilder cloned = server(NODE_A).incarnation(Optional.of(incarnation(NODE_A, 7)));
         assertThat(evidence(view(NODE_A, HEALTHY, cloned))).isEmpty();
@@ -152,6 +155,25 @@ class LostWalTest {
                 .doesNotContain("relied on");
     }
 
+    @Test
+    void a_primary_whose_loss_was_undone_by_a_failover_is_cloned() {
+        ClusterState lossy = forkedAtRenewal(NODE_A, LegacyText.RESTART_REASON);
+        WalPosition own = position(3, "0/3000200");
+        memory.withWal(
+                Optional.of(new FlushedWal(incarnation(NODE_A), ClusterStates.SYSTEM_IDENTIFIER, own, true)),
+                Optional.empty());
+        assertThat(LostWal.wasPromotedAfterLoss(
+                        view(NODE_A, lossy, server(NODE_A).position(own))))
+                .isFalse();
+
+        List<Promotion> history = new ArrayList<>(lossy.history());
+        history.add(new Promotion(new Epoch(3), 1, NODE_B, new Timeline(4), TIMELINE, LATER.lsn(), "a test", 0));
+        ClusterState undone = lossy.change().history(history).build();
+        assertThat(LostWal.wasPromotedAfterLoss(
+                        view(NODE_A, undone, server(NODE_A).position(own))))
+                .isTrue();
+    }
+
     private static NodeStatus damaged(NodeId node) {
         return Observations.refusing(
                 Observations.promised(node, EPOCH, LATER), ProblemCode.WAL_LOST.remark("has lost WAL"));
@@ -179,7 +201,8 @@ class LostWalTest {
     private static ServerBuilder server(NodeId node) {
         return Observations.server(ServerProcess.IN_RECOVERY)
                 .incarnation(Optional.of(incarnation(node)))
-                .position(LATER);
+                .position(LATER)
+                .replayed(LATER.lsn());
     }
 
     private NodeView view(NodeId self, ClusterState state, ServerBuilder server) {

@@ -68,7 +68,7 @@ public final class ReinitPreflight {
         boolean isStrict = server.view().state().settings().durability() == Durability.STRICT;
         int needed = server.view().state().settings().acknowledgements();
         return when(
-                isStrict && others(server).size() < needed,
+                isStrict && !isRewindRefused(server) && others(server).size() < needed,
                 "writes would block until " + server.node()
                         + " is rebuilt (durability strict): use --last-copy to proceed anyway");
     }
