@@ -11,12 +11,12 @@ import io.quorate.common.PromotionCause;
 import io.quorate.common.status.EpochBegin;
 import io.quorate.common.status.Promotions;
 import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.Durability;
 import io.quorate.proto.v1.Promotion;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** Formats the output of {@code clusterctl history}, oldest promotion first. */
@@ -81,12 +81,22 @@ public final class HistoryText {
             return "cluster " + history.getCluster() + ": no promotion yet\n";
         }
         TextTable table = new TextTable(HEADINGS, Set.of("EPOCH", "NO", "TL", "FROM", "FORK LSN", "LOST"));
-        history.getPromotionsList().forEach(promotion -> table.add(row(promotion, style)));
+        for (int i = 0; i < history.getPromotionsCount(); i++) {
+            table.add(row(history.getPromotions(i), lossOf(history, i), style));
+        }
         return table.render();
     }
 
-    private static List<Cell> row(Promotion promotion, Style style) {
-        boolean hasLoss = promotion.getLostBytes() > 0;
+    private static EpochBegin.Loss lossOf(ClusterHistory history, int index) {
+        return EpochBegin.lossOf(history, index, Durability.DURABILITY_UNSPECIFIED);
+    }
+
+    private static List<Cell> row(Promotion promotion, EpochBegin.Loss loss, Style style) {
+        Cell lost = switch (loss) {
+            case FIRST, NOTHING -> new Cell("none");
+            case NOT_KNOWN -> new Cell("unknown", style::yellow);
+            case UNACKNOWLEDGED, WRITES -> new Cell("at least " + ByteText.of(promotion.getLostBytes()), style::red);
+        };
         return List.of(
                 new Cell(Long.toString(promotion.getEpoch())),
                 new Cell(Integer.toString(promotion.getNumber())),
@@ -94,9 +104,7 @@ public final class HistoryText {
                 new Cell(Integer.toUnsignedString(promotion.getTimeline())),
                 new Cell(Integer.toUnsignedString(promotion.getParentTimeline())),
                 new Cell(LsnText.of(promotion.getForkLsn())),
-                new Cell(
-                        hasLoss ? ByteText.of(promotion.getLostBytes()) : "none",
-                        hasLoss ? style::red : UnaryOperator.identity()),
+                lost,
                 new Cell(promotion.getReason()));
     }
 
@@ -106,12 +114,14 @@ public final class HistoryText {
             for (int i = 0; i < history.getPromotionsCount(); i++) {
                 Promotion promotion = history.getPromotions(i);
                 PromotionCause cause = Promotions.cause(history, i);
-                promotions.object(fields -> write(fields, promotion, cause));
+                EpochBegin.Loss loss = lossOf(history, i);
+                promotions.object(fields -> write(fields, promotion, cause, loss));
             }
         }));
     }
 
-    private static void write(JsonText json, Promotion promotion, PromotionCause cause) throws IOException {
+    private static void write(JsonText json, Promotion promotion, PromotionCause cause, EpochBegin.Loss loss)
+            throws IOException {
         json.field("epoch", promotion.getEpoch());
         json.field("number", promotion.getNumber());
         json.field("holder", promotion.getHolder());
@@ -119,6 +129,7 @@ public final class HistoryText {
         json.field("parent_timeline", Integer.toUnsignedLong(promotion.getParentTimeline()));
         json.field("fork_lsn", LsnText.of(promotion.getForkLsn()));
         json.field("lost_bytes", promotion.getLostBytes());
+        json.field("loss_known", loss != EpochBegin.Loss.NOT_KNOWN);
         json.field("reason", DisplayNames.orNull(promotion.getReason()));
         json.field("reason_code", cause.code());
     }

@@ -86,6 +86,8 @@ class GoldenTextTest {
                 .addPromotions(promotion(2, "n2").setReason("the lease of n1 expired"))
                 .addPromotions(promotion(2, "n2").setNumber(2).setReason("restarted in place"))
                 .addPromotions(promotion(3, "n3").setReason("alice@ops").setLostBytes(5_440))
+                .addPromotions(promotion(4, "n1").setReason("failover to n1 by alice@ops"))
+                .addAllBeganAsync(List.of(false, false, false, false, false))
                 .build();
 
         Golden.check("history-loss.txt", HistoryText.table(history, Style.PLAIN));

@@ -6,7 +6,9 @@ import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.client.output.Style;
+import io.quorate.client.status.HistoryText;
 import io.quorate.client.status.StatusTable;
 import io.quorate.common.LegacyText;
 import io.quorate.common.status.BackupState;
@@ -24,6 +26,7 @@ import io.quorate.proto.v1.BackupFigures;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeRole;
 import io.quorate.proto.v1.NodeState;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -175,7 +178,8 @@ class PageAndStatusTest {
             ASYNC  | 2          | the lease of node-a expired        | 512 | writes
             ASYNC  | 2          | switchover from node-a to node-b   | 0   | nothing
             """)
-    void both_report_the_same_data_loss(Durability durability, long epoch, String reason, long lostBytes, String loss) {
+    void both_report_the_same_data_loss(Durability durability, long epoch, String reason, long lostBytes, String loss)
+            throws IOException {
         use(cluster, durability);
         Promotion next = new Promotion(
                 new Epoch(epoch),
@@ -202,6 +206,15 @@ class PageAndStatusTest {
                         cluster.history(), cluster.status().getSettings().getDurability()))
                 .extracting(begin -> begin.loss().name().toLowerCase(Locale.ROOT))
                 .containsExactly(loss, "first");
+        assertThat(rows(new ObjectMapper().readTree(HistoryText.json(cluster.history())), "loss_known"))
+                .containsExactly("true", String.valueOf(!loss.equals("not_known")));
+
+        cluster.change(state -> state.change().history(List.of(next)).build());
+        assertThat(EpochBegin.of(
+                        cluster.history(), cluster.status().getSettings().getDurability()))
+                .as("after the older promotions have been dropped from the history")
+                .extracting(begin -> begin.loss().name().toLowerCase(Locale.ROOT))
+                .containsExactly(loss.equals("nothing") ? "first" : loss);
     }
 
     @Test

@@ -16,12 +16,15 @@ import io.quorate.client.status.StatusTable;
 import io.quorate.consensus.codec.ModelCodec;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
+import io.quorate.consensus.command.ClusterCommand.ReleaseLease;
 import io.quorate.consensus.command.ClusterCommand.RenewLease;
+import io.quorate.consensus.command.ClusterCommand.ReplaceDatabase;
 import io.quorate.consensus.command.ClusterCommand.ReportPromoted;
 import io.quorate.consensus.command.ClusterCommand.ReserveTimeline;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Switchover;
@@ -39,7 +42,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Follows the cause of a promotion from the coordinator's rules through the state machine and the API to the output of
- * {@code clusterctl} and the web page. The test supplies no reason text of its own. Durability is {@code quorum}.
+ * {@code clusterctl} and the web page. The test supplies no reason text of its own. Durability is {@code quorum}
+ * unless a test changes it.
  */
 class PromotionCauseTest {
     private static final String NO_LOSS = "no acknowledged write was lost";
@@ -79,6 +83,30 @@ class PromotionCauseTest {
     }
 
     @Test
+    void a_release_without_a_final_position_has_an_unknown_loss_under_async() throws IOException {
+        losePrimary(ClusterStates.healthy());
+        cluster.change(state -> ClusterStates.healthy());
+        apply(new ReleaseLease(NODE_A, ClusterStates.EPOCH, 5, Optional.empty(), Optional.empty(), "it crashed"));
+        electAndPromote();
+
+        assertReported("lease_released", "not_known");
+    }
+
+    @Test
+    void the_promotion_after_a_restore_is_never_reported_as_lossless() {
+        cluster.change(state -> ClusterStates.quorum(ClusterStates.healthy())
+                .change()
+                .formatVersion(4)
+                .build());
+        long system = cluster.view().state().systemIdentifier().orElseThrow();
+        apply(new ReplaceDatabase(
+                new DatabaseReplacement(NODE_A, ClusterStates.EPOCH, system, system + 1, 17, "alice")));
+        promote(NODE_A, ClusterStates.EPOCH);
+
+        assertThat(HistoryText.table(cluster.history(), Style.PLAIN)).endsWith("unknown  restarted in place\n");
+    }
+
+    @Test
     void a_code_of_a_later_version_is_never_reported_as_lossless() {
         losePrimary(ClusterStates.expired());
         electAndPromote();
@@ -99,6 +127,9 @@ class PromotionCauseTest {
                             .at("/1/reason_code")
                             .asText())
                     .isEqualTo(code);
+            assertThat(HistoryText.table(history, Style.PLAIN))
+                    .endsWith((loss.equals("nothing") ? "none  " : "unknown  ")
+                            + history.getPromotions(1).getReason() + "\n");
             String output = watch(history);
             assertThat(output).contains(history.getPromotions(1).getReason());
             assertThat(output.contains(NO_LOSS)).as(output).isEqualTo(loss.equals("nothing"));
@@ -138,11 +169,14 @@ class PromotionCauseTest {
                 false);
         assertThat(ClusterRules.decide(view).action())
                 .isInstanceOfSatisfying(ClusterAction.Propose.class, grant -> apply(grant.command()));
-        Epoch epoch = ClusterStates.EPOCH.next();
+        promote(NODE_B, ClusterStates.EPOCH.next());
+    }
+
+    private void promote(NodeId node, Epoch epoch) {
         Timeline timeline = new Timeline(3);
-        apply(new RenewLease(NODE_B, epoch, Optional.empty(), Optional.empty()));
-        apply(new ReserveTimeline(NODE_B, epoch, timeline));
-        apply(new ReportPromoted(NODE_B, epoch, timeline, ClusterStates.TIMELINE, END_OF_WAL.lsn()));
+        apply(new RenewLease(node, epoch, Optional.empty(), Optional.empty()));
+        apply(new ReserveTimeline(node, epoch, timeline));
+        apply(new ReportPromoted(node, epoch, timeline, ClusterStates.TIMELINE, END_OF_WAL.lsn()));
     }
 
     private void apply(ClusterCommand command) {

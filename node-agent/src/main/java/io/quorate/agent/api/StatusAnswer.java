@@ -102,6 +102,9 @@ public final class StatusAnswer {
             Promotions.add(history, ModelCodec.toProto(promotion));
             history.addBeganAsync(state.beganAsync(promotion.epoch()));
         });
+        state.replacements()
+                .forEach(replacement ->
+                        history.addReplacedEpochs(replacement.epoch().number()));
         return history;
     }
 

@@ -41,30 +41,34 @@ public record EpochBegin(Promotion promotion, Optional<String> before, Loss loss
      */
     public static List<EpochBegin> of(ClusterHistory history, Durability durability) {
         List<EpochBegin> epochs = new ArrayList<>();
-        Optional<Promotion> before = Optional.empty();
         for (int i = 0; i < history.getPromotionsCount(); i++) {
             Promotion promotion = history.getPromotions(i);
             if (promotion.getNumber() == 1) {
-                boolean wasSynchronous = i < history.getBeganAsyncCount()
-                        ? !history.getBeganAsync(i)
-                        : durability == Durability.DURABILITY_QUORUM || durability == Durability.DURABILITY_STRICT;
-                epochs.add(
-                        0,
-                        new EpochBegin(
-                                promotion,
-                                before.map(Promotion::getHolder),
-                                loss(promotion, Promotions.cause(history, i), before, wasSynchronous)));
+                Optional<String> before = previous(history, i).map(Promotion::getHolder);
+                epochs.add(0, new EpochBegin(promotion, before, lossOf(history, i, durability)));
             }
-            before = Optional.of(promotion);
         }
         return epochs;
     }
 
-    private static Loss loss(
-            Promotion promotion, PromotionCause cause, Optional<Promotion> before, boolean wasSynchronous) {
-        boolean isRecovered = before.filter(
-                        last -> last.getEpoch() / PER_RECOVERY != promotion.getEpoch() / PER_RECOVERY)
-                .isPresent();
+    /**
+     * Returns the data loss of the promotion at the given index, which need not be the first of its epoch.
+     *
+     * @param durability see {@link #of}; if it is unspecified, it is not assumed to be synchronous
+     */
+    public static Loss lossOf(ClusterHistory history, int index, Durability durability) {
+        Promotion promotion = history.getPromotions(index);
+        if (promotion.getNumber() > 1) {
+            // The Raft log records neither which restart followed the replacement nor what a restore discarded.
+            return history.getReplacedEpochsList().contains(promotion.getEpoch()) ? Loss.NOT_KNOWN : Loss.NOTHING;
+        }
+        PromotionCause cause = Promotions.cause(history, index);
+        Optional<Promotion> before = previous(history, index);
+        boolean wasSynchronous = index < history.getBeganAsyncCount()
+                ? !history.getBeganAsync(index)
+                : durability == Durability.DURABILITY_QUORUM || durability == Durability.DURABILITY_STRICT;
+        boolean isRecovered =
+                before.map(Promotion::getEpoch).orElse(0L) / PER_RECOVERY != promotion.getEpoch() / PER_RECOVERY;
         // An unknown cause could be a forced failover, so it is treated as one.
         boolean isForced = cause == PromotionCause.FORCED_FAILOVER || cause == PromotionCause.UNKNOWN || isRecovered;
         boolean isHandedOver = cause == PromotionCause.SWITCHOVER
@@ -74,9 +78,15 @@ public record EpochBegin(Promotion promotion, Optional<String> before, Loss loss
         if (promotion.getLostBytes() > 0) {
             return isDurabilityGuaranteed ? Loss.UNACKNOWLEDGED : Loss.WRITES;
         }
-        if (before.isEmpty() && !isForced) {
-            return Loss.FIRST;
+        // The history drops its oldest entries, so its first entry need not be the cluster's first primary.
+        boolean isNewCluster = cause == PromotionCause.BOOTSTRAP || cause == PromotionCause.ADOPTION;
+        if (isForced || !(wasSynchronous || isHandedOver || isNewCluster)) {
+            return Loss.NOT_KNOWN;
         }
-        return isDurabilityGuaranteed || (isHandedOver && !isForced) ? Loss.NOTHING : Loss.NOT_KNOWN;
+        return before.isEmpty() ? Loss.FIRST : Loss.NOTHING;
+    }
+
+    private static Optional<Promotion> previous(ClusterHistory history, int index) {
+        return index == 0 ? Optional.empty() : Optional.of(history.getPromotions(index - 1));
     }
 }

@@ -11,6 +11,7 @@ import io.quorate.common.LegacyText;
 import io.quorate.common.Operation;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.ProblemSeverity;
+import io.quorate.common.PromotionCause;
 import io.quorate.common.Remark;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -249,7 +250,7 @@ final class MemberProblems {
     /**
      * Reports the node's notes, such as WAL that it discarded when it rejoined. Discarded WAL is normally harmless
      * because it was never acknowledged, so it counts as a problem only if async durability has been used, or after a
-     * promotion that lost WAL.
+     * promotion that lost WAL or may have lost some.
      */
     private static Stream<Finding> notes(ClusterView view, Member member, NodeStatus status) {
         boolean mayMatter = view.state().activeSettings().isAsync()
@@ -259,9 +260,18 @@ final class MemberProblems {
                 .map(note -> Finding.of(member.id(), note)
                         .withHint(Hint.NONE)
                         .withSeverity(
-                                mayMatter && !note.code().isAlwaysNote()
+                                (mayMatter && !note.code().isAlwaysNote())
+                                                || (note.code() == ProblemCode.WAL_DISCARDED && hasAcceptedLoss(view))
                                         ? ProblemSeverity.NODE
                                         : ProblemSeverity.NOTE));
+    }
+
+    /** Returns true after a forced failover or a quorum recovery, which can lose commits without a recorded loss. */
+    private static boolean hasAcceptedLoss(ClusterView view) {
+        return view.state().recovery() > 0
+                || view.state().history().stream()
+                        .anyMatch(promotion ->
+                                LegacyText.promotionCause(promotion.reason()) == PromotionCause.FORCED_FAILOVER);
     }
 
     private static Stream<Finding> when(boolean isTrue, Member member, ProblemCode code, String what) {

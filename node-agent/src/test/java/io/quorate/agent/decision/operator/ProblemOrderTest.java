@@ -156,6 +156,24 @@ final class ProblemOrderTest {
                 .containsExactly(ProblemSeverity.NODE);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "8, the lease of node-b expired, NOTE",
+        "8, failover to node-a by alice, NODE",
+        "1000000008, the lease of node-b expired, NODE"
+    })
+    void discarded_transactions_are_a_problem_after_an_unknown_loss(
+            long epoch, String reason, ProblemSeverity severity) {
+        Remark discarded = ProblemCode.WAL_DISCARDED.remark("1 transaction was discarded");
+        StatusBuilder rewound = StatusBuilder.standby("node-b", "node-a")
+                .remarks(new Remarks(Optional.empty(), List.of(), List.of(discarded), false));
+
+        assertThat(find(healthy().lease(A, epoch).promoted(A, epoch, 6, reason).reports(rewound)))
+                .filteredOn(finding -> finding.what().equals(discarded.text()))
+                .extracting(Finding::severity)
+                .containsExactly(severity);
+    }
+
     @Test
     void a_cluster_that_was_moved_by_copying_says_so_and_how_to_open_it() {
         TestCluster copied = healthy().withoutHolder(false);

@@ -139,6 +139,10 @@ public final class TestCluster {
     }
 
     public TestCluster promoted(NodeId holder, long epoch, long timeline) {
+        return promoted(holder, epoch, timeline, "rule");
+    }
+
+    TestCluster promoted(NodeId holder, long epoch, long timeline, String reason) {
         history.add(new Promotion(
                 new Epoch(epoch),
                 1,
@@ -146,7 +150,7 @@ public final class TestCluster {
                 new Timeline(timeline),
                 new Timeline(timeline - 1),
                 new Lsn(9000),
-                "rule",
+                reason,
                 0));
         return this;
     }
