@@ -43,6 +43,10 @@ public record FlushEvidence(WalPosition position, String source) {
                 .filter(lease -> isThisData(view, lease.holder(), lease.incarnation()))
                 .flatMap(Lease::completeness)
                 .ifPresent(elected -> all.add(new FlushEvidence(elected.position(), RAFT_LOG)));
+        state.vacancy()
+                .flatMap(last -> last.completeness()
+                        .filter(elected -> isThisData(view, last.lastHolder(), Optional.of(elected.incarnation()))))
+                .ifPresent(elected -> all.add(new FlushEvidence(elected.position(), RAFT_LOG)));
         ownTimeline(view)
                 .ifPresent(own -> recordedPositions(state)
                         .filter(position -> position.timeline().equals(own))

@@ -86,8 +86,12 @@ final class PromoteOperation {
             return ActionResult.failed("could not reserve a timeline number in epoch " + epoch);
         }
         reserveWal();
-        ActionResult<Promoted> result = parts.server().promote(reserved.get(), epoch, set, lease::isSafe, PROMOTION);
-        return result instanceof ActionResult.Done<Promoted> done ? afterPromotion(done.value()) : result;
+        ActionResult<Promoted> result = parts.server()
+                .promote(
+                        reserved.get(), epoch, set, () -> wal.duringPromotion().isEmpty() && lease.isSafe(), PROMOTION);
+        return result instanceof ActionResult.Done<Promoted> done
+                ? afterPromotion(done.value())
+                : wal.duringPromotion().map(ActionResult::<Promoted>failed).orElse(result);
     }
 
     /**

@@ -7,6 +7,7 @@ import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.Upstream;
@@ -88,6 +89,21 @@ final class WalCheck {
                 .or(() -> verify(view.server().replayPosition())
                         ? Optional.empty()
                         : failure(wal.finishReplay(isLeaseSafe, stallLimit)).or(() -> checkRecoveryEnd(wal))));
+    }
+
+    /**
+     * Checks a server that was restarted since {@link #beforePromotion}. A new timeline would hide its loss if the agent
+     * died before {@link #afterPromotion}. The next check marks the damage.
+     */
+    Optional<String> duringPromotion() {
+        if (verified.isEmpty()
+                || parts.processes().postmaster().equals(view.server().postmaster())) {
+            return Optional.empty();
+        }
+        ServerObservation now = parts.server().observe();
+        return now.replayPosition()
+                .filter(end -> now.isLocalReplayFinished() && !end.reaches(verified.get()))
+                .map(end -> "after a restart, recovery ends at " + end + " instead of " + verified.get());
     }
 
     /**
