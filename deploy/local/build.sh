@@ -33,8 +33,14 @@ first_newer_source() {
 }
 
 build_distribution() {
-    say "building (mvn package, without tests)"
-    (cd "$project_root" && mvn -q -B -ntp -Dstyle.color=never -DskipTests -pl deploy -am package) ||
-        die "the build failed: see the messages above"
+    say "building Quorate; the first build also downloads its libraries"
+    with_progress building build_archive || die "the build failed: see the messages above"
     say "built"
+}
+
+# Builds only the archive, without the tests, the linters and the Debian packages. Prints each module as it begins, and all errors.
+build_archive() {
+    cd "$project_root" || return
+    QUORATE_LOCAL_STYLE=elsewhere mvn -B -ntp -Dstyle.color=never --threads 2 -Dmaven.test.skip -Denforcer.skip -Djdeb.skip -pl deploy -am package |
+        sed -nuE -e "s/.*Building Quorate: (.*) [0-9.]+ +(\[[0-9/]+\]).*/${0##*/}: building \1 \2/p" -e '/ERROR|^Error/,$p'
 }

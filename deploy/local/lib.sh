@@ -27,6 +27,22 @@ print_help() {
 
 have() { command -v "$1" >/dev/null 2>&1; }
 
+progress_seconds=10
+
+# Runs a command in a subshell, and reports at regular intervals that it is still running. Arguments: ACTIVITY COMMAND...
+with_progress() {
+    local activity=$1 begun=$SECONDS
+    shift
+    # Nothing is written to the pipe. It closes when the subshell exits, which ends the loop at once.
+    { ("$@" >&3 3>&-; exit) | while read -r -t "$progress_seconds" || (($? > 128)); do
+        say "still $activity ($((SECONDS - begun)) s)"
+    done; } 3>&1
+    return "${PIPESTATUS[0]}"
+}
+
+# Runs a command without input, and writes all its output to a file. Arguments: FILE COMMAND...
+logged_to() { "${@:2}" >"$1" 2>&1 </dev/null; }
+
 # The feature version of the JDK in this folder; nothing if there is none. From the file that every JDK carries, where it can be read:
 # starting a JVM only to ask takes longer than all the rest.
 jdk_version() {
@@ -126,7 +142,7 @@ apt_install() {
 apt_get() {
     local log deadline=$((SECONDS + longest_apt_wait)) is_waiting=
     log=$(mktemp)
-    until LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -q -o Dpkg::Use-Pty=0 "$@" >"$log" 2>&1 </dev/null; do
+    until LC_ALL=C DEBIAN_FRONTEND=noninteractive with_progress "running apt-get" logged_to "$log" apt-get -q -o Dpkg::Use-Pty=0 "$@"; do
         if ((SECONDS >= deadline)) || ! grep -q '^E: Could not get lock' "$log"; then
             cat "$log" >&2
             rm -f "$log"

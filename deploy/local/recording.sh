@@ -29,7 +29,7 @@ record_commands() {
     local recorder=$dir/dist/libexec/record-classes record
     record=$(class_record clusterctl)
     [[ -r $recorder && ! -e $record ]] || return 0
-    JAVA_HOME=$java_home as_author bash "$recorder"
+    JAVA_HOME=$java_home with_progress "preparing clusterctl" as_author bash "$recorder"
 }
 
 record_agent() {
@@ -41,7 +41,7 @@ record_agent() {
     [[ -z $(any_process) ]] || return 0
     say "creating a class data sharing archive, which halves the startup time of the agent"
     trap remove_recording EXIT
-    (recorded_life "$record") || say "could not create the class data sharing archive: agents will start more slowly"
+    with_progress "creating the archive" recorded_life "$record" || say "could not create the class data sharing archive: agents will start more slowly"
     trap - EXIT
     remove_recording
 }

@@ -69,7 +69,7 @@ standby_count() { echo $(($(data_nodes | wc -l) - 1)); }
 
 # SECONDS
 wait_until_it_stands() {
-    local deadline=$((SECONDS + $1)) shown='' now status standbys
+    local deadline=$((SECONDS + $1)) shown='' shown_at=$SECONDS now status standbys
     standbys=$(standby_count)
     say "waiting for one primary and $standbys streaming standbys${witness:+, with $witness as the witness} (at most $1 s)"
     while ((SECONDS < deadline)); do
@@ -77,7 +77,10 @@ wait_until_it_stands() {
         now=$(summary)
         if [[ $now && $now != "$shown" ]]; then
             say "$now"
-            shown=$now
+            shown=$now shown_at=$SECONDS
+        elif ((SECONDS - shown_at >= progress_seconds)); then
+            say "still waiting for the cluster"
+            shown_at=$SECONDS
         fi
         if stands "$now" "$standbys"; then
             ((standbys == 0)) || wait_for_a_successor
