@@ -37,6 +37,11 @@ java_major=${java_version%%[!0-9]*}
 [ -n "$java_major" ] || refuse "could not determine the version of '$java'; Java $oldest_java or later is required"
 [ "$java_major" -ge "$oldest_java" ] || refuse "'$java' is version $java_version; Java $oldest_java or later is required"
 
+# By default, the JVM starts programs through lib/jspawnhelper, which rejects the running JVM once a Java update has replaced that file
+# (JDK-8325621). VFORK and FORK need no helper. FORK can fail when memory overcommit is disabled, but Java 25 deprecates VFORK.
+launch_mechanism=-Djdk.lang.Process.launchMechanism=VFORK
+[ "$java_major" -lt 25 ] || launch_mechanism=-Djdk.lang.Process.launchMechanism=FORK
+
 # In the locale C, which services often have, Java takes every letter beyond ASCII in an argument or a file's name for question marks.
 case ${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in
     C | POSIX) export LC_ALL=C.UTF-8 ;;

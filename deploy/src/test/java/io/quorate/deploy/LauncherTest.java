@@ -25,6 +25,7 @@ class LauncherTest {
             Path.of(System.getProperty("basedir", "")).resolve("src/main");
 
     private static final int UNPRIVILEGED_UID = 65_534;
+    private static final String VFORK = "-Djdk.lang.Process.launchMechanism=VFORK";
 
     @TempDir
     Path folder;
@@ -67,6 +68,7 @@ class LauncherTest {
                         "-XX:+UnlockExperimentalVMOptions",
                         "-XX:TrimNativeHeapInterval=10000",
                         "-Dquorate.home=" + home,
+                        VFORK,
                         "-cp",
                         home + "/lib/agent/*",
                         "io.quorate.agent.AgentMain",
@@ -188,7 +190,21 @@ class LauncherTest {
         assertThat(start("quorate-agent").output().lines())
                 .startsWith("-Xmx1g", "-Da=b", "-Dquorate.home=" + home)
                 .doesNotContain("-Xmx128m");
-        assertThat(start("clusterctl").output().lines()).startsWith("-Xmx2g", "-cp");
+        assertThat(start("clusterctl").output().lines()).startsWith("-Xmx2g", VFORK, "-cp");
+    }
+
+    @Test
+    void programs_are_started_without_the_helper_that_a_java_update_replaces() throws IOException {
+        environment.put("QUORATE_AGENT_JAVA_OPTS", "-Xmx1g");
+        environment.put("CLUSTERCTL_JAVA_OPTS", "-Xmx2g");
+
+        for (String launcher : List.of("quorate-agent", "clusterctl")) {
+            environment.put("JAVA_HOME", java("21.0.7"));
+            assertThat(start(launcher).output().lines()).contains(VFORK);
+
+            environment.put("JAVA_HOME", java("25.0.3"));
+            assertThat(start(launcher).output().lines()).contains("-Djdk.lang.Process.launchMechanism=FORK");
+        }
     }
 
     @Test
@@ -211,6 +227,7 @@ class LauncherTest {
                         "-XX:-UsePerfData",
                         "-Dsun.reflect.inflationThreshold=1000",
                         "-Djdk.reflect.useNativeAccessorOnly=true",
+                        VFORK,
                         "-cp",
                         home + "/lib/client/*",
                         "io.quorate.client.cli.ClusterctlMain",
