@@ -25,6 +25,7 @@ public final class Problems {
     private final Map<Remark, Deadline> past = new LinkedHashMap<>();
     private final Map<Remark, Deadline> pastNotes = new LinkedHashMap<>();
     private final Map<String, List<Remark>> notes = new TreeMap<>();
+    private final Map<String, ProgressNote> inProgress = new TreeMap<>();
     private Optional<Remark> serverError = Optional.empty();
     private boolean restartWaits;
     private BackupReport backups = BackupReport.NONE;
@@ -68,6 +69,7 @@ public final class Problems {
     public final class ProgressNote implements AutoCloseable {
         private final String operation;
         private final long startNanos = System.nanoTime();
+        private Optional<Remark> latest = Optional.empty();
         private boolean isClosed;
 
         private ProgressNote(String operation) {
@@ -84,15 +86,25 @@ public final class Problems {
             show(detail, detail);
         }
 
-        private synchronized void show(String detail, String publicValue) {
-            long seconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
-            if (seconds > 0 && !isClosed) {
-                note(
-                        topic(),
-                        List.of(ProblemCode.OPERATION_IN_PROGRESS
-                                .remark(operation + " in progress for " + seconds + " s: " + detail)
-                                .withPublicValue(publicValue)));
+        private void show(String detail, String publicValue) {
+            // The duration advances only here, because clients take every change of the text for progress.
+            String text = operation + " in progress for " + Math.max(1, seconds()) + " s: " + detail;
+            synchronized (Problems.this) {
+                if (!isClosed) {
+                    latest = Optional.of(
+                            ProblemCode.OPERATION_IN_PROGRESS.remark(text).withPublicValue(publicValue));
+                    inProgress.put(operation, this);
+                }
             }
+        }
+
+        /** Returns the latest note once the first second has passed, even if the operation has stalled since. */
+        private Optional<Remark> remark() {
+            return seconds() > 0 ? latest : Optional.empty();
+        }
+
+        private long seconds() {
+            return Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
         }
 
         /**
@@ -108,14 +120,11 @@ public final class Problems {
         }
 
         @Override
-        public synchronized void close() {
-            isClosed = true;
-            note(topic(), List.of());
-        }
-
-        /** Returns a topic that sorts before all others, because a status carries only a limited number of notes. */
-        private String topic() {
-            return " " + operation;
+        public void close() {
+            synchronized (Problems.this) {
+                isClosed = true;
+                inProgress.remove(operation, this);
+            }
         }
     }
 
@@ -155,7 +164,9 @@ public final class Problems {
 
     private Stream<Remark> notes() {
         pastNotes.values().removeIf(Deadline::hasPassed);
-        return Stream.concat(texts(notes), pastNotes.keySet().stream());
+        // Progress comes first, because a status carries only a limited number of notes.
+        Stream<Remark> progress = inProgress.values().stream().flatMap(note -> note.remark().stream());
+        return Stream.concat(progress, Stream.concat(texts(notes), pastNotes.keySet().stream()));
     }
 
     private static Stream<Remark> texts(Map<String, List<Remark>> topics) {

@@ -84,6 +84,22 @@ class DeadlineTest {
         assertThat(problems.all()).isEmpty();
     }
 
+    @Test
+    void an_operation_that_stalls_in_its_first_second_is_shown() throws Exception {
+        Problems problems = new Problems();
+        try (Problems.ProgressNote note = problems.progressOf("rewind")) {
+            note.show("copied 0 of 99 MB");
+
+            Deadline.in(Duration.ofSeconds(30))
+                    .await("for the note", POLL, () -> !problems.all().isEmpty());
+
+            assertThat(problems.all())
+                    .singleElement()
+                    .asString()
+                    .matches("rewind in progress for [1-9]\\d* s: copied 0 of 99 MB");
+        }
+    }
+
     private static ProgramRun run(String script, Duration limit) throws Exception {
         return new Programs()
                 .run(List.of("bash", "-c", script), Map.of(), Deadline.afterIdleProgram(limit)::limit, line -> {});
