@@ -1,6 +1,7 @@
 package io.quorate.client;
 
 import io.quorate.proto.v1.PlanRecoveryReply;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
 
@@ -13,4 +14,15 @@ import java.util.SortedSet;
  *     order
  */
 public record RecoveryPlan(
-        String cluster, SortedSet<String> lost, SortedMap<String, Endpoint> survivors, PlanRecoveryReply best) {}
+        String cluster, SortedSet<String> lost, SortedMap<String, Endpoint> survivors, PlanRecoveryReply best) {
+    /**
+     * Returns a client that contacts only the survivors, in plaintext. The caller must close it.
+     *
+     * @deprecated Use {@link ClusterClient#ofSurvivors}, which also works with TLS.
+     */
+    @Deprecated
+    public ClusterClient connect() {
+        List<Endpoint> endpoints = List.copyOf(survivors.values());
+        return new ClusterClient(endpoints);
+    }
+}

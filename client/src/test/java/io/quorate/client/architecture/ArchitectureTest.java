@@ -38,7 +38,8 @@ class ArchitectureTest {
             "io.quorate.client.upgrade",
             "io.quorate.client.backup",
             "io.quorate.client.pool",
-            "io.quorate.client.cli");
+            "io.quorate.client.cli",
+            "io.quorate.client.view");
 
     @ArchTest
     static void each_package_uses_only_those_listed_before_it(JavaClasses module) {
