@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Test;
 
 class ClusterClientTest {
     private static final Duration LONG = Duration.ofSeconds(30);
-    private static final Duration SHORT = Duration.ofMillis(600);
+    // A timeout that the tests let expire. The calls before the expiry must fit into it on a busy machine.
+    private static final Duration SHORT = Duration.ofSeconds(3);
     // The time that a loaded machine may add to a client timeout.
     private static final Duration SLACK = Duration.ofSeconds(4);
     private static final PauseReply PAUSED = PauseReply.newBuilder()
@@ -193,12 +194,8 @@ class ClusterClientTest {
         n1.service().status(with(Statuses.healthy().build()));
 
         Outcome<PauseState> outcome = client(n1.endpoint()).pause("a@b", SHORT);
-        // On a busy machine the timeout may expire before the command is sent.
-        for (Duration longer = SHORT; n1.service().commands().isEmpty(); longer = longer.multipliedBy(2)) {
-            assertThat(longer).isLessThan(LONG);
-            outcome = client(n1.endpoint()).pause("a@b", longer);
-        }
 
+        assertThat(n1.service().commands()).hasSize(1);
         assertThat(outcome).isEqualTo(new Outcome.Unknown<>(n1.endpoint() + ": timed out waiting for a response"));
     }
 

@@ -83,7 +83,7 @@ class DetachCommandTest {
     void the_outcome_is_unknown_and_can_be_cancelled_until_the_primary_stops() {
         agent.service().status(with(status(false)));
 
-        ClusterctlRunner.Result result = run("--timeout", "1", "detach", "--yes");
+        ClusterctlRunner.Result result = run("--timeout", "3", "detach", "--yes");
 
         assertThat(result.out()).startsWith("not detached yet after ").contains("clusterctl detach --cancel");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
@@ -107,7 +107,7 @@ class DetachCommandTest {
                         .setSource(StatusSource.STATUS_SOURCE_PARTIAL)
                         .build()));
 
-        ClusterctlRunner.Result result = run("--timeout", "1", "detach", "--yes");
+        ClusterctlRunner.Result result = run("--timeout", "3", "detach", "--yes");
 
         assertThat(result.out())
                 .startsWith("could not determine after ")

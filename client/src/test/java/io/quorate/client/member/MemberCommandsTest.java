@@ -111,9 +111,8 @@ class MemberCommandsTest {
         String[] add = {"member", "add", "n4", "--raft", "h4:1", "--api", "h4:2", "--postgres", "h4:3", "--host", "h4"};
         ClusterctlRunner.Result refused = run(add);
         agent.service().invited(failing(Status.UNAVAILABLE));
-        ClusterctlRunner.Result unreached =
-                run(Stream.concat(Stream.of("--timeout", "1s", "-o", "json"), Stream.of(add))
-                        .toArray(String[]::new));
+        ClusterctlRunner.Result unreached = run(Stream.concat(Stream.of("--timeout", "3", "-o", "json"), Stream.of(add))
+                .toArray(String[]::new));
 
         assertThat(refused.status()).as(refused.err()).isEqualTo(ExitCode.OK.number());
         assertThat(refused.out()).isEmpty();
@@ -203,7 +202,7 @@ class MemberCommandsTest {
                 .status(with(Statuses.healthy()
                         .addMembers(maintenanceRequested(false))
                         .build()));
-        ClusterctlRunner.Result waiting = run("--timeout", "400ms", "member", "set", "n3", "--maintenance", "on");
+        ClusterctlRunner.Result waiting = run("--timeout", "3", "member", "set", "n3", "--maintenance", "on");
 
         assertThat(done.out()).as(done.err()).isEqualTo("""
                 n3 has priority 0 (never promoted automatically); it can be a synchronous standby

@@ -208,7 +208,7 @@ class StepCommandsTest {
     void an_unfinished_stream_is_exit_code_4_after_the_timeout() {
         service.steps(observer -> observer.onNext(CHECKPOINT));
 
-        assertThat(typed().run("switchover", "--yes", "--timeout", "1").status())
+        assertThat(typed().run("switchover", "--yes", "--timeout", "3").status())
                 .isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }
 
@@ -247,7 +247,7 @@ class StepCommandsTest {
     void a_resume_whose_holder_does_not_answer_is_exit_code_4() {
         service.resume(with(resuming())).status(with(statusWith(PauseState.Kind.KIND_RESUMING)));
 
-        ClusterctlRunner.Result result = typed().run("resume", "--timeout", "1");
+        ClusterctlRunner.Result result = typed().run("resume", "--timeout", "3");
 
         assertThat(result.out()).startsWith("resuming");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());

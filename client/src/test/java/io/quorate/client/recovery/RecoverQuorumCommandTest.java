@@ -141,7 +141,7 @@ class RecoverQuorumCommandTest {
             agent.service().order(with(TakeRecoveryOrderReply.getDefaultInstance()));
         }
 
-        ClusterctlRunner.Result result = run("--confirm", "demo", "--timeout", "1");
+        ClusterctlRunner.Result result = run("--confirm", "demo", "--timeout", "3");
 
         assertThat(result.out())
                 .matches(
@@ -180,7 +180,7 @@ class RecoverQuorumCommandTest {
             n4.service().status(with(status(n3.endpoint())));
 
             assertNothingDone(
-                    run("--confirm", "demo", "--timeout", "1"),
+                    run("--confirm", "demo", "--timeout", "3"),
                     ExitCode.REFUSED,
                     "n3 accepts connections at " + n3.endpoint()
                             + ", so it is not lost: stop its agent and its PostgreSQL server first");
@@ -212,13 +212,13 @@ class RecoverQuorumCommandTest {
         n4.service().plan(observer -> {});
 
         assertNothingDone(
-                run("--confirm", "demo", "--timeout", "500ms"),
+                run("--confirm", "demo", "--timeout", "3"),
                 ExitCode.NO_QUORUM,
                 "n4 did not respond",
                 "add it to --lost");
 
         n2.service().plan(failing(Status.FAILED_PRECONDITION.withDescription("the lost members are not a majority")));
-        assertNothingDone(run("--confirm", "demo", "--timeout", "500ms"), ExitCode.NO_QUORUM, "n4 did not respond");
+        assertNothingDone(run("--confirm", "demo", "--timeout", "3"), ExitCode.NO_QUORUM, "n4 did not respond");
 
         n4.service().plan(failing(Status.FAILED_PRECONDITION.withDescription("this node still follows n3")));
         n2.service().plan(with(RecoveryPlans.reply(1234, "n2", "n4").build()));

@@ -83,7 +83,7 @@ class ReinitCommandTest {
     void a_timeout_reports_that_the_reinit_continues() {
         agent.service().status(with(status(OLD, NodeState.NODE_STATE_CLONING)));
 
-        ClusterctlRunner.Result result = run("reinit", "n2", "--yes", "--timeout", "1");
+        ClusterctlRunner.Result result = run("reinit", "n2", "--yes", "--timeout", "3");
 
         assertThat(result.out())
                 .startsWith("reinit of n2 has not finished")

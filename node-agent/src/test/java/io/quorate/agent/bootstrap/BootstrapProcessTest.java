@@ -218,7 +218,8 @@ class BootstrapProcessTest {
         nodes.bootstrapAll();
         nodes.removeMarkerButKeepToken("node-c");
 
-        assertThat(nodes.refused(nodes.start("node-c", true, SHORT_TIMEOUT)).message())
+        assertThat(nodes.refused(nodes.start("node-c", true, Duration.ofSeconds(5)))
+                        .message())
                 .as("the other nodes have bootstrapped, but know nothing from the Raft log yet")
                 .contains("cannot determine yet whether node-c has already taken part");
         nodes.runReporting("node-a", Participation.PARTICIPATION_POSSIBLE);

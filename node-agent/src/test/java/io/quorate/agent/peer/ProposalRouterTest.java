@@ -21,7 +21,7 @@ final class ProposalRouterTest {
     private static final NodeId C = new NodeId("node-c");
     private static final ClusterCommand COMMAND = new ClusterCommand.PauseCluster("anna");
     private static final Duration LONG = Duration.ofSeconds(20);
-    private static final Duration SHORT = Duration.ofMillis(300);
+    private static final Duration SHORT = Duration.ofSeconds(3);
 
     private final LoopbackAgents agents = new LoopbackAgents();
     private final ScriptedLog logOfA = new ScriptedLog();
