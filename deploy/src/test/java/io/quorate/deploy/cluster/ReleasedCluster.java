@@ -31,12 +31,14 @@ final class ReleasedCluster implements AutoCloseable {
     private static final String HOST = "host";
     private static final Duration COMMAND = Duration.ofMinutes(4);
 
+    private final String version;
     private final Path folder;
     private final Map<String, String> environment;
     private final boolean ownsMountPoint;
     private final NodeNetwork network;
 
-    private ReleasedCluster(Path folder) throws IOException {
+    private ReleasedCluster(String version, Path folder) throws IOException {
+        this.version = version;
         this.folder = folder;
         this.environment = Map.of(
                 "HOME", folder.toString(),
@@ -67,11 +69,16 @@ final class ReleasedCluster implements AutoCloseable {
         for (String node : ClusterShape.ofData(3).names()) {
             DataIncarnation.carryOver(directoryIn(folder).resolve(node));
         }
-        return new ReleasedCluster(folder);
+        return new ReleasedCluster(version, folder);
     }
 
     private static Path directoryIn(Path folder) {
         return folder.resolve("quorate-released");
+    }
+
+    /** Returns the names of one kind that the version of this cluster has released. */
+    List<String> releasedNames(ReleasedInterface.Kind kind) {
+        return ReleasedInterface.names(version, kind);
     }
 
     /** Runs a script of {@code deploy/local}. */

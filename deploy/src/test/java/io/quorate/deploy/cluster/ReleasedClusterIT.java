@@ -19,7 +19,6 @@ class ReleasedClusterIT {
 
     private static final String ROWS = "SELECT count(*) FROM keep";
     private static final String RELEASED_BACKUP = "20261227-085800F";
-    private static final List<Integer> HTTP_PORTS = List.of(9841, 9842, 9843);
 
     @Test
     void the_cluster_of_e4f5f91_opens_with_all_its_data() throws IOException {
@@ -55,8 +54,8 @@ class ReleasedClusterIT {
                     "the status shows the age of the backup",
                     () -> cluster.json("status").at("/backups/backup_age_ms").isNumber());
             Set<String> jsonFields = jsonFields(cluster);
-            assertReleasedMetrics(cluster);
-            assertReleasedRoutes(cluster);
+            assertReleasedMetrics(cluster, List.of(9841, 9842, 9843));
+            assertReleasedRoutes(cluster, 9841);
 
             cluster.succeed("psql", "-c", "DELETE FROM keep");
             cluster.succeed("clusterctl", "restore", "--to", RELEASED_BACKUP, "--yes");
@@ -72,14 +71,39 @@ class ReleasedClusterIT {
                 collectFields("status ", status, jsonFields);
                 return !status.path("problems").isEmpty();
             });
-            assertThat(ReleasedInterface.names(Kind.JSON)).isSubsetOf(jsonFields);
+            assertThat(cluster.releasedNames(Kind.JSON)).isSubsetOf(jsonFields);
+        }
+    }
+
+    @Test
+    void the_cluster_of_136a7c00_opens_with_its_policy_and_revocations_and_keeps_its_interface() throws IOException {
+        try (ReleasedCluster cluster = ReleasedCluster.unpack("136a7c00")) {
+            cluster.succeed("up", STARTUP_TIMEOUT);
+
+            assertThat(cluster.succeed("psql", "-Atc", ROWS)).isEqualTo("5000\n");
+            assertThat(cluster.succeed("psql", "-Atc", "SHOW work_mem")).isEqualTo("12MB\n");
+            assertThat(cluster.json("history").findValuesAsText("epoch")).startsWith("1", "2");
+            assertThat(cluster.json("policy", "show")
+                            .at("/active/lease_duration_ms")
+                            .asInt())
+                    .isEqualTo(8000);
+            assertThat(cluster.json("access", "list").path("revocations").toString())
+                    .contains("former");
+            assertThat(cluster.succeed("clusterctl", "member", "list")).containsPattern("n3 .* 70\\b");
+            assertThat(cluster.json("backup", "list").findValuesAsText("label"))
+                    .contains("20261230-023749F", "20261230-023755F");
+            cluster.succeed("clusterctl", "backup", "verify");
+
+            assertThat(cluster.releasedNames(Kind.JSON)).isSubsetOf(jsonFields(cluster));
+            assertReleasedMetrics(cluster, List.of(10_841, 10_842, 10_843));
+            assertReleasedRoutes(cluster, 10_841);
         }
     }
 
     /** Runs each command whose JSON output was released, and returns the fields that it prints. */
     private static Set<String> jsonFields(ReleasedCluster cluster) {
         Set<String> fields = new TreeSet<>();
-        ReleasedInterface.names(Kind.JSON).stream()
+        cluster.releasedNames(Kind.JSON).stream()
                 .map(field -> field.substring(0, field.lastIndexOf(' ')))
                 .distinct()
                 .forEach(command -> collectFields(command + " ", cluster.json(command.split(" ", -1)), fields));
@@ -97,20 +121,20 @@ class ReleasedClusterIT {
         });
     }
 
-    private static void assertReleasedMetrics(ReleasedCluster cluster) {
+    private static void assertReleasedMetrics(ReleasedCluster cluster, List<Integer> httpPorts) {
         List<String> urls =
-                HTTP_PORTS.stream().map(port -> url(port, "/metrics")).toList();
+                httpPorts.stream().map(port -> url(port, "/metrics")).toList();
         Set<String> present = curl(cluster, List.of(), urls)
                 .lines()
                 .map(sample -> sample.split("[{ ]", 2)[0])
                 .collect(Collectors.toSet());
-        assertThat(ReleasedInterface.names(Kind.METRIC)).isSubsetOf(present);
+        assertThat(cluster.releasedNames(Kind.METRIC)).isSubsetOf(present);
     }
 
-    private static void assertReleasedRoutes(ReleasedCluster cluster) {
+    private static void assertReleasedRoutes(ReleasedCluster cluster, int httpPort) {
         List<String> options = List.of("--write-out", "\\nstatus %{http_code} %{url}\\n");
-        List<String> urls = ReleasedInterface.names(Kind.ROUTE).stream()
-                .map(route -> url(HTTP_PORTS.get(0), route))
+        List<String> urls = cluster.releasedNames(Kind.ROUTE).stream()
+                .map(route -> url(httpPort, route))
                 .toList();
         assertThat(curl(cluster, options, urls).lines().filter(line -> line.startsWith("status ")))
                 .hasSameSizeAs(urls)

@@ -11,11 +11,11 @@ import java.util.Locale;
 import java.util.Objects;
 
 /**
- * Reads the list of everything that scripts and programs can use in the released version d5d084c2. Each line of the list has a kind and a
+ * Reads the lists of everything that scripts and programs can use in the released versions. Each line of a list has a kind and a
  * name. Never remove a line: a name that was released must keep working.
  */
 final class ReleasedInterface {
-    private static final String RESOURCE = "/released/d5d084c2-surface.txt";
+    private static final List<String> VERSIONS = List.of("d5d084c2", "136a7c00");
 
     /** The first word of a line. */
     enum Kind {
@@ -30,9 +30,18 @@ final class ReleasedInterface {
 
     private ReleasedInterface() {}
 
-    /** Returns the released names of one kind. Fails if the list has a line of an unknown kind, which no test would check. */
+    /** Returns the names of one kind that any version has released. */
     static List<String> names(Kind kind) {
-        try (InputStream list = Objects.requireNonNull(ReleasedInterface.class.getResourceAsStream(RESOURCE))) {
+        return VERSIONS.stream()
+                .flatMap(version -> names(version, kind).stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Returns one version's names of one kind. Fails if the list has a line of an unknown kind, which no test would check. */
+    static List<String> names(String version, Kind kind) {
+        String resource = "/released/" + version + "-surface.txt";
+        try (InputStream list = Objects.requireNonNull(ReleasedInterface.class.getResourceAsStream(resource))) {
             List<String> names = new String(list.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .map(line -> line.split(" ", 2))
@@ -42,7 +51,7 @@ final class ReleasedInterface {
             assertThat(names).as("released names of kind " + kind).isNotEmpty();
             return names;
         } catch (IOException e) {
-            throw new UncheckedIOException("could not read " + RESOURCE, e);
+            throw new UncheckedIOException("could not read " + resource, e);
         }
     }
 }

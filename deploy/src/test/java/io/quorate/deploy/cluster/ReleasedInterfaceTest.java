@@ -7,11 +7,15 @@ import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import io.quorate.deploy.cluster.ReleasedInterface.Kind;
 import io.quorate.deploy.manual.CommandModels;
+import io.quorate.proto.v1.AddScheduledRequest;
 import io.quorate.proto.v1.FoundCluster;
 import io.quorate.proto.v1.GetStatusRequest;
 import io.quorate.proto.v1.Member;
+import io.quorate.proto.v1.MoveMemberRequest;
 import io.quorate.proto.v1.PoolReport;
 import io.quorate.proto.v1.ProbeRequest;
+import io.quorate.proto.v1.ReadImageRequest;
+import io.quorate.proto.v1.RevokeAccessRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +30,10 @@ class ReleasedInterfaceTest {
             Member.getDescriptor().getFile(),
             FoundCluster.getDescriptor().getFile(),
             ProbeRequest.getDescriptor().getFile(),
+            RevokeAccessRequest.getDescriptor().getFile(),
+            MoveMemberRequest.getDescriptor().getFile(),
+            AddScheduledRequest.getDescriptor().getFile(),
+            ReadImageRequest.getDescriptor().getFile(),
             PoolReport.getDescriptor().getFile());
 
     @Test
