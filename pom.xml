@@ -39,6 +39,8 @@
     <postgres.version/>
     <!-- Tests with this tag are excluded from the default build. See .github/CONTRIBUTING.md. -->
     <excludedGroups>slow</excludedGroups>
+    <groups />
+    <included.integration-tests>${groups}</included.integration-tests>
     <excluded.unit-tests>${excludedGroups}</excluded.unit-tests>
     <excluded.integration-tests>${excludedGroups}</excluded.integration-tests>
 
@@ -480,6 +482,7 @@
             <forkCount>${integration-tests.at.once}</forkCount>
             <!-- Each JVM stops its cluster just before it exits. -->
             <forkedProcessExitTimeoutInSeconds>120</forkedProcessExitTimeoutInSeconds>
+            <groups>${included.integration-tests}</groups>
             <excludedGroups>${excluded.integration-tests}</excludedGroups>
             <argLine>${quorate.test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -649,7 +652,7 @@
         <quorate.test.jit>-XX:+TieredCompilation</quorate.test.jit>
       </properties>
     </profile>
-    <!-- deploy/local/verify runs the next two profiles concurrently (see deploy/local/style.sh). This profile runs the style checks. -->
+    <!-- Runs the style checks in a separate directory, because Maven would not compile classes again that the next profile has built. -->
     <profile>
       <id>style</id>
       <activation>

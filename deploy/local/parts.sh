@@ -1,4 +1,4 @@
-# Sourced by `verify`, after lib.sh, timing.sh and style.sh: the parts of everything, and which of them have passed.
+# Sourced by `verify`, after lib.sh and timing.sh: the parts of everything, and which of them have passed.
 
 # Below `target`, as all that a build leaves: `mvn clean` begins anew.
 passed_parts=$project_root/target/passed-parts.txt
@@ -6,13 +6,16 @@ outcomes=()
 worst_code=0
 chosen_parts=() names_of_parts=()
 # Beside the one that is installed, which every change meets.
-postgresql_versions=(13 16 17 18)
-# A test that fails has only its own part repeated.
-initials_of_slow_tests=(A B-E F-K L-Q R S-Z)
+postgresql_versions=(13 14 16 17 18)
+has_image=''
+quick_tests=("quick tests" -Dincluded.integration-tests=quick)
+no_unit_tests=(-Dtest=None -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false)
+# Selects the tests in containers that do not run on every change.
+other_container_tests=('-Dchaos.groups=slow | !chaos-smoke' -Dchaos.excluded=nothing)
 # By their paths: node-agent has tests with the same names.
 on_real_nodes=$(printf ',io/quorate/deploy/cluster/%s' SettingsIT RejoinIT RollingRestartIT AdoptionIT)
-# The tests that use pgBackRest or the WAL archive, in node-agent and in deploy.
-backup_tests='*Backup*IT,*Restore*IT,*Archiv*IT,*Repository*IT,*Dump*IT'
+
+is_root() { [[ $(id -u) -eq 0 ]]; }
 
 run_parts() {
     local commit
@@ -26,61 +29,150 @@ run_parts() {
     tell_parts
 }
 
-# Each part is a name and arguments for Maven. Those that find most come first.
-all_parts() {
-    local config version left_out only=(-am -Dtest=None -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false)
-    local initials slow=(-Pslow -DexcludedGroups=endurance -Dexcluded.integration-tests=endurance)
+list_parts() {
+    only_names=yes default_parts
+    printf '%s\n' "${names_of_parts[@]}"
+}
 
-    part "every change" "${container_tests[@]}"
-    part "slow tests without real nodes" "${slow[@]}" -Dfailsafe.failIfNoSpecifiedTests=false -Dit.test='*IT,!io/quorate/deploy/**/*'
-    for initials in "${initials_of_slow_tests[@]}"; do
-        part "slow tests on real nodes, $initials" "${slow[@]}" -pl deploy "${only[@]}" \
-            -Dit.test="%regex[io/quorate/deploy/(.*/)?[$initials][^/]*IT[.]class],!PageCostIT,!*SystemdIT"
-    done
-    # It measures milliseconds, which a second cluster beside it would take.
-    part "the cost of the page" -pl deploy "${only[@]}" -Dit.test=PageCostIT
-    if ((${#container_tests[@]} > 0)); then
-        part "slow tests in containers" "${container_tests[@]}" -pl chaos-tests "${only[@]}" \
-            '-Dchaos.groups=chaos-smoke & slow' -DexcludedGroups=nothing
-        part "Debian 13 hosts under systemd" -pl deploy "${only[@]}" -Dit.test='*SystemdIT'
+all_parts() {
+    default_parts
+    on_request=yes long_parts
+}
+
+# Split any of these parts that takes more than 25 minutes on two processors.
+default_parts() {
+    part "${quick_tests[@]}"
+    parts_for_every_change
+    parts_by_subject
+    container_parts
+    version_parts
+    model_and_simulation_parts
+    prepare='ensure chromium' test_part "the cost of the page" deploy PageCostIT
+    test_part "a round of the benchmark" deploy BenchmarkIT -Dbenchmark.rounds=1 -Dbenchmark.output="$project_root/target"
+}
+
+# Together with the quick tests, these parts run each test that is not slow once.
+parts_for_every_change() {
+    local rest=-Dexcluded.integration-tests=slow,quick
+    QUORATE_LOCAL_STYLE=here goals='test-compile spotless:check' part "every change: style"
+    # No names are given here, because ProtocolModelIT would then check the model even if it has not changed.
+    part "every change: components" -pl node-agent,client -am "${no_unit_tests[@]}" "$rest"
+    test_part "every change: real nodes" deploy 'io/quorate/deploy/**/*IT' "$rest"
+    needs_root=yes prepare=prepare_image test_part "every change: containers" chaos-tests 'io/quorate/chaos/**/*IT' -Pchaos-smoke "$rest"
+}
+
+parts_by_subject() {
+    local failover='FailoverIT,EagerFailoverIT,CrashRestartIT,LostWal*IT'
+    part "slow tests without servers" -Pslow -DskipITs
+    if is_root; then
+        prepare=prepare_image slow_part failover "$failover" "${other_container_tests[@]}"
+    else
+        slow_part failover "$failover"
     fi
+    slow_part elections ElectionIT,PriorityIT,WitnessIT,DisasterIT,SyncRaceIT,PolicyIT
+    prepare='ensure libfaketime' slow_part fencing FencingIT,FreezeIT,KillIT,CutIT,FalseClockIT,RenamedDirectoryIT,StoppedAgentIT,StartLockIT
+    slow_part rewinds '*Rejoin*IT,DivergentWalIT,IncompleteRecordIT,LostPromotionIT,InterruptedCrashRecoveryIT'
+    slow_part rebuilds '*Rebuild*IT,AbandonedStandbyIT,LargeCatchUpIT,PermanentSlotsIT,LogicalReplicationIT,RefusalIT'
+    slow_part membership BootstrapIT,InvitationIT,MembershipIT,AddressesIT,RecoverQuorumIT
+    slow_part maintenance InPlaceRestartIT,RollingRestartIT,SettingsIT,MaintenanceIT,ScheduleIT,StopNodeIT
+    slow_part "disks and load" FullDiskIT,SlowDiskIT,RefusingPrimaryIT,LargeSwitchoverIT,LargeCatalogIT
+    slow_part adoption AdoptionIT,AdoptionCheckIT,AdoptedSettingsIT,ReleaseIT,HurriedOwnerIT,StandaloneServerIT
+    slow_part security AccessIT,CertificateAuthorityIT,TlsChangeoverIT,EncryptionIT,LocalConnectionsIT
+    prepare='ensure haproxy prometheus' slow_part routing HttpIT,PgBouncerIT,HookIT
+    prepare='ensure prometheus chromium' slow_part monitoring AlertsIT,PageIT,OddPageIT,ExplainIT,ClusterctlIT
+    slow_part "agent upgrades" RollingUpgradeIT
+    slow_part "major upgrades" UpgradeServerIT,UpgradeReadinessIT,StandbyUpgradeIT,LargeUpgradeIT
+    slow_part "the manual" ManualPagesIT
+    for_backup_subjects slow_part
+    needs_root=yes test_part "Debian 13 hosts under systemd" deploy '*SystemdIT'
+}
+
+# Calls a function with each subject that uses pgBackRest or the WAL archive, and with its test classes.
+for_backup_subjects() {
+    "$1" backups '*Backup*IT,*Repository*IT,*Dump*IT'
+    "$1" restores '*Restore*IT,ReplicationOriginsIT'
+    "$1" archiving '*Archiv*IT'
+}
+
+container_parts() {
+    # A scenario of FullIT belongs to the first of these expressions that matches its name, or else to the last part.
+    local combined=': |, and |, then ' network='cut off|hears|network|packet|connections' resources='disk|memory|processor|overloaded'
+    prepare=prepare_compose container_part "slow tests in containers" ComposeIT,ContainersPageIT,RedIT
+    container_part "chaos: operators and overload" DayIT,OverloadIT
+    container_part "chaos: policy changes" PolicyChangeIT
+    container_part "chaos: topologies and combined faults" FullIT "-Dchaos.scenarios=$combined"
+    container_part "chaos: networks" FullIT "-Dchaos.scenarios=^(?!.*($combined)).*($network)"
+    container_part "chaos: resources" FullIT "-Dchaos.scenarios=^(?!.*($combined|$network)).*($resources)"
+    container_part "chaos: hosts" FullIT "-Dchaos.scenarios=^(?!.*($combined|$network|$resources)).*host"
+    container_part "chaos: processes" FullIT "-Dchaos.scenarios=^(?!.*($combined|$network|$resources|host))"
+}
+
+version_parts() {
+    local version left_out
     for version in "${postgresql_versions[@]}"; do
         left_out=''
-        if ! pgbackrest_knows "$version"; then
-            [[ ${only_names-} ]] || say "$(pgbackrest version) does not support PostgreSQL $version: skipping the backup tests for that version"
+        if [[ ! ${only_names-} ]] && is_chosen "servers of PostgreSQL $version" && ! pgbackrest_knows "$version"; then
+            say "$(pgbackrest version) does not support PostgreSQL $version: skipping the backup tests for that version"
             left_out=',!*Backup*IT,!*Restore*IT,!*Repository*IT'
         fi
-        part "servers of PostgreSQL $version" -pl node-agent "${only[@]}" -Dexcluded.integration-tests=slow \
-            -Dit.test='io/quorate/agent/**/*IT,!SimulationIT,!SeededBugsIT'"$left_out" \
-            -Dpostgres.version="$version"
-        part "real nodes with PostgreSQL $version" -pl deploy "${only[@]}" -Dpostgres.version="$version" \
-            -Dit.test="${on_real_nodes:1}"
+        test_part "servers of PostgreSQL $version" node-agent "io/quorate/agent/**/*IT$left_out" \
+            -Dexcluded.integration-tests=slow -Dpostgres.version="$version"
+        test_part "real nodes with PostgreSQL $version" deploy "${on_real_nodes:1}" -Dpostgres.version="$version"
     done
-    backup_part
-    part "the model" -pl consensus "${only[@]}" -Dit.test=ProtocolModelIT
+    for_backup_subjects new_pgbackrest_part
+}
+
+model_and_simulation_parts() {
+    local ranges=(node-agent SimulationRangesIT -Pcomputing) record=-Dsimulation.record=$project_root/target/simulated
+    test_part "the model: protocol" consensus ProtocolModelIT
+    test_part "the model: suspicions" consensus EagerModelIT
+    test_part "the model: policy changes" consensus PolicyModelIT
+    test_part "simulation: fixed seeds and seeded bugs" node-agent SimulationIT,PolicySimulationIT,SeededBugsIT -Pcomputing
+    test_part "simulation: random faults" "${ranges[@]}" -Dsimulation.minutes=20 "$record-lives.tsv"
+    test_part "simulation: suspicions" "${ranges[@]}" -Dsimulation.minutes=10 -Dsimulation.eager=true "$record-eager-lives.tsv"
+    test_part "simulation: restarts in place" "${ranges[@]}" -Dsimulation.minutes=5 -Dsimulation.restarts=true "$record-restarts.tsv"
+}
+
+long_parts() {
+    local config class
     for config in "$project_root"/consensus/model/Large*.cfg; do
         config=${config##*/}
-        part "the model with $config" -pl consensus "${only[@]}" -Dit.test='ProtocolModelIT#the_protocol*' \
-            -Dmodel.config="$config" -Dmodel.minutes=120 -Dmodel.heap=4g
+        test_part "large model $config" consensus 'ProtocolModelIT#the_protocol*' -Dmodel.config="$config" -Dmodel.minutes=120 -Dmodel.heap=4g
     done
-    part "simulated lives" -Pcomputing -pl node-agent "${only[@]}" -Dit.test=SimulationRangesIT -Dsimulation.minutes=20 \
-        -Dsimulation.record="$project_root/target/simulated-lives.tsv"
-    part "simulated lives with eager failover" -Pcomputing -pl node-agent "${only[@]}" -Dit.test=SimulationRangesIT \
-        -Dsimulation.minutes=10 -Dsimulation.eager=true -Dsimulation.record="$project_root/target/simulated-eager-lives.tsv"
-    part "simulated restarts in place" -Pcomputing -pl node-agent "${only[@]}" -Dit.test=SimulationRangesIT \
-        -Dsimulation.minutes=5 -Dsimulation.restarts=true -Dsimulation.record="$project_root/target/simulated-restarts.tsv"
-    part "a round of endurance" -Pendurance "${only[@]}" -Dit.test='*IT' -Dendurance.rounds=1 \
-        -Dendurance.record="$project_root/target/endurance-$commit.txt"
-    part "a round of the benchmark" -pl deploy "${only[@]}" -Dit.test=BenchmarkIT -Dbenchmark.rounds=1 \
+    part "endurance on real nodes" -Pendurance -pl deploy -am -Dendurance.record="$project_root/target/endurance-$commit.txt"
+    container_part "endurance with random faults" SoakIT
+    for class in LargeRejoinIT LargeCatchUpIT LargeRebuildIT LargeUpgradeIT; do
+        test_part "10 GB trial $class" deploy "$class" -Dlarge.megabytes=10240
+    done
+    test_part "throughput overhead" deploy OverheadIT -Doverhead.output="$project_root/target/overhead.txt"
+    # As in bench, tini reaps a killed postmaster, which Patroni would otherwise consider to be running.
+    local maven_wrapper=(tini -s --)
+    prepare='ensure etcd patroni tini' test_part "comparison with Patroni" deploy PatroniComparisonIT -Dbenchmark.rounds=1 \
         -Dbenchmark.output="$project_root/target"
 }
 
-# Runs the backup tests with the versions of Debian 13, or with a later pgBackRest if one is installed.
-backup_part() {
-    local maven_wrapper=''
-    pgbackrest_knows 18 || maven_wrapper=$project_root/deploy/local/with-new-pgbackrest
-    part "backups of PostgreSQL 17 with pgBackRest 2.55" -pl deploy "${only[@]}" -Dpostgres.version=17 -Dit.test="$backup_tests"
+# Runs integration tests of a module and of the modules that it depends on. Arguments: NAME MODULE CLASSES [MAVEN ARGUMENT]...
+test_part() { part "$1" -pl "$2" -am "${no_unit_tests[@]}" -Dit.test="$3" "${@:4}"; }
+
+# Runs the slow tests of the given classes, in all modules. Arguments: SUBJECT CLASSES [MAVEN ARGUMENT]...
+slow_part() { part "slow tests of $1" -Pslow "${no_unit_tests[@]}" -Dit.test="$2" "${@:3}"; }
+
+# Arguments: NAME CLASSES [MAVEN ARGUMENT]...
+container_part() { needs_root=yes prepare=${prepare:-prepare_image} test_part "$1" chaos-tests "${@:2}" "${other_container_tests[@]}"; }
+
+# Runs tests with the versions of Debian 13, or with a later pgBackRest if one is installed. Arguments: SUBJECT CLASSES
+new_pgbackrest_part() {
+    local maven_wrapper=()
+    [[ ${only_names-} ]] || pgbackrest_knows 18 || maven_wrapper=("$project_root/deploy/local/with-new-pgbackrest")
+    test_part "$1 of PostgreSQL 17 with pgBackRest 2.55" deploy "$2" -Dpostgres.version=17
 }
+
+prepare_image() {
+    [[ ! $has_image ]] || return 0
+    start_engine && attend "$project_root/deploy/image/build" >/dev/null && has_image=yes
+}
+
+prepare_compose() { ensure docker-compose && prepare_image; }
 
 # Debian 12 has 2.45. The versions are those of deploy/docs/backup-repositories.md.
 pgbackrest_knows() {
@@ -95,6 +187,7 @@ pgbackrest_knows() {
 }
 
 # Runs Maven with these arguments, unless it has passed with them. A part that fails keeps no other from being run.
+# The caller can set these variables: prepare (a command that installs what the part needs), goals, needs_root and on_request.
 part() {
     local name=$1 begun=$SECONDS code=0
     shift
@@ -103,7 +196,11 @@ part() {
         return
     fi
     if ! is_chosen "$name"; then
-        outcomes+=("not chosen     $name")
+        ((${#chosen_parts[@]} > 0)) || outcomes+=("on request     $name")
+        return
+    fi
+    if [[ ${needs_root-} ]] && ! is_root; then
+        outcomes+=("needs root     $name")
         return
     fi
     if has_passed "$@"; then
@@ -111,9 +208,7 @@ part() {
         outcomes+=("passed before  $name")
         return
     fi
-    say "$name: mvn $* verify"
-    check "$@" || code=$?
-    tell_times
+    ${prepare:-true} && check "$name" "$@" || code=$?
     if ((code > 128)); then
         say "interrupted during '$name': run the same command again to resume from that part"
         exit "$code"
@@ -142,7 +237,7 @@ is_chosen() {
     for text in "${chosen_parts[@]}"; do
         [[ $1 != *"$text"* ]] || return 0
     done
-    ((${#chosen_parts[@]} == 0))
+    ((${#chosen_parts[@]} == 0)) && [[ ! ${on_request-} ]]
 }
 
 tell_parts() {
@@ -152,15 +247,16 @@ tell_parts() {
     return "$worst_code"
 }
 
-# Runs Maven with these arguments and those of the caller, and keeps in mind that it has passed.
+# Runs Maven with these arguments and those of the user, and records a success. Arguments: NAME [MAVEN ARGUMENT]...
 check() {
-    local verdict
+    local name=$1 verdict targets
+    shift
+    read -ra targets <<<"${goals:-verify}"
     verdict=$(verdict_on "$@") || verdict=''
     # Where a module has nothing to test, Failsafe would judge it by what it has last been given.
     find "$project_root" -ignore_readdir_race -path '*/target/failsafe-reports/failsafe-summary.xml' -delete
-    timed_maven -B -ntp "$@" "${arguments[@]}" verify || return
-    style_holds || return
-    if [[ $verdict && $verdict == "$(verdict_on "$@")" ]] && is_style_current; then
+    logged_maven "$name" -B -ntp "$@" "${arguments[@]}" "${targets[@]}" || return
+    if [[ $verdict && $verdict == "$(verdict_on "$@")" ]]; then
         mkdir -p "${passed_parts%/*}"
         printf '%s\n' "$verdict" >>"$passed_parts"
     fi
@@ -174,7 +270,7 @@ has_passed() {
 # What a verdict is about, in a line; fails where it is about no commit.
 verdict_on() {
     local commit
-    commit=$(tested_commit) && printf '%s\n' "$commit, $tools: $* ${arguments[*]}"
+    commit=$(tested_commit) && printf '%s\n' "$commit, $tools: $* ${arguments[*]} ${goals:-verify}"
 }
 
 # The commit that is checked out; fails if anything in the checkout differs from it, or there is none.

@@ -2,7 +2,10 @@
 
 timing_report=$project_root/deploy/src/test/java/io/quorate/deploy/TimingReport.java
 module_header='^\[.*INFO.*\] .*-<.*:([[:alnum:]_.-]+).* >-'
-notes=''
+# Matches the totals of a module, and the classes with failed or skipped tests.
+test_result='Tests run: .*Skipped: [0-9]+$|(WARNING|ERROR).* Tests run: '
+failure_lines=60
+notes='' maven_log=''
 
 # From here on the time belongs to this step.
 begin_step() {
@@ -10,15 +13,26 @@ begin_step() {
     printf '%s %s\n' "$(date +%s%3N)" "$1" >>"$notes"
 }
 
-# Passes on what Maven says; each module that it begins is a step.
+# Appends a line to the log. The goal `clean` removes the log's directory while Maven runs.
+log_line() {
+    [[ -d ${maven_log%/*} ]] || mkdir -p "${maven_log%/*}"
+    printf '%s\n' "$1" >>"$maven_log"
+}
+
+# Logs Maven's output, and prints only the modules and their results. A build server may keep no files, so it gets all output.
 note_modules() {
     local line
     # Whoever interrupts everything wants to see how it ends.
     trap '' HUP INT TERM
     : >"$notes.reading"
     while IFS= read -r line || [[ $line ]]; do
-        printf '%s\n' "$line"
-        [[ ! $line =~ $module_header ]] || begin_step "${BASH_REMATCH[1]}"
+        log_line "$line"
+        if [[ $line =~ $module_header ]]; then
+            begin_step "${BASH_REMATCH[1]}"
+            printf '%s\n' "$line"
+        elif [[ ${CI:-} || $line =~ $test_result ]]; then
+            printf '%s\n' "$line"
+        fi
     done
 }
 
@@ -31,10 +45,31 @@ timed_maven() {
     # Until it says so, a signal would end it.
     while [[ ! -e $notes.reading ]] && kill -0 "$reader" 2>/dev/null; do sleep 0.01; done
     rm -f "$notes.reading"
-    attend ${maven_wrapper:+"$maven_wrapper"} mvn "$@" >&"$output" || code=$?
+    attend "${maven_wrapper[@]}" mvn "$@" >&"$output" 2>&1 || code=$?
     exec {output}>&-
     # It ends with what it reads.
     wait "$reader" || say "part of the Maven output was lost"
+    return "$code"
+}
+
+# Runs Maven, and ends with its errors and the path of its log. Arguments: NAME MAVEN_ARGUMENT...
+logged_maven() {
+    local name=$1 begun=$SECONDS code=0 result=passed times
+    shift
+    maven_log=$project_root/target/verify/$(printf %s "$name" | tr -cs '[:alnum:]' -).log
+    rm -f "$maven_log"
+    log_line "mvn ${*@Q}"
+    say "running $name"
+    timed_maven "$@" || code=$?
+    times=$(tell_times) notes=''
+    log_line "$times"
+    [[ ! ${CI:-} ]] || printf '%s\n' "$times"
+    if ((code > 0)); then
+        result=FAILED
+        # The compiler's warnings fail the build too.
+        grep -aE '^\[ERROR\] +[^ ]|^\[WARNING\] .*\.java:' "$maven_log" | sed -n "1,${failure_lines}p" || true
+    fi
+    say "$name: $result after $((SECONDS - begun)) s; the full log is $maven_log"
     return "$code"
 }
 
@@ -43,6 +78,5 @@ tell_times() {
     if [[ $notes ]]; then
         "$JAVA_HOME/bin/java" "$timing_report" "$project_root" "$notes" || say "could not produce the timing report: see the messages above"
         rm -f "$notes" "$notes.reading"
-        notes=''
     fi
 }

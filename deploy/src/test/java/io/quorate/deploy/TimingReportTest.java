@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the timing report that {@code verify} prints at the end. Maven is replaced by a stub that writes reports in the
+ * Tests the output, the log and the timing report of {@code verify}. Maven is replaced by a stub that writes reports in the
  * same format.
  */
 class TimingReportTest {
@@ -23,6 +23,8 @@ class TimingReportTest {
 
     /** The header that Maven prints when it starts a module. */
     private static final String HEADER = "[INFO] -----------------------< io.quorate:%s >------------------------";
+
+    private static final String LOG = "target/verify/quick-tests.log";
 
     @TempDir
     Path folder;
@@ -73,8 +75,8 @@ class TimingReportTest {
     void a_failed_build_is_followed_by_its_times_and_keeps_its_exit_code() throws IOException {
         CommandRun run = verify(HEADER.formatted("proto") + "\nThe last line", "exit 3");
         assertThat(run.exitCode()).as(run.output()).isEqualTo(3);
-        assertThat(run.output())
-                .startsWith(HEADER.formatted("proto") + "\nThe last line\n")
+        assertThat(log())
+                .contains(HEADER.formatted("proto") + "\nThe last line\n")
                 .containsPattern("(?s) Maven\n +[0-9.]+  proto\n +[0-9.]+  all\n.* 5\\.0  deploy +NewIT ")
                 .doesNotContain("OldTest");
     }
@@ -85,15 +87,37 @@ class TimingReportTest {
                 HEADER.formatted("consensus"),
                 "trap 'echo The last line; exit 143' TERM\nkill -TERM 0\nwhile :; do sleep 0.1; done");
         assertThat(run.exitCode()).as(run.output()).isEqualTo(143);
-        assertThat(run.output())
-                .containsPattern("(?s)\nThe last line\n.* +[0-9.]+  consensus\n.* 5\\.0  deploy +NewIT ");
+        assertThat(log()).containsPattern("(?s)\nThe last line\n.* +[0-9.]+  consensus\n.* 5\\.0  deploy +NewIT ");
     }
 
     @Test
     void a_failed_report_is_mentioned_and_does_not_change_the_exit_code() throws IOException {
         CommandRun run = verify("done", "rm -r \"$TMPDIR\"/*");
         assertThat(run.exitCode()).as(run.output()).isZero();
-        assertThat(run.output()).endsWith("verify: could not produce the timing report: see the messages above\n");
+        assertThat(run.output()).contains("verify: could not produce the timing report: see the messages above\n");
+    }
+
+    @Test
+    void the_output_has_only_modules_and_results_and_ends_with_the_failures_and_the_log() throws IOException {
+        String passed = "[INFO] Tests run: 7, Failures: 0, Errors: 0, Skipped: 0";
+        String oneClass = passed + ", Time elapsed: 1 s -- in RulesTest";
+        String failure = "[ERROR]   NewIT.one:12 expected 1";
+
+        CommandRun run =
+                verify(String.join("\n", HEADER.formatted("proto"), oneClass, passed, failure, "noise"), "exit 1");
+
+        assertThat(run.output().lines())
+                .startsWith("verify: running quick tests", HEADER.formatted("proto"), passed, failure)
+                .hasSize(5)
+                .last()
+                .asString()
+                .startsWith("verify: quick tests: FAILED")
+                .endsWith(folder.resolve(LOG).toString());
+        assertThat(log()).contains(oneClass, "noise");
+    }
+
+    private String log() throws IOException {
+        return Files.readString(folder.resolve(LOG));
     }
 
     /**
@@ -117,10 +141,9 @@ class TimingReportTest {
                         for part in local/lib local/engine src/main/libexec/restarts local/timing; do . "$1/$part.sh"; done
                         project_root=$2
                         stop_engine_at_end
-                        trap 'set +e; stop_engine; tell_times' EXIT
                         # Simulate a busy machine: the reader of the Maven output is slow to ignore signals.
                         trap() { [[ $1 ]] || sleep 0.5; builtin trap "$@"; }
-                        timed_maven verify
+                        logged_maven "quick tests" verify
                         """, "verify", MODULE.toString(), folder.toString()));
     }
 

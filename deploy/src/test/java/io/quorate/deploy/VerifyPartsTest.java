@@ -6,9 +6,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.assertj.core.api.InstanceOfAssertFactories;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,8 +19,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which parts {@code verify --all} runs. Maven, git and their inputs are stubs. */
 class VerifyPartsTest {
-    /** The number of parts if there is one large model configuration. */
-    private static final int PARTS = 27;
+    /** The number of parts that run without being requested. */
+    private static final int PARTS = 55;
+
+    /** Matches the annotations that keep a test out of {@code .ci/run}. */
+    private static final Pattern NOT_ON_EVERY_CHANGE =
+            Pattern.compile("@Tag\\(\"(slow|chaos|chaos-soak)\"\\)|@EnabledIf");
+
+    private static final Pattern TEST_METHOD = Pattern.compile("(?m)^ +@(\\w*Test|TestFactory|TestTemplate)\\b");
+    private static final Pattern CLASS_LIST = Pattern.compile("-Dit\\.test=(\\S+)");
 
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
@@ -28,7 +37,12 @@ class VerifyPartsTest {
             checked_out=c0ffee
             differences=''
             git() { if [[ $3 == status ]]; then printf %s "$differences"; else echo "$checked_out"; fi; }
-            timed_maven() {
+            is_root() { true; }
+            ensure() { true; }
+            prepare_image() { true; }
+            logged_maven() {
+                shift
+                [[ ${QUORATE_LOCAL_STYLE-} != here ]] || echo "$*" >>linted
                 echo "$*" >>ran
                 [[ ! ${maven_wrapper-} ]] || echo "${maven_wrapper##*/} $*" >>wrapped
                 [[ ! -e fails || $* != *simulated-lives.tsv* ]] || return "$(cat fails)"
@@ -51,16 +65,15 @@ class VerifyPartsTest {
     void every_part_runs_with_the_arguments_of_the_caller_and_none_is_repeated_on_the_same_commit() throws IOException {
         assertThat(runAll("").exitCode()).isZero();
         List<String> ran = ran();
-        assertThat(ran).hasSize(PARTS).allMatch(line -> line.endsWith(" -o verify"));
-        assertThat(ran.get(0)).isEqualTo("-B -ntp -Pchaos-smoke -o verify");
-        assertThat(ran).anyMatch(line -> line.contains("-Dmodel.config=Large.cfg"));
+        assertThat(ran).hasSize(PARTS).allMatch(line -> line.contains(" -o "));
+        assertThat(ran.get(0)).isEqualTo("-B -ntp -Dincluded.integration-tests=quick -o verify");
         assertThat(ran).anyMatch(line -> line.contains(" -Dit.test=PageCostIT "));
         assertThat(ran).anyMatch(line -> line.contains(" -Dit.test=*SystemdIT "));
         assertThat(ran).anyMatch(line -> line.contains("-pl node-agent") && line.contains("-Dpostgres.version=18"));
 
         CommandRun again = runAll("");
         assertThat(again.exitCode()).isZero();
-        assertThat(again.output()).contains("every change: skipped, because it already passed on this commit");
+        assertThat(again.output()).contains("quick tests: skipped, because it already passed on this commit");
         assertThat(ran()).isEmpty();
     }
 
@@ -90,7 +103,7 @@ class VerifyPartsTest {
         CommandRun failed = runAll("echo 1 >fails");
         assertThat(failed.exitCode()).isEqualTo(1);
         assertThat(failed.output())
-                .contains("FAILED         simulated lives", "passed         a round of the benchmark");
+                .contains("FAILED         simulation: random faults", "passed         a round of the benchmark");
         ran();
 
         assertThat(runAll("rm fails").exitCode()).isZero();
@@ -101,11 +114,13 @@ class VerifyPartsTest {
     void chosen_parts_run_alone_and_count_for_the_whole() throws IOException {
         CommandRun chosen = runAll("chosen_parts=('PostgreSQL 17' benchmark)");
         assertThat(chosen.exitCode()).isZero();
-        assertThat(chosen.output()).contains("not chosen     every change", "passed         a round of the benchmark");
-        assertThat(ran()).hasSize(4);
+        assertThat(chosen.output())
+                .contains("passed         a round of the benchmark")
+                .doesNotContain("every change");
+        assertThat(ran()).hasSize(6);
 
         assertThat(runAll("").exitCode()).isZero();
-        assertThat(ran()).hasSize(PARTS - 4);
+        assertThat(ran()).hasSize(PARTS - 6);
     }
 
     @Test
@@ -115,9 +130,10 @@ class VerifyPartsTest {
 
         runAll("again=yes; pgbackrest() { echo 'pgBackRest 2.45'; }");
         assertThat(Files.readAllLines(folder.resolve("wrapped")))
-                .singleElement(InstanceOfAssertFactories.STRING)
-                .startsWith("with-new-pgbackrest ")
-                .contains("-Dpostgres.version=17", "*Backup*IT", "*Restore*IT");
+                .hasSize(3)
+                .allMatch(line -> line.startsWith("with-new-pgbackrest ") && line.contains("-Dpostgres.version=17"))
+                .anyMatch(line -> line.contains("*Backup*IT"))
+                .anyMatch(line -> line.contains("*Restore*IT"));
     }
 
     @Test
@@ -132,22 +148,108 @@ class VerifyPartsTest {
     }
 
     @Test
-    void a_slow_test_on_real_nodes_is_in_one_part_whatever_its_name() throws IOException {
-        runAll("chosen_parts=('slow tests on real nodes')");
-        List<String> patterns = ran().stream()
-                .map(line -> line.replaceFirst(".*%regex\\[(\\S+)],!PageCostIT,.*", "$1"))
+    void each_listed_name_selects_only_its_own_part() {
+        List<String> names = CommandRun.of(
+                        Map.of(), List.of(MODULE.resolve("local/verify").toString(), "--list"))
+                .output()
+                .lines()
                 .toList();
-        for (char initial = 'A'; initial <= 'Z'; initial++) {
-            String test = "io/quorate/deploy/cluster/" + initial + "nyOtherIT.class";
-            assertThat(patterns).as(test).filteredOn(test::matches).hasSize(1);
+
+        assertThat(names)
+                .hasSize(PARTS)
+                .allSatisfy(name -> assertThat(names)
+                        .filteredOn(other -> other.contains(name))
+                        .hasSize(1));
+    }
+
+    @Test
+    void the_longest_parts_run_only_on_request() throws IOException {
+        assertThat(runAll("").output()).contains("on request     large model Large.cfg");
+        assertThat(ran()).noneMatch(line -> line.matches(".*(Large.cfg|-Pendurance|SoakIT|large.megabytes).*"));
+
+        runAll("chosen_parts=('large model')");
+        assertThat(ran()).singleElement().asString().contains("-Dmodel.config=Large.cfg");
+    }
+
+    @Test
+    void the_parts_for_every_change_check_the_style_and_do_not_repeat_the_quick_tests() throws IOException {
+        runAll("chosen_parts=('every change')");
+
+        assertThat(folder.resolve("linted")).hasContent("-B -ntp -o test-compile spotless:check");
+        assertThat(ran())
+                .filteredOn(line -> line.endsWith(" verify"))
+                .hasSize(3)
+                .allMatch(line ->
+                        line.contains("-Dtest=None") && line.contains("-Dexcluded.integration-tests=slow,quick"));
+    }
+
+    @Test
+    void a_part_fails_if_its_image_cannot_be_built() throws IOException {
+        CommandRun run = runAll("chosen_parts=('every change: containers'); prepare_image() { false; }");
+
+        assertThat(run.exitCode()).isOne();
+        assertThat(ran()).isEmpty();
+    }
+
+    /** Unit tests and untagged integration tests are selected by the suffix of their names. A part must name all others. */
+    @Test
+    void every_test_class_is_in_a_part() throws IOException {
+        runAll("chosen_parts=('')");
+        List<String> parts = ran();
+        List<String> inNoPart = new ArrayList<>();
+
+        for (Path file : testSources()) {
+            String name = String.valueOf(file.getFileName()).replace(".java", "");
+            String source = Files.readString(file);
+            boolean needsContainers = source.contains("@Tag(\"chaos");
+            boolean runs = name.endsWith("IT")
+                    ? !NOT_ON_EVERY_CHANGE.matcher(source).find()
+                            || parts.stream().anyMatch(part -> selects(part, name, needsContainers))
+                    : name.endsWith("Test")
+                            || source.contains("abstract class " + name)
+                            || !TEST_METHOD.matcher(source).find();
+            if (!runs) {
+                inNoPart.add(name);
+            }
         }
+
+        assertThat(inNoPart)
+                .as("test classes that no part in deploy/local/parts.sh runs")
+                .isEmpty();
+    }
+
+    private static boolean selects(String part, String name, boolean needsContainers) {
+        if (needsContainers && !part.contains("-Dchaos.groups=")) {
+            return false;
+        }
+        return CLASS_LIST
+                .matcher(part)
+                .results()
+                .flatMap(list -> Stream.of(list.group(1).split(",", -1)))
+                .anyMatch(pattern -> name.matches(pattern.replace("*", ".*")));
+    }
+
+    private static List<Path> testSources() throws IOException {
+        List<Path> sources = new ArrayList<>();
+        try (Stream<Path> modules = Files.list(MODULE.resolve(".."))) {
+            for (Path tests : modules.map(module -> module.resolve("src/test/java"))
+                    .filter(Files::isDirectory)
+                    .toList()) {
+                try (Stream<Path> files = Files.walk(tests)) {
+                    files.filter(file -> file.toString().endsWith(".java")).forEach(sources::add);
+                }
+            }
+        }
+        assertThat(sources).isNotEmpty();
+        return sources;
     }
 
     @Test
     void an_interrupted_run_resumes_where_it_stopped() throws IOException {
         CommandRun interrupted = runAll("echo 143 >fails");
         assertThat(interrupted.exitCode()).isEqualTo(143);
-        assertThat(interrupted.output()).contains("interrupted during 'simulated lives': run the same command again");
+        assertThat(interrupted.output())
+                .contains("interrupted during 'simulation: random faults': run the same command again");
         int before = ran().size();
 
         assertThat(runAll("rm fails").exitCode()).isZero();
@@ -160,8 +262,8 @@ class VerifyPartsTest {
             value = {
                 "--again     | verify: invalid value \"--again\" for ARGUMENT: expected --all together with --again",
                 "--part=slow | verify: invalid value \"--part\" for ARGUMENT: expected --all together with --part",
-                "--al        | verify: invalid value \"--al\" for ARGUMENT: expected --all, --again, --part=TEXT, --help, or a Maven option",
-                "--offlin=no | verify: invalid value \"--offlin=no\" for ARGUMENT: expected --all, --again, --part=TEXT, --help, or a Maven option"
+                "--al        | verify: invalid value \"--al\" for ARGUMENT: expected --all, --again, --part=TEXT, --list, --help, or a Maven option",
+                "--offlin=no | verify: invalid value \"--offlin=no\" for ARGUMENT: expected --all, --again, --part=TEXT, --list, --help, or a Maven option"
             })
     void an_invalid_option_is_refused_with_the_valid_options(String option, String answer) throws IOException {
         Path mvn = Files.writeString(folder.resolve("mvn"), "#!/bin/sh\necho ' -o,--offline    Work offline'\n");
@@ -182,8 +284,7 @@ class VerifyPartsTest {
                         """
                         set -euo pipefail
                         cd "$2"
-                        for part in local/lib local/timing local/style local/parts; do . "$1/$part.sh"; done
-                        container_tests=(-Pchaos-smoke)
+                        for part in local/lib local/timing local/parts; do . "$1/$part.sh"; done
                         arguments=(-o)
                         again=''
                         """ + STUBS + before + "\nrun_parts\n",

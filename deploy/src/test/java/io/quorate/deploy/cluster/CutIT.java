@@ -25,7 +25,6 @@ import org.junit.jupiter.api.TestInstance;
  * to create network namespaces, and is skipped otherwise.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("slow")
 class CutIT {
     private static final Duration LEASE = Duration.ofSeconds(6);
     private static final Duration TWO_LEASES = LEASE.multipliedBy(2);
@@ -69,6 +68,7 @@ class CutIT {
         }
     }
 
+    @Tag("quick")
     @Test
     void a_partitioned_primary_acknowledges_nothing_and_is_not_writable_beyond_its_lease()
             throws SQLException, IOException {
@@ -91,6 +91,7 @@ class CutIT {
     }
 
     /** The primary cannot renew its lease but still has a standby that acknowledges commits. */
+    @Tag("slow")
     @Test
     void a_primary_that_reaches_a_standby_but_not_the_raft_leader_is_replaced_when_its_lease_expires()
             throws SQLException, IOException {
@@ -112,6 +113,7 @@ class CutIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void a_partition_between_the_primary_and_one_standby_causes_no_failover() throws SQLException {
         String standby = cluster.namesExcept(primary).stream()
@@ -130,6 +132,7 @@ class CutIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void a_partitioned_standby_does_not_block_writes_and_streams_again() throws SQLException {
         String standby = cluster.namesExcept(primary).get(0);
@@ -146,6 +149,7 @@ class CutIT {
      * Raft connection has data to send. A failover and a rewind may follow. The duration of a rewind is unrelated to
      * reconnecting, so a node counts as reconnected once it starts one.
      */
+    @Tag("slow")
     @Test
     void nodes_reconnect_quickly_after_a_long_full_partition() throws SQLException {
         try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl())) {

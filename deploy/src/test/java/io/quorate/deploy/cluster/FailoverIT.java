@@ -81,7 +81,7 @@ class FailoverIT {
         }
     }
 
-    @Tag("slow")
+    @Tag("quick")
     @Test
     void a_primary_whose_host_is_killed_is_replaced_and_streams_again_after_its_start(Incident incident)
             throws SQLException {
@@ -94,6 +94,7 @@ class FailoverIT {
         }
     }
 
+    @Tag("quick")
     @Test
     void a_switchover_moves_the_primary_by_one_epoch_and_loses_no_row(Incident incident) throws SQLException {
         try (InsertLoad load = incident.load()) {

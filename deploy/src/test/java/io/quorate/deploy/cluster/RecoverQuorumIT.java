@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Test;
  * Tests quorum recovery: two of three nodes are declared permanently lost, an operator recovers the cluster on the
  * third, and the two lost nodes then return.
  */
-@Tag("slow")
 class RecoverQuorumIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration COMMAND = Duration.ofMinutes(1);
@@ -67,6 +66,7 @@ class RecoverQuorumIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void clusterctl_recovers_the_quorum_while_the_surviving_agent_runs() throws Exception {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {

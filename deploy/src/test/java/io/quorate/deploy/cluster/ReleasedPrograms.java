@@ -14,8 +14,7 @@ import java.util.Map;
 final class ReleasedPrograms {
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
 
-    /** Both released commits have the version 0.1.0. */
-    private static final String ARCHIVE = "deploy/target/quorate-0.1.0.tar.gz";
+    private static final String ARCHIVE = "quorate.tar.gz";
 
     private ReleasedPrograms() {}
 
@@ -42,7 +41,8 @@ final class ReleasedPrograms {
                 "JAVA_HOME", requireNonNull(System.getProperty("java.home")));
         // Maven may have to download libraries that only the earlier version uses.
         String build = "git -c safe.directory='*' -C '" + checkout + "' archive " + commit + " | tar x && mvn -q"
-                + " -DskipTests -pl deploy -am package";
+                + " --threads 2 -DskipTests -Djdeb.skip -pl deploy -am package && mv deploy/target/quorate-*.tar.gz "
+                + ARCHIVE;
         ProgramRun run = ProgramRun.of(
                 environment,
                 BUILD_TIMEOUT,

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Replaces the agents of a released version one by one while a client writes. Each version is built from its commit once. */
-@Tag("slow")
 class RollingUpgradeIT {
+    private static final String LATEST_RELEASE = "136a7c00";
     private static final String FIRST_RELEASE = "e4f5f91";
     private static final String RELEASE_WITH_BACKUPS = "d5d084c2";
     private static final Duration AGENT_TIMEOUT = Duration.ofSeconds(60);
@@ -27,6 +27,29 @@ class RollingUpgradeIT {
 
     private final MeasurementTable figures = new MeasurementTable();
 
+    @Test
+    void an_upgrade_from_the_latest_release_costs_clients_one_switchover() throws IOException, SQLException {
+        try (LocalCluster cluster = LocalCluster.createWith(ReleasedPrograms.build(LATEST_RELEASE, folder), 3)) {
+            Incident upgrade = Incident.in(cluster, figures);
+            try (InsertLoad load = upgrade.load()) {
+                upgrade.awaitRows("rows before", load);
+                cluster.install(UnpackedPrograms.ofThisRun().programs());
+                for (String standby : upgrade.standbys()) {
+                    replaceAgent(cluster, standby);
+                }
+                assertSessions(load, 1);
+
+                cluster.succeed("clusterctl", "switchover", "--yes");
+                upgrade.awaitSuccessor(load);
+                replaceAgent(cluster, upgrade.primary());
+
+                assertSessions(load, 2);
+                upgrade.report("agents of the latest release replaced", load, Duration.ZERO);
+            }
+        }
+    }
+
+    @Tag("slow")
     @Test
     void clients_notice_one_switchover_and_the_next_format_waits_for_the_last_agent() throws IOException, SQLException {
         Path released = ReleasedPrograms.build(FIRST_RELEASE, folder);
@@ -72,6 +95,7 @@ class RollingUpgradeIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void backups_continue_while_old_and_new_agents_run_side_by_side() throws IOException, SQLException {
         Path released = ReleasedPrograms.build(RELEASE_WITH_BACKUPS, folder);
@@ -114,6 +138,7 @@ class RollingUpgradeIT {
     }
 
     /** The released client recognizes a forced failover only by the start of its stored reason. */
+    @Tag("slow")
     @Test
     void the_released_clusterctl_reports_a_forced_failover_of_new_agents() throws IOException {
         Path clusterctl =
