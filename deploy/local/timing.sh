@@ -3,7 +3,7 @@
 timing_report=$project_root/deploy/src/test/java/io/quorate/deploy/TimingReport.java
 module_header='^\[.*INFO.*\] .*-<.*:([[:alnum:]_.-]+).* >-'
 # Matches the totals of a module, and the classes with failed or skipped tests.
-test_result='Tests run: .*Skipped: [0-9]+$|(WARNING|ERROR).* Tests run: '
+test_result='Tests run: [1-9].*Skipped: [0-9]+$|(WARNING|ERROR).* Tests run: '
 failure_lines=60
 notes='' maven_log=''
 
