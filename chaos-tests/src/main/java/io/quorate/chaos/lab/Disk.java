@@ -178,13 +178,32 @@ public final class Disk implements AutoCloseable {
     /** Replaces this unused disk with a snapshot of another one, which has the same inodes and creation times. */
     void becomeSnapshotOf(Disk source) {
         unmount();
-        source.freeze();
-        try {
-            Command.run("cp", "--sparse=always", source.image.toString(), image.toString());
-        } finally {
-            source.thaw();
-        }
+        source.copyImageTo(image);
         mount();
+    }
+
+    /** Takes a snapshot of the volume. Servers may be running. */
+    public void takeSnapshot() {
+        copyImageTo(snapshot());
+    }
+
+    /**
+     * Reverts the volume to its snapshot. Unlike {@link #restoreCopy}, this keeps the inodes and creation times, so the
+     * data directory keeps its incarnation. No file may be open.
+     */
+    public void revertToSnapshot() {
+        unmount();
+        Command.run("mv", snapshot().toString(), image.toString());
+        mount();
+    }
+
+    private void copyImageTo(Path target) {
+        freeze();
+        try {
+            Command.run("cp", "--sparse=always", image.toString(), target.toString());
+        } finally {
+            thaw();
+        }
     }
 
     /** Returns how many files were added, removed or changed since the copy was saved. Servers may be running. */
@@ -208,11 +227,15 @@ public final class Disk implements AutoCloseable {
     @Override
     public void close() {
         unmount();
-        Command.run("rm", "-rf", copy().toString());
+        Command.run("rm", "-rf", copy().toString(), snapshot().toString());
     }
 
     private Path copy() {
         return image.resolveSibling(image.getFileName() + ".copy");
+    }
+
+    private Path snapshot() {
+        return image.resolveSibling(image.getFileName() + ".snapshot");
     }
 
     private Path filler() {

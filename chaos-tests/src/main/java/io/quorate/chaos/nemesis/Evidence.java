@@ -14,8 +14,12 @@ final class Evidence {
 
     /** Waits a bounded time for a fault to take effect. If it does not, the fault has no evidence and the run's verdict is UNKNOWN. */
     static void await(BooleanSupplier hasEffect) {
+        await(TIMEOUT, hasEffect);
+    }
+
+    static void await(Duration timeout, BooleanSupplier hasEffect) {
         long begin = System.nanoTime();
-        while (!hasEffect.getAsBoolean() && System.nanoTime() - begin < TIMEOUT.toNanos()) {
+        while (!hasEffect.getAsBoolean() && System.nanoTime() - begin < timeout.toNanos()) {
             LockSupport.parkNanos(POLL.toNanos());
         }
     }

@@ -125,8 +125,11 @@ public final class Nemeses {
      * @throws IllegalArgumentException if there is no such fault
      */
     public static Nemesis named(String name) {
-        // A move changes the lab permanently, so random plans do not include it.
-        return Stream.concat(all().stream(), Stream.of(new StandbyMoved()))
+        // A move changes the lab permanently, and lost WAL leaves a second data directory on the disk, so random
+        // plans include neither.
+        return Stream.concat(
+                        all().stream(),
+                        Stream.of(new StandbyMoved(), new WalLost(Target.PRIMARY), new WalLost(Target.STANDBY)))
                 .filter(nemesis -> nemesis.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("unknown fault '" + name + "': expected one of "

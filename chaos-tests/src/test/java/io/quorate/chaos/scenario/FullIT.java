@@ -53,6 +53,8 @@ class FullIT {
             plans.add(Plan.of(seed, LESS_THAN_A_LEASE, fault));
         }
         plans.add(Plan.of(seed, Duration.ofMinutes(1), "the primary's backends crash repeatedly"));
+        plans.add(Plan.of(seed, LONG, "the primary's disk loses flushed WAL"));
+        plans.add(Plan.of(seed, LONG, "a standby's disk loses flushed WAL"));
         plans.add(Plan.of(seed, LONG, "a standby moves while its old copy runs, and the primary is lost"));
         plans.add(Plan.of(
                         seed,
@@ -68,7 +70,10 @@ class FullIT {
 
     private void addOthers(List<Plan> plans) {
         for (String fault : List.of(
-                "the witness is cut off", "the primary's host loses power", "the primary is cut off with a client")) {
+                "the witness is cut off",
+                "the primary's disk loses flushed WAL",
+                "the primary's host loses power",
+                "the primary is cut off with a client")) {
             plans.add(Plan.of(seed, LONG, fault).on("with a witness", Shape.WITH_WITNESS));
         }
         for (String fault : List.of(
