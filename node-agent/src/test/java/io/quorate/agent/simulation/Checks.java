@@ -18,6 +18,7 @@ final class Checks implements Invariant {
                 new Moments(world.coverage()::onMoment),
                 world.overlaps(),
                 world.restarts(),
+                world.walLoss(),
                 new StartedByHandIsReadOnly(),
                 new OneWritablePrimary(world),
                 new DeadlineWithinLease(world),
@@ -25,7 +26,6 @@ final class Checks implements Invariant {
                 new LossIsBounded(world),
                 new NothingAcknowledgedLost(world),
                 new NothingSeenLost(world),
-                new NoFalseAlarm(world),
                 new PromotedAsHolder(world),
                 new OneHolderPerEpoch(world),
                 new IncompleteDataNeverStarted(world)));

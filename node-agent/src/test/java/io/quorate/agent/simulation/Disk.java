@@ -57,7 +57,7 @@ final class Disk {
 
     /**
      * The snapshot to which the stopped server's volume was reverted. Only a start without recovery sees it. The
-     * guarantees exclude the promotion of such data, so the current data returns before any other start.
+     * current data returns before any other start; {@link #truncate} simulates a permanent loss.
      */
     Optional<DiskSnapshot> revertedTo = Optional.empty();
 
@@ -122,6 +122,13 @@ final class Disk {
         if (!isFenceSynced) {
             removeFence();
         }
+    }
+
+    /** Loses all WAL after the given number of records, although it was flushed. */
+    void truncate(int records) {
+        wal = wal.first(records);
+        flush();
+        shutDownAt = Optional.empty();
     }
 
     /** Simulates replacing the disk with an empty one. */

@@ -10,7 +10,8 @@ import java.util.Locale;
  * @param durationNanos the duration in nanoseconds
  * @param targetsPrimary true if the fault targets the current primary, provided that there is one
  * @param number the index of the host that is targeted otherwise
- * @param other the index of the second host, for faults that involve two, or the index of the {@link PolicyEdit}
+ * @param other the index of the second host, for faults that involve two, the index of the {@link PolicyEdit}, or
+ *     the seed of a {@link WalLossFault}
  */
 record Fault(Kind kind, When when, long durationNanos, boolean targetsPrimary, int number, int other) {
     enum Kind {
@@ -43,6 +44,8 @@ record Fault(Kind kind, When when, long durationNanos, boolean targetsPrimary, i
         STARTED_BY_HAND_IN_A_LOOP,
         /** The volume of a stopped server is reverted to a snapshot: see {@link Disk#revertedTo}. */
         DISK_IS_REVERTED,
+        /** See {@link WalLossFault}. */
+        LOSES_FLUSHED_WAL,
         /** PostgreSQL answers seconds late but makes progress. Lasts four times as long as other faults. */
         POSTGRES_IS_SLOW,
         /** The guards need longer to kill PostgreSQL. Lasts four times as long as other faults. */

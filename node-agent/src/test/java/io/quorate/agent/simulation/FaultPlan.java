@@ -64,6 +64,7 @@ final class FaultPlan {
     List<Fault> draw(long from, long nanos) {
         List<Fault> faults = new ArrayList<>();
         List<Fault.Kind> kinds = randomSubset(all);
+        kinds.remove(Fault.Kind.LOSES_FLUSHED_WAL);
         double longest = dice.oneOf(LONGEST_MILLIS);
         double atMoments = dice.oneOf(List.of(0.0, 0.3, 0.8));
         int count = kinds.isEmpty() ? 0 : dice.between(0, 16);
@@ -83,6 +84,9 @@ final class FaultPlan {
         }
         if (isEager) {
             addAlarms(faults, from, nanos);
+        }
+        if (all.contains(Fault.Kind.LOSES_FLUSHED_WAL)) {
+            addWalLoss(faults, from + dice.millis(2_000, nanos / 2.0 / Dice.MS));
         }
         faults.sort(Comparator.comparingLong(fault -> fault.when().at()));
         return faults;
@@ -133,6 +137,32 @@ final class FaultPlan {
                 faults.add(onPrimary(kind, new Fault.When(at, step, dice.millis(0, 10)), duration));
             }
         }
+    }
+
+    /** Adds the loss of WAL. In half of the runs it is the first fault, so that the cluster is still acknowledging writes. */
+    private void addWalLoss(List<Fault> faults, long at) {
+        if (dice.happens(0.5)) {
+            faults.removeIf(fault -> fault.when().at() < at);
+        }
+        if (dice.happens(0.7)) {
+            // A standby that falls behind lacks writes that another one has acknowledged.
+            faults.add(
+                    onPrimary(Fault.Kind.STREAMS_SLOWLY, Fault.When.at(at - dice.millis(100, 800)), 2_000 * Dice.MS));
+        }
+        Moment moment = dice.happens(0.7)
+                ? Moment.ANY
+                : dice.oneOf(List.of(Moment.GRANT, Moment.RESERVATION, Moment.RELEASE, Moment.ADMISSION));
+        if (moment != Moment.ANY) {
+            faults.add(onPrimary(dice.oneOf(PRIMARY_CHANGES), Fault.When.at(at), dice.millis(6_000, 10_000)));
+        }
+        boolean targetsHolder = moment == Moment.RESERVATION || dice.happens(0.65);
+        faults.add(new Fault(
+                Fault.Kind.LOSES_FLUSHED_WAL,
+                new Fault.When(at, moment, 0),
+                dice.millis(3_000, 18_000),
+                targetsHolder,
+                dice.between(0, hosts - 1),
+                dice.between(0, 1_000_000)));
     }
 
     private Fault onPrimary(Fault.Kind kind, Fault.When when, long duration) {

@@ -61,7 +61,8 @@ final class LossIsBounded implements Invariant {
             if (write.isPrefixOf(server.disk.wal)) {
                 continue;
             }
-            if (Wal.lsn(write.length()).value() + allowed <= reported) {
+            if (Wal.lsn(write.length()).value() + allowed <= reported
+                    && !world.walLoss().excuses(server, write)) {
                 throw new Violation(server.node + " is promoted and has lost " + write + " of epoch " + write.epoch()
                         + ", more than " + allowed + " bytes before the last reported position: " + server);
             }

@@ -148,6 +148,7 @@ final class Nemesis {
                 Disk copied = hosts.get(fault.other()).postgres().disk;
                 replaceDisk(host, () -> server.disk.restore(copied, world.nextIncarnation(host.id())));
             }
+            case LOSES_FLUSHED_WAL -> new WalLossFault(world, host, fault).inject();
             case STARTED_BY_HAND -> startByHand(host);
             case STARTED_BY_HAND_IN_A_LOOP -> host.manualStarts().repeatFor(fault.durationNanos());
             case POSTGRES_IS_RESTARTED -> host.restartServer();
@@ -273,6 +274,9 @@ final class Nemesis {
         resume();
         after(2_000 * Dice.MS, this::resume);
         after(8_000 * Dice.MS, this::resume);
+        if (world.walLoss().hasOccurred()) {
+            new HintOperator(world).begin();
+        }
         if (world.parts().policyMode() == PolicyMode.WITH_FAULTS) {
             new PolicyOperator(world).keepUnblocked();
         }

@@ -40,7 +40,10 @@ final class NothingAcknowledgedLost implements Invariant {
             for (int i = writes.size() - 1; i >= 0; i--) {
                 Wal write = writes.get(i);
                 held = held.first(write.length());
-                if (held != write && world.guarantees().protects(write.epoch()) && !write.isPrefixOf(server.disk.wal)) {
+                if (held != write
+                        && world.guarantees().protects(write.epoch())
+                        && !write.isPrefixOf(server.disk.wal)
+                        && !world.walLoss().excuses(server, write)) {
                     throw new Violation(server.node + " is primary and has lost " + write + " of epoch " + write.epoch()
                             + ": " + server);
                 }

@@ -64,7 +64,11 @@ final class NothingSeenLost implements Invariant {
         }
     }
 
-    private void require(SimPostgres server, Wal seen) {
+    private void require(SimPostgres server, Wal read) {
+        Wal seen = read;
+        while (world.walLoss().excuses(server, seen) || cancelled.contains(seen)) {
+            seen = seen.first(seen.length() - 1);
+        }
         boolean isGuaranteed = world.guarantees().protects(seen.epoch());
         if (isGuaranteed && !seen.isPrefixOf(server.disk.wal)) {
             throw new Violation(server.node + " is primary and has lost " + seen + " of epoch " + seen.epoch()

@@ -70,6 +70,11 @@ public final class OperationNotes implements Parts {
     }
 
     @Override
+    public boolean isWalLossHidden() {
+        return like.isWalLossHidden();
+    }
+
+    @Override
     public int format() {
         return like.format();
     }

@@ -92,6 +92,40 @@ interface Parts {
         }
     };
 
+    /** Adds one loss of flushed WAL to the faults of {@link #REAL}. */
+    Parts LOST_WAL = new LosesWal() {};
+
+    /** Adds one loss of flushed WAL to the faults of {@link #EAGER}. */
+    Parts LOST_WAL_EAGER = new Eager() {
+        @Override
+        public List<Fault.Kind> faults() {
+            return withLostWal(EAGER.faults());
+        }
+    };
+
+    /** Makes the loss of {@link #LOST_WAL} one that the primary cannot detect, which is otherwise rare. */
+    Parts LOST_WAL_HIDDEN = new LosesWal() {
+        @Override
+        public boolean isWalLossHidden() {
+            return true;
+        }
+    };
+
+    /** Adds one loss of flushed WAL to the faults. */
+    interface LosesWal extends Parts {
+        @Override
+        default List<Fault.Kind> faults() {
+            return withLostWal(REAL.faults());
+        }
+    }
+
+    /** Replaces the other storage faults, because the guarantee covers the storage of only one node. */
+    private static List<Fault.Kind> withLostWal(List<Fault.Kind> others) {
+        return Stream.concat(others.stream(), Stream.of(Fault.Kind.LOSES_FLUSHED_WAL))
+                .filter(kind -> kind != Fault.Kind.DISK_IS_LOST && kind != Fault.Kind.DISK_IS_RESTORED)
+                .toList();
+    }
+
     /** Changes the policy. Only some of the clusters are created with eager failover. */
     interface Policies extends Eager {
         @Override
@@ -131,6 +165,7 @@ interface Parts {
         default List<Fault.Kind> faults() {
             return Stream.of(Fault.Kind.values())
                     .filter(kind -> !kind.isOverload() && !kind.isPolicy() && !kind.isRestart())
+                    .filter(kind -> kind != Fault.Kind.LOSES_FLUSHED_WAL)
                     .toList();
         }
 
@@ -146,6 +181,11 @@ interface Parts {
 
     default PolicyMode policyMode() {
         return PolicyMode.UNCHANGED;
+    }
+
+    /** Returns true if the primary loses only WAL that its agent has not seen and that no reachable standby has. */
+    default boolean isWalLossHidden() {
+        return false;
     }
 
     /** Applies a committed command to the state. */
@@ -230,6 +270,7 @@ interface Parts {
     default List<Fault.Kind> faults() {
         return Stream.of(Fault.Kind.values())
                 .filter(kind -> kind != Fault.Kind.AGENT_IS_RESTARTED
+                        && kind != Fault.Kind.LOSES_FLUSHED_WAL
                         && !kind.isEager()
                         && !kind.isPolicy()
                         && !kind.isOverload()

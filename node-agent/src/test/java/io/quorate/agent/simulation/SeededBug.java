@@ -5,6 +5,7 @@ import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
+import io.quorate.agent.postgres.WalSteps;
 import io.quorate.consensus.command.ClusterCommand.RenewLease;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.log.Proposals;
@@ -170,6 +171,12 @@ public enum SeededBug implements Parts {
                             ? ActionResult.done(
                                     server.disk.wal.first(server.replayed()).end())
                             : cut;
+                }
+
+                /** Removes the check for lost WAL, which would also wait for replay. */
+                @Override
+                public Optional<WalSteps> walSteps() {
+                    return Optional.empty();
                 }
             };
         }

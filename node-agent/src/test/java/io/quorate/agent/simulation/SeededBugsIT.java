@@ -36,6 +36,12 @@ class SeededBugsIT {
         assertDetected(bug, bug.symptom());
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void detects_a_missing_protection_against_lost_wal(WalBug bug) {
+        assertDetected(bug, bug.symptom());
+    }
+
     private static void assertDetected(Parts bug) {
         assertDetected(bug, "");
     }

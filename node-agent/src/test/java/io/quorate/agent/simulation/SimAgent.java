@@ -9,6 +9,7 @@ import io.quorate.agent.loop.NodeParts;
 import io.quorate.agent.loop.StatusSink;
 import io.quorate.agent.loop.SteppedLoop;
 import io.quorate.agent.observation.CrashPolicy;
+import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerRequest;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 
 /**
  * One agent process. It runs the real control loop, rule tables, request handlers and lease clock on the simulated
@@ -44,6 +46,7 @@ public final class SimAgent {
     private final SimThreads threads;
     private final SteppedLoop loop;
     private final SteppedFence fence;
+    private final SimWalSteps wal;
     private final Dice dice;
     private final Map<NodeId, ReceivedStatus> receivedStatuses = new HashMap<>();
     private Optional<NodeStatus> status = Optional.empty();
@@ -72,6 +75,7 @@ public final class SimAgent {
         AgentLog log = new AgentLog(host.raft(), world.network(), process, this::wake, dice.split());
         PostgresServer server =
                 new SimDoubtSteps(new SimRestartSteps(port, host, world, threads), host.postgres(), world, threads);
+        this.wal = new SimWalSteps(server, host.postgres(), world, threads, process);
         this.fence = new SteppedFence(clock, host.clock(), () -> port.kill(Duration.ZERO));
         this.loop = new SteppedLoop(new NodeParts(
                 host.id(),
@@ -81,7 +85,7 @@ public final class SimAgent {
                 world.bootstrapCommand(),
                 log,
                 parts.proposals(host, new LateCommands(world, host, log::route)),
-                parts.server(host, new SimWalSteps(server, host.postgres(), world, threads, process)),
+                parts.server(host, wal),
                 new SimProcesses(host.postgres()),
                 clock,
                 parts.guard(host, host.guard()),
@@ -124,6 +128,21 @@ public final class SimAgent {
     CompletableFuture<ActionResult<List<PendingRestart>>> restartServer() {
         wake();
         return loop.submit(ServerRequest.RESTART);
+    }
+
+    /** Requests a new clone, and ignores the result. */
+    void reinit() {
+        wake();
+        Future<?> unused = loop.submit(ServerRequest.REINIT);
+    }
+
+    Optional<NodeStatus> status() {
+        return status;
+    }
+
+    /** Returns the flush record in the agent's memory, which can be ahead of the durable one. */
+    Optional<FlushedWal> flushRecord() {
+        return wal.flushed();
     }
 
     /** Kills the agent as SIGKILL does. */

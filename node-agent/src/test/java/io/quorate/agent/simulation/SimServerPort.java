@@ -142,6 +142,7 @@ public final class SimServerPort implements PostgresServer {
             if (!disk.promise.allows(upstream)) {
                 return ActionResult.failed("follow: epoch " + disk.promise + " was promised");
             }
+            world.walLoss().rejoins(server, "follows");
             server.follow(upstream.node(), upstream.epoch(), Optional.of(upstream.epoch()));
             server.admitClients();
             return ActionResult.done();
@@ -311,6 +312,9 @@ public final class SimServerPort implements PostgresServer {
             return ActionResult.failed("rewind: epoch " + disk.promise + " was promised");
         }
         Optional<Wal> theirs = source(from).map(source -> source.disk.flushedWal());
+        if (theirs.isPresent()) {
+            world.walLoss().rejoins(server, "is rewound");
+        }
         boolean isFit = disk.directory == DataDirectory.PRESENT
                 && !server.isWritable()
                 && theirs.filter(disk.wal::isPrefixOf).isPresent();
@@ -339,6 +343,7 @@ public final class SimServerPort implements PostgresServer {
             server.kill();
         }
         Wal begun = source(from).orElseThrow().disk.wal;
+        world.walLoss().overwrites(server, begun);
         disk.directory = world.parts().isCopyUnmarked() ? disk.directory : DataDirectory.UNFINISHED;
         disk.isHalfCopied = true;
         spendMillis(minMillis, maxMillis);

@@ -49,6 +49,32 @@ class SimulationIT {
     }
 
     @Test
+    void no_invariant_is_violated_when_a_node_loses_flushed_wal() {
+        SimulationRuns runs = new SimulationRuns(Parts.LOST_WAL);
+        // The fixed seeds reach the rare outcomes.
+        runs.run(1, COUNT / 4);
+        runs.run(Seeds.first(80_000), COUNT / 4);
+        System.out.println(runs);
+
+        assertThat(runs.walLosses()).containsOnlyKeys(WalLossOutcome.values());
+    }
+
+    @Test
+    void standbys_keep_the_wal_that_a_primary_has_lost_without_noticing() {
+        SimulationRuns runs = new SimulationRuns(Parts.LOST_WAL_HIDDEN);
+        // With seed 44, the promotion after the loss is never recorded, and another node continues the timeline.
+        runs.run(1, COUNT / 8);
+        System.out.println(runs);
+
+        assertThat(runs.walLosses()).containsKey(WalLossOutcome.REWIND_REFUSED);
+    }
+
+    @Test
+    void no_invariant_is_violated_with_lost_wal_and_eager_failover() {
+        new SimulationRuns(Parts.LOST_WAL_EAGER).run(Seeds.first(90_000), COUNT / 10);
+    }
+
+    @Test
     void no_invariant_is_violated_with_eager_failover() {
         SimulationRuns runs = new SimulationRuns(Parts.EAGER);
         runs.run(Seeds.first(30_000), COUNT * 3 / 20);

@@ -7,6 +7,7 @@ import io.quorate.consensus.model.SyncReplication;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -47,6 +48,7 @@ final class SimulationRun {
             Overlaps.Count suspicions,
             Map<RestartSituation, Long> restarts,
             PolicyCoverage.Counts policies,
+            Set<WalLossOutcome> walLoss,
             Optional<String> violation) {}
 
     private SimulationRun(long seed, Parts parts) {
@@ -104,6 +106,7 @@ final class SimulationRun {
                 world.overlaps().count(),
                 world.restarts().counts(),
                 world.coverage().counts(),
+                world.walLoss().outcomes(),
                 violation);
     }
 

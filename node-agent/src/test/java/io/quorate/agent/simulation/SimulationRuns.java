@@ -19,6 +19,7 @@ final class SimulationRuns {
     private long epochs;
     private Overlaps.Count suspicions = new Overlaps.Count(0, 0, 0);
     private final Map<RestartSituation, Long> restarts = new EnumMap<>(RestartSituation.class);
+    private final Map<WalLossOutcome, Long> walLosses = new EnumMap<>(WalLossOutcome.class);
 
     private PolicyCoverage.Counts policies = PolicyCoverage.Counts.NONE;
 
@@ -44,6 +45,10 @@ final class SimulationRuns {
         return new EnumMap<>(restarts);
     }
 
+    Map<WalLossOutcome, Long> walLosses() {
+        return new EnumMap<>(walLosses);
+    }
+
     PolicyCoverage.Counts policies() {
         return policies;
     }
@@ -58,6 +63,7 @@ final class SimulationRuns {
         policies = policies.plus(end.policies());
         suspicions = suspicions.plus(end.suspicions());
         end.restarts().forEach((situation, count) -> restarts.merge(situation, count, Long::sum));
+        end.walLoss().forEach(outcome -> walLosses.merge(outcome, 1L, Long::sum));
         if (end.violation().isPresent()) {
             throw new AssertionError(report(FaultShrinker.shrink(end, parts)));
         }
@@ -87,6 +93,7 @@ final class SimulationRuns {
                         figures.toArray())
                 + (parts.isEager() ? "; " + suspicions : "")
                 + (restarts.isEmpty() ? "" : "; restarts: " + restarts)
+                + (walLosses.isEmpty() ? "" : "; lost WAL: " + walLosses)
                 + (parts.policyMode() == PolicyMode.UNCHANGED ? "" : "\n" + policies);
     }
 }

@@ -75,6 +75,16 @@ class SimulationTest {
     }
 
     @Test
+    void no_invariant_is_violated_when_a_node_loses_flushed_wal() {
+        SimulationRuns runs = new SimulationRuns(Parts.LOST_WAL);
+        runs.run(1, 6);
+        runs.run(Seeds.first(0), Math.max(1, COUNT / 8));
+        System.out.println(runs);
+
+        assertThat(runs.walLosses()).containsKey(WalLossOutcome.DETECTED);
+    }
+
+    @Test
     void a_run_can_be_traced_without_changing_its_outcome() {
         SimulationRun.Result silent = SimulationRun.of(7, Parts.REAL);
 

@@ -32,6 +32,7 @@ final class World {
     private final CleanRestarts restarts = new CleanRestarts(this);
     private final PolicyGuarantees guarantees = new PolicyGuarantees(this);
     private final PolicyCoverage coverage = new PolicyCoverage(this);
+    private final WalLoss walLoss = new WalLoss(this);
     private final Checks check;
     private final Map<NodeId, Long> hangingSince = new TreeMap<>();
     private long number = 1;
@@ -103,6 +104,10 @@ final class World {
 
     PolicyGuarantees guarantees() {
         return guarantees;
+    }
+
+    WalLoss walLoss() {
+        return walLoss;
     }
 
     PolicyCoverage coverage() {
