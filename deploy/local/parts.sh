@@ -127,6 +127,7 @@ model_and_simulation_parts() {
     test_part "the model: protocol" consensus ProtocolModelIT
     test_part "the model: suspicions" consensus EagerModelIT
     test_part "the model: policy changes" consensus PolicyModelIT
+    test_part "the model: lost WAL" consensus LossModelIT
     test_part "simulation: fixed seeds and seeded bugs" node-agent SimulationIT,PolicySimulationIT,SeededBugsIT -Pcomputing
     test_part "simulation: random faults" "${ranges[@]}" -Dsimulation.minutes=20 "$record-lives.tsv"
     test_part "simulation: suspicions" "${ranges[@]}" -Dsimulation.minutes=10 -Dsimulation.eager=true "$record-eager-lives.tsv"
