@@ -181,7 +181,8 @@ public final class SimServerPort implements PostgresServer {
                 () -> server.isWritable() || !server.postmaster().equals(postmaster),
                 POLL_INTERVAL,
                 Duration.ofSeconds(10));
-        if (!isDone || !server.isWritable()) {
+        // A promotion that an earlier agent requested may have finished first, on another timeline.
+        if (!isDone || !server.isWritable() || !disk.wal.timeline().equals(timeline)) {
             boolean unused = kill(Duration.ZERO);
             return abortPromotion(before, "the promotion did not complete");
         }
