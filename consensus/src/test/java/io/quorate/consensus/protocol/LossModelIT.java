@@ -2,8 +2,10 @@ package io.quorate.consensus.protocol;
 
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 
 /** Checks the model in which one node loses flushed WAL. */
+@Tag("slow")
 class LossModelIT extends SlowModelChecks {
     /** The situations that each configuration must reach. */
     private static final Set<String> SITUATIONS = Set.of(
