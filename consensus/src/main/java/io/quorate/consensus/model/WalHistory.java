@@ -163,17 +163,30 @@ public final class WalHistory {
     }
 
     /**
-     * Returns the promotion with which the history of the newest timeline left the given one. If that history passes
-     * through a promotion that was never reported, the next reported one is returned, whose fork is not earlier.
+     * Returns the promotion with which the history of the newest timeline left the given one. A promotion that was never
+     * reported is assumed to have continued the reported timeline before it. If it left the given timeline itself, the
+     * next reported promotion is returned, whose fork is not earlier.
      */
     public Optional<Promotion> promotionFrom(Timeline timeline) {
-        Optional<Promotion> child = newest().flatMap(this::promotionTo);
-        while (child.isPresent()
-                && child.get().parentTimeline().isAfter(timeline)
-                && byTimeline.containsKey(child.get().parentTimeline())) {
-            child = promotionTo(child.get().parentTimeline());
+        Optional<Promotion> afterGap = Optional.empty();
+        Optional<Timeline> ancestor = newest();
+        for (int i = promotions.size() - 1;
+                i >= 0 && promotions.get(i).timeline().isAfter(timeline);
+                i--) {
+            Promotion promotion = promotions.get(i);
+            if (promotion.timeline().isAfter(ancestor.orElseThrow())) {
+                continue;
+            }
+            Timeline parent = promotion.parentTimeline();
+            if (parent.equals(timeline)) {
+                return Optional.of(promotion);
+            }
+            if (parent.isAfter(timeline) && !byTimeline.containsKey(parent)) {
+                afterGap = Optional.of(promotion);
+            }
+            ancestor = Optional.of(parent);
         }
-        return child.filter(promotion -> !timeline.isAfter(promotion.parentTimeline()));
+        return afterGap;
     }
 
     /** The result of {@link #relationTo}. */

@@ -34,6 +34,9 @@ public final class LostWal {
      * from a later position. That shows a loss which no check has noticed.
      */
     static boolean wasPromotedAfterLoss(NodeView view) {
+        if (endsBeforeForkOfOwnTimeline(view)) {
+            return true;
+        }
         Optional<Timeline> own = view.memory()
                 .flushedWal()
                 .filter(flushed -> flushed.appliesTo(view.server()))
@@ -49,6 +52,22 @@ public final class LostWal {
                 .flatMap(last -> history.promotionFrom(last.parentTimeline())
                         .filter(other -> other.parentTimeline().equals(last.parentTimeline())
                                 && other.forkLsn().isAfter(last.forkLsn())))
+                .isPresent();
+    }
+
+    /** Covers a promotion that was never reported. Its fork is unknown, but lies before the end of this node's WAL. */
+    private static boolean endsBeforeForkOfOwnTimeline(NodeView view) {
+        Optional<WalPosition> end = view.server().position();
+        return end.flatMap(at -> view.state().history().stream()
+                        .filter(promotion -> !promotion.timeline().isAfter(at.timeline()))
+                        .reduce((earlier, later) -> later)
+                        .filter(last -> last.holder().equals(view.self())
+                                && !last.timeline().equals(at.timeline()))
+                        .flatMap(last -> view.state()
+                                .walHistory()
+                                .promotionFrom(last.timeline())
+                                .filter(next -> next.parentTimeline().equals(last.timeline())))
+                        .filter(next -> !at.lsn().isAfter(next.forkLsn())))
                 .isPresent();
     }
 

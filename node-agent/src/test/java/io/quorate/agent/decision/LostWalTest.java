@@ -29,6 +29,7 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.ReservedTimeline;
@@ -172,6 +173,17 @@ class LostWalTest {
         assertThat(LostWal.wasPromotedAfterLoss(
                         view(NODE_A, undone, server(NODE_A).position(own))))
                 .isTrue();
+    }
+
+    @Test
+    void a_later_unreported_promotion_does_not_end_the_refusal_of_a_rewind() {
+        ClusterState lossy = forkedAtRenewal(NODE_A, LegacyText.RESTART_REASON);
+        List<Promotion> history = new ArrayList<>(lossy.history());
+        history.add(new Promotion(
+                EPOCH.next(), 2, NODE_A, new Timeline(5), new Timeline(4), Lsn.parse("0/4000000"), "a test", 0));
+        assertThat(LineageEvaluation.read(
+                        view(NODE_B, lossy.change().history(history).build(), server(NODE_B))))
+                .isEqualTo(NodeFacts.Lineage.LOST_BY_PRIMARY);
     }
 
     private static NodeStatus damaged(NodeId node) {

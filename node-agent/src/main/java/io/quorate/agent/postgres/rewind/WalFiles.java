@@ -56,7 +56,7 @@ public final class WalFiles {
     /**
      * Returns whether the flushed position lies inside the record that begins at {@code start}, and every page up to
      * that position continues this record. PostgreSQL flushes and sends a part of a record only up to a page boundary
-     * (walsender.c, XLogSendPhysical), so any other position is the end of a complete record.
+     * (see walsender.c), so any other position is the end of a complete record.
      */
     public boolean isInsideRecord(WalPosition start, Lsn flushed) throws IOException {
         Path first = fileOf(start);
