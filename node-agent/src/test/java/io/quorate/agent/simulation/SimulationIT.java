@@ -71,6 +71,8 @@ class SimulationIT {
 
     @Test
     void no_invariant_is_violated_with_lost_wal_and_eager_failover() {
+        // With seed 1865, a promotion that is never recorded follows the one after the loss.
+        new SimulationRuns(Parts.LOST_WAL_EAGER).run(1865, 1);
         new SimulationRuns(Parts.LOST_WAL_EAGER).run(Seeds.first(90_000), COUNT / 10);
     }
 
