@@ -13,6 +13,9 @@ import io.quorate.agent.observation.DetectorResult;
 import io.quorate.client.output.Style;
 import io.quorate.client.status.HistoryText;
 import io.quorate.client.status.StatusTable;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
+import io.quorate.common.status.NodeRemarks;
 import io.quorate.consensus.codec.ModelCodec;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
@@ -103,6 +106,20 @@ class PromotionCauseTest {
                 new DatabaseReplacement(NODE_A, ClusterStates.EPOCH, system, system + 1, 17, "alice")));
         promote(NODE_A, ClusterStates.EPOCH);
 
+        assertThat(HistoryText.table(cluster.history(), Style.PLAIN)).endsWith("unknown  restarted in place\n");
+    }
+
+    @Test
+    void a_restart_is_not_reported_as_lossless_while_a_standby_keeps_the_lost_wal() {
+        cluster.change(state -> ClusterStates.quorum(ClusterStates.healthy()));
+        promote(NODE_A, ClusterStates.EPOCH);
+        assertThat(HistoryText.table(cluster.history(), Style.PLAIN)).endsWith("none  restarted in place\n");
+
+        Remark refused = ProblemCode.REWIND_REFUSED.remark("has WAL that the primary lost");
+        cluster.updateStatus(
+                NODE_B,
+                status ->
+                        status.setTimeline(2).setNotElectable(refused.text()).addRemarks(NodeRemarks.toProto(refused)));
         assertThat(HistoryText.table(cluster.history(), Style.PLAIN)).endsWith("unknown  restarted in place\n");
     }
 

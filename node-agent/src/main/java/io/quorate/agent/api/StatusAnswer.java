@@ -89,14 +89,15 @@ public final class StatusAnswer {
     }
 
     public ClusterHistory history(ClusterView view, AnswerSource answerSource) {
-        return promotions(view.state())
+        return promotions(view)
                 .setCluster(name(view.state()))
                 .setSource(source(answerSource))
                 .build();
     }
 
     /** Builds the promotion history without the cluster name and the source. */
-    public static ClusterHistory.Builder promotions(ClusterState state) {
+    public static ClusterHistory.Builder promotions(ClusterView view) {
+        ClusterState state = view.state();
         ClusterHistory.Builder history = ClusterHistory.newBuilder();
         state.history().forEach(promotion -> {
             Promotions.add(history, ModelCodec.toProto(promotion));
@@ -105,6 +106,12 @@ public final class StatusAnswer {
         state.replacements()
                 .forEach(replacement ->
                         history.addReplacedEpochs(replacement.epoch().number()));
+        view.statuses().values().stream()
+                .map(seen -> seen.status())
+                .filter(status -> status.isRewindRefused())
+                .flatMap(status -> status.timeline().flatMap(state.walHistory()::promotionFrom).stream())
+                .forEach(promotion ->
+                        history.addIncompleteTimelines(promotion.timeline().number()));
         return history;
     }
 

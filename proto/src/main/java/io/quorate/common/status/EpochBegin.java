@@ -58,6 +58,10 @@ public record EpochBegin(Promotion promotion, Optional<String> before, Loss loss
      */
     public static Loss lossOf(ClusterHistory history, int index, Durability durability) {
         Promotion promotion = history.getPromotions(index);
+        long timeline = promotion.getTimeline();
+        if (history.getIncompleteTimelinesList().contains(timeline)) {
+            return Loss.NOT_KNOWN;
+        }
         if (promotion.getNumber() > 1) {
             // The Raft log records neither which restart followed the replacement nor what a restore discarded.
             return history.getReplacedEpochsList().contains(promotion.getEpoch()) ? Loss.NOT_KNOWN : Loss.NOTHING;
