@@ -205,14 +205,15 @@ public enum ProblemCode {
             "the node has lost WAL that it had flushed",
             Hint.of(
                     "check the storage of NODE; the node is rebuilt automatically once another node is the primary",
-                    "clusterctl events")),
+                    Hint.SHOW_AGENT_LOG)),
     REWIND_REFUSED(
             ProblemSeverity.WRITES_MISSING,
             "the standby has WAL that the primary has lost",
             Hint.of(
                     "copy the missing rows with psql on NODE, as the user postgres, and then run 'clusterctl reinit NODE';"
                             + " to discard the primary's later writes instead, stop its node and run 'clusterctl failover --to NODE'",
-                    "clusterctl reinit NODE")),
+                    "clusterctl reinit NODE",
+                    "clusterctl failover --to NODE")),
     TABLESPACE_SHARED(ProblemSeverity.NODE, "a tablespace shares a directory with retained data", Hints.AGENT_LOG),
     RETAINED_DATA_UNREADABLE(
             ProblemSeverity.NODE, "could not inspect the retained WAL and data directories", Hints.AGENT_LOG),
