@@ -39,7 +39,7 @@ final class LineageEvaluation {
         Optional<Verdict> reported = answer(view).map(UpstreamAnswer::verdict);
         return switch (recorded.get()) {
             case DIVERGED ->
-                isOnlyReceivedBeyondFork(view)
+                needsUpstreamVerdict(view)
                         ? reported.filter(verdict -> verdict != Verdict.NOT_KNOWN)
                                 .map(LineageEvaluation::of)
                                 .orElse(Lineage.NOT_TOLD)
@@ -54,14 +54,13 @@ final class LineageEvaluation {
         };
     }
 
-    /**
-     * Returns true if the unreplayed WAL beyond the fork is known to be more than one incomplete record. After a promotion
-     * that was never reported, the primary is not queried, and only WAL that is still being replayed counts.
-     */
-    static boolean isDivergenceConfirmed(NodeView view) {
-        return view.server().process() == ServerProcess.IN_RECOVERY
-                && ofTimeline(view) == Lineage.DIVERGED
-                && (answer(view).isPresent() || !view.server().isLocalReplayFinished());
+    /** Returns true if the query of the primary has found complete records of this node beyond the fork. */
+    static boolean isReportedAsDiverged(NodeView view) {
+        return answer(view).map(UpstreamAnswer::verdict).equals(Optional.of(Verdict.DIVERGED));
+    }
+
+    private static boolean needsUpstreamVerdict(NodeView view) {
+        return isOnlyReceivedBeyondFork(view) || LostWal.isForkUnrecorded(view);
     }
 
     private static Lineage of(Verdict verdict) {
@@ -102,7 +101,7 @@ final class LineageEvaluation {
         return !isSettled
                 && switch (recorded.get()) {
                     case DIVERGED ->
-                        isOnlyReceivedBeyondFork(view)
+                        needsUpstreamVerdict(view)
                                 && (isLate || reported.isEmpty() || reported.get() == Verdict.INCOMPLETE_RECORD);
                     case IN_LINE -> isLate;
                     case BEFORE_RECORDS -> isLate || reported.isEmpty();

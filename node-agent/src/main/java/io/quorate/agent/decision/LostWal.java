@@ -102,19 +102,34 @@ public final class LostWal {
      * promises of the standbys have shown that such records were never acknowledged.
      */
     static Optional<Promotion> lossyPromotion(NodeView view) {
+        return endOfCompleteRecords(view)
+                .flatMap(end -> trustingPromotion(view, end.timeline())
+                        .filter(next -> end.lsn().isAfter(next.forkLsn())
+                                || (isForkUnrecorded(view) && LineageEvaluation.isReportedAsDiverged(view))));
+    }
+
+    /** Returns true if only the primary's timeline history can show whether there is a {@link #lossyPromotion}. */
+    static boolean isForkUnrecorded(NodeView view) {
+        return view.server()
+                .position()
+                .map(WalPosition::timeline)
+                .flatMap(own -> trustingPromotion(view, own)
+                        .filter(next -> !next.parentTimeline().equals(own)))
+                .isPresent();
+    }
+
+    /** Returns the promotion that left the timeline, if it trusted another node to have all WAL that it wrote there. */
+    private static Optional<Promotion> trustingPromotion(NodeView view, Timeline timeline) {
         ClusterState state = view.state();
-        Optional<WalPosition> end = endOfCompleteRecords(view)
-                .filter(at ->
-                        !state.lastTimeline().map(ReservedTimeline::timeline).equals(Optional.of(at.timeline())));
-        if (end.isEmpty()
+        if (state.lastTimeline().map(ReservedTimeline::timeline).equals(Optional.of(timeline))
                 || state.activeSettings().isAsync()
                 || !view.server().systemIdentifier().equals(state.systemIdentifier())) {
             return Optional.empty();
         }
         WalHistory history = state.walHistory();
-        return history.promotionTo(end.get().timeline())
-                .flatMap(writer -> history.promotionFrom(writer.timeline())
-                        .filter(next -> end.get().lsn().isAfter(next.forkLsn()))
+        return history.promotionTo(timeline)
+                .filter(writer -> !writer.holder().equals(view.self()))
+                .flatMap(writer -> history.promotionFrom(timeline)
                         .filter(next -> !isForced(next.reason())
                                 && next.epoch().recovery() == writer.epoch().recovery())
                         .filter(next -> next.holder().equals(writer.holder())
@@ -124,18 +139,33 @@ public final class LostWal {
     }
 
     /**
+     * Returns true if the server has moved to a timeline whose promotion is not recorded. No commit is acknowledged there,
+     * so the flush record stays at the end of the previous timeline.
+     */
+    public static boolean isOnUnreportedTimeline(
+            ClusterState state, ServerObservation server, Optional<FlushedWal> known) {
+        return known.filter(flushed -> flushed.appliesTo(server))
+                .flatMap(flushed -> server.position()
+                        .map(WalPosition::timeline)
+                        .filter(now -> now.isAfter(flushed.position().timeline())))
+                .filter(now -> state.walHistory().promotionTo(now).isEmpty())
+                .isPresent();
+    }
+
+    /**
      * Returns how far this node's complete records reach. Unreplayed WAL counts once it is known to be more than one
-     * incomplete record. For a server that cannot start, the last observed position is all that is known.
+     * incomplete record. The flush record stands in for a server that cannot start or whose promotion was interrupted.
      */
     private static Optional<WalPosition> endOfCompleteRecords(NodeView view) {
         ServerObservation server = view.server();
-        if (view.memory().isDataUnusable()) {
+        if (view.memory().isDataUnusable()
+                || isOnUnreportedTimeline(view.state(), server, view.memory().flushedWal())) {
             return view.memory()
                     .flushedWal()
                     .filter(flushed -> flushed.appliesTo(server))
                     .map(FlushedWal::position);
         }
-        return LineageEvaluation.isDivergenceConfirmed(view) ? server.position() : server.replayPosition();
+        return LineageEvaluation.isReportedAsDiverged(view) ? server.position() : server.replayPosition();
     }
 
     private static boolean isForced(String reason) {

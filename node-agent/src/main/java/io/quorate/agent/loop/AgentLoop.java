@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.decision.LostWal;
 import io.quorate.agent.decision.NodeAction;
 import io.quorate.agent.decision.NodeDecision;
 import io.quorate.agent.decision.NodeFacts;
@@ -433,7 +434,9 @@ public final class AgentLoop implements AutoCloseable {
                 .filter(RejoinSteps::canResumeRewind)
                 .isPresent());
         parts.server().walSteps().ifPresent(wal -> {
-            FlushedWal.advance(wal.flushed(), observation).ifPresent(wal::recordFlushed);
+            if (!LostWal.isOnUnreportedTimeline(state, observation, wal.flushed())) {
+                FlushedWal.advance(wal.flushed(), observation).ifPresent(wal::recordFlushed);
+            }
             memory.recordWal(wal.flushed(), wal.damagedIncarnation());
         });
         sync.update(observation, state);

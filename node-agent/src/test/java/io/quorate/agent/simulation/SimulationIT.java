@@ -64,6 +64,9 @@ class SimulationIT {
         SimulationRuns runs = new SimulationRuns(Parts.LOST_WAL_HIDDEN);
         // With seed 44, the promotion after the loss is never recorded, and another node continues the timeline.
         runs.run(1, COUNT / 8);
+        // These seeds interrupt the promotion of the damaged node, and of the node with the last copy.
+        runs.run(700_134, 1);
+        runs.run(700_200, 1);
         System.out.println(runs);
 
         assertThat(runs.walLosses()).containsKey(WalLossOutcome.REWIND_REFUSED);
