@@ -94,19 +94,25 @@ final class GrantRules {
                         view,
                         best.node(),
                         new Evidence.Promises(candidacy.promisesFor(best)),
-                        reason(view, best.node()) + reliance(view.state(), best.node(), candidacy.promisesFor(best)))));
+                        reason(view, best.node()) + reliance(view.state(), best, candidacy.promisesFor(best)))));
     }
 
     /**
      * Returns a note for the grant reason if the election of another node is safe only as long as the last primary has
      * lost no WAL. See {@link LostWal#lossyPromotion}.
      */
-    private static String reliance(ClusterState state, NodeId to, List<Promise> promises) {
+    private static String reliance(ClusterState state, Promise winner, List<Promise> promises) {
         boolean isCounted = !state.activeSettings().isAsync()
                 && state.vacancy().filter(Vacancy::positionIsFinal).isEmpty();
         return state.sync()
                 .map(SyncReplication::holder)
-                .filter(last -> isCounted && !last.equals(to))
+                .filter(last -> isCounted && !last.equals(winner.node()))
+                // A winner on a later timeline need not have all WAL of the last primary.
+                .filter(last -> promises.stream()
+                        .anyMatch(promise -> promise.node().equals(last)
+                                && promise.position()
+                                        .timeline()
+                                        .equals(winner.position().timeline())))
                 .filter(last -> !Promises.coverAllAcknowledgedWrites(
                         state,
                         promises.stream()

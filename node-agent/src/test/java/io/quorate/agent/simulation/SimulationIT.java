@@ -15,6 +15,8 @@ class SimulationIT {
     @Test
     void no_invariant_is_violated_in_many_runs() {
         SimulationRuns runs = new SimulationRuns();
+        // With this seed, a node on an unreported timeline wins against the former primary, which must be rewound.
+        runs.run(122_788_740_000_039L, 1);
         runs.run(Seeds.first(10_000), COUNT);
         System.out.println(runs);
     }
