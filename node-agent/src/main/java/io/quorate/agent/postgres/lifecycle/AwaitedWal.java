@@ -2,10 +2,11 @@ package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.ServerProcesses;
-import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -25,38 +26,56 @@ final class AwaitedWal {
      */
     private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(12);
 
+    /** Prevents a stall of the whole machine between two short waits from counting as one long wait. */
+    private static final int MIN_SAMPLES = 10;
+
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     private static final Pattern RECOVERS = Pattern.compile("\\bstartup +recovering ([0-9A-F]{24})\\b");
 
-    private final ServerProcesses processes;
-    private final ServerFiles files;
-    private Deadline nextPoll = Deadline.in(Duration.ZERO);
-    private Duration waited = Duration.ZERO;
+    private final Supplier<Optional<String>> sampler;
+    private final LongSupplier nanoTime;
+    private long nextPoll;
+    private long waitingSince;
+    private int samples;
     private Optional<String> awaited = Optional.empty();
 
     AwaitedWal(ServerProcesses processes, ServerFiles files) {
-        this.files = files;
-        this.processes = processes;
+        this(
+                () -> processes.all().stream()
+                        .flatMap(pid -> awaitedBy(pid, files).stream())
+                        .findAny(),
+                System::nanoTime);
+    }
+
+    AwaitedWal(Supplier<Optional<String>> sampler, LongSupplier nanoTime) {
+        this.sampler = sampler;
+        this.nanoTime = nanoTime;
+        this.nextPoll = nanoTime.getAsLong();
     }
 
     /** Returns the segment that the server has been waiting for longer than the timeout, if any. */
     Optional<String> missingSegment() {
-        if (nextPoll.hasPassed()) {
-            nextPoll = Deadline.in(POLL_INTERVAL);
-            Optional<String> now = processes.all().stream()
-                    .flatMap(pid -> awaitedBy(pid).stream())
-                    .findAny();
-            // The process wakes up for each retry, so a sample without a wait does not end the count.
-            if (now.isPresent()) {
-                waited = now.equals(awaited) ? waited.plus(POLL_INTERVAL) : Duration.ZERO;
-                awaited = now;
-            }
+        long now = nanoTime.getAsLong();
+        if (now - nextPoll < 0) {
+            return Optional.empty();
         }
-        return awaited.filter(segment -> waited.compareTo(WAIT_TIMEOUT) >= 0);
+        nextPoll = now + POLL_INTERVAL.toNanos();
+        Optional<String> segment = sampler.get();
+        // The process wakes up for each retry, so a sample without a wait does not end the count.
+        if (segment.isEmpty()) {
+            return Optional.empty();
+        }
+        if (!segment.equals(awaited)) {
+            awaited = segment;
+            waitingSince = now;
+            samples = 0;
+        }
+        samples++;
+        return samples >= MIN_SAMPLES && now - waitingSince >= WAIT_TIMEOUT.toNanos() ? segment : Optional.empty();
     }
 
-    private Optional<String> awaitedBy(long pid) {
+    private static Optional<String> awaitedBy(long pid, ServerFiles files) {
         String title = String.join(" ", ProcessStatus.argumentsOf(pid));
         Matcher recovers = RECOVERS.matcher(title);
         return recovers.find() && StartPhase.isStarting(files) && ProcessStatus.isPolling(pid)
