@@ -280,6 +280,11 @@ public final class LegacyText {
         return "; the election relied on the promise of " + formerPrimary;
     }
 
+    /** Returns the part of a grant's reason that forbids an automatic rewind of the standby's complete records. */
+    public static String expectsAllWal(String standby) {
+        return " (expects all WAL of " + standby + ")";
+    }
+
     /**
      * Determines the cause of a promotion from its stored reason. Only the start of the reason is examined, because the
      * rest can contain a user name or a server message.
@@ -315,6 +320,11 @@ public final class LegacyText {
     /** Returns true if the event reports the promotion of the primary of the given epoch. */
     public static boolean isPromotedEvent(String event, long epoch) {
         return event.equals(promotedEvent(epoch));
+    }
+
+    /** Returns the event of a standby that refuses a rewind. It is the only record that the timeline is incomplete. */
+    public static String lostWalEvent(long timeline) {
+        return "keeps flushed WAL that is missing from timeline " + timeline;
     }
 
     /** Returns true if the text has a node name at {@code start}, directly followed by {@code expected}. */

@@ -12,11 +12,14 @@ import io.quorate.consensus.command.Promises;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncReplication;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.Vacancy;
+import io.quorate.consensus.model.WalHistory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * The coordinator's rules that grant the lease when no node holds it and the cluster already has data.
@@ -119,7 +122,37 @@ final class GrantRules {
                                 .filter(promise -> !promise.node().equals(last))
                                 .toList()))
                 .map(last -> LegacyText.reliedOnPromise(last.name()))
-                .orElse("");
+                .orElseGet(() -> expectedWal(state, winner));
+    }
+
+    /**
+     * Returns a note for the grant reason if an unreported promotion may have relied on the last primary. It names the
+     * standbys that can be ahead of the winner only if WAL was lost. That is so if the winner followed the primary through
+     * a restart in place, or if the previous election needed the promise of either the primary or every standby.
+     */
+    static String expectedWal(ClusterState state, Promise winner) {
+        WalHistory history = state.walHistory();
+        Optional<SyncReplication> last = state.sync()
+                .filter(sync -> !sync.holder().equals(winner.node()))
+                .filter(sync -> history.newest().map(history::epochOf).equals(Optional.of(sync.epoch())));
+        if (last.isEmpty() || state.activeSettings().isAsync()) {
+            return "";
+        }
+        SyncReplication sync = last.get();
+        Timeline timeline = winner.position().timeline();
+        boolean hasFollowedRestart = history.promotionTo(timeline).isEmpty()
+                && history.epochOf(timeline).equals(sync.epoch());
+        // A forced failover that accepted a loss has no completeness.
+        boolean isRepeated = state.vacancy()
+                .filter(vacancy -> !vacancy.epoch().equals(sync.epoch()))
+                .flatMap(Vacancy::completeness)
+                .isPresent();
+        boolean isExpected = hasFollowedRestart
+                || (isRepeated && sync.promises() == sync.members().size());
+        return sync.members().keySet().stream()
+                .filter(node -> isExpected && !node.equals(winner.node()))
+                .map(node -> LegacyText.expectsAllWal(node.name()))
+                .collect(Collectors.joining());
     }
 
     private static ClusterAction granted(Choice choice, Function<Promise, ClusterAction> granting) {

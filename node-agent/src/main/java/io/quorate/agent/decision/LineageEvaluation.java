@@ -60,7 +60,7 @@ final class LineageEvaluation {
     }
 
     private static boolean needsUpstreamVerdict(NodeView view) {
-        return isOnlyReceivedBeyondFork(view) || LostWal.isForkUnrecorded(view);
+        return isOnlyReceivedBeyondFork(view) || LostWal.hasTrustingPromotion(view);
     }
 
     private static Lineage of(Verdict verdict) {

@@ -8,6 +8,7 @@ import io.quorate.common.ProblemCode;
 import io.quorate.common.PromotionCause;
 import io.quorate.common.Remark;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.ReservedTimeline;
@@ -101,15 +102,23 @@ public final class LostWal {
      * have if it trusted the primary that wrote those records to have all of its own WAL. After any other promotion, the
      * promises of the standbys have shown that such records were never acknowledged.
      */
-    static Optional<Promotion> lossyPromotion(NodeView view) {
+    public static Optional<Promotion> lossyPromotion(NodeView view) {
         return endOfCompleteRecords(view)
                 .flatMap(end -> trustingPromotion(view, end.timeline())
                         .filter(next -> end.lsn().isAfter(next.forkLsn())
                                 || (isForkUnrecorded(view) && LineageEvaluation.isReportedAsDiverged(view))));
     }
 
+    /** Returns true if any complete record of this node beyond the fork would show a {@link #lossyPromotion}. */
+    static boolean hasTrustingPromotion(NodeView view) {
+        return view.server()
+                .position()
+                .flatMap(end -> trustingPromotion(view, end.timeline()))
+                .isPresent();
+    }
+
     /** Returns true if only the primary's timeline history can show whether there is a {@link #lossyPromotion}. */
-    static boolean isForkUnrecorded(NodeView view) {
+    private static boolean isForkUnrecorded(NodeView view) {
         return view.server()
                 .position()
                 .map(WalPosition::timeline)
@@ -122,7 +131,6 @@ public final class LostWal {
     private static Optional<Promotion> trustingPromotion(NodeView view, Timeline timeline) {
         ClusterState state = view.state();
         if (state.lastTimeline().map(ReservedTimeline::timeline).equals(Optional.of(timeline))
-                || state.activeSettings().isAsync()
                 || !view.server().systemIdentifier().equals(state.systemIdentifier())) {
             return Optional.empty();
         }
@@ -132,7 +140,11 @@ public final class LostWal {
                 .flatMap(writer -> history.promotionFrom(timeline)
                         .filter(next -> !isForced(next.reason())
                                 && next.epoch().recovery() == writer.epoch().recovery())
+                        .filter(next -> !isAsyncSince(state, next.epoch()))
                         .filter(next -> next.holder().equals(writer.holder())
+                                || next.reason()
+                                        .contains(LegacyText.expectsAllWal(
+                                                view.self().name()))
                                 || next.reason()
                                         .endsWith(LegacyText.reliedOnPromise(
                                                 writer.holder().name()))));
@@ -166,6 +178,12 @@ public final class LostWal {
                     .map(FlushedWal::position);
         }
         return LineageEvaluation.isReportedAsDiverged(view) ? server.position() : server.replayPosition();
+    }
+
+    /** Returns true if durability has been async since the epoch began. A later change to async accepts no loss. */
+    private static boolean isAsyncSince(ClusterState state, Epoch epoch) {
+        return state.activeSettings().isAsync()
+                && state.policies().asyncSwitches().stream().allMatch(each -> each.compareTo(epoch) < 0);
     }
 
     private static boolean isForced(String reason) {

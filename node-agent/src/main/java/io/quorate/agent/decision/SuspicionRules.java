@@ -132,7 +132,8 @@ final class SuspicionRules {
                 best.get().node(),
                 lease.epoch().next(),
                 new Evidence.Promises(candidacy.promisesFor(best.get())),
-                "the primary " + lease.holder() + " was suspected of having failed")));
+                "the primary " + lease.holder() + " was suspected of having failed"
+                        + GrantRules.expectedWal(view.state(), best.get()))));
     }
 
     /** Returns the facts behind a suspicion, or behind a grant during a suspicion, for the event log. */

@@ -22,18 +22,23 @@ import io.quorate.agent.observation.Observations;
 import io.quorate.agent.observation.RenewalView;
 import io.quorate.agent.observation.ServerBuilder;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
+import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Completeness;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.PolicyLog;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.ReservedTimeline;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.Vacancy;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -184,6 +189,83 @@ class LostWalTest {
         assertThat(LineageEvaluation.read(
                         view(NODE_B, lossy.change().history(history).build(), server(NODE_B))))
                 .isEqualTo(NodeFacts.Lineage.LOST_BY_PRIMARY);
+    }
+
+    @Test
+    void a_change_to_async_durability_does_not_end_the_refusal_of_a_rewind() {
+        PolicyLog changed = new PolicyLog(List.of(), Optional.empty(), List.of(EPOCH.next()));
+        ClusterState restarted = forkedAtRenewal(NODE_A, LegacyText.RESTART_REASON)
+                .change()
+                .settings(ClusterStates.ASYNC)
+                .policies(changed)
+                .build();
+        assertThat(LineageEvaluation.read(view(NODE_B, restarted, server(NODE_B))))
+                .isEqualTo(NodeFacts.Lineage.LOST_BY_PRIMARY);
+
+        ClusterState failedOver = forkedAtRenewal(NODE_C, LegacyText.leaseExpiredReason("node-a"))
+                .change()
+                .settings(ClusterStates.ASYNC)
+                .policies(changed)
+                .build();
+        assertThat(LineageEvaluation.read(view(NODE_B, failedOver, server(NODE_B))))
+                .isEqualTo(NodeFacts.Lineage.DIVERGED);
+    }
+
+    @Test
+    void unreplayed_wal_is_examined_before_a_rewind_although_a_later_promotion_is_unreported() {
+        ClusterState lossy = forkedAtRenewal(NODE_A, LegacyText.RESTART_REASON);
+        List<Promotion> history = new ArrayList<>(lossy.history());
+        history.add(new Promotion(
+                EPOCH.next(), 2, NODE_A, new Timeline(5), new Timeline(4), Lsn.parse("0/4000000"), "a test", 0));
+        ClusterState state = lossy.change().history(history).build();
+        ServerBuilder behind = server(NODE_B).replayed(RENEWED.lsn());
+        assertThat(LineageEvaluation.read(view(NODE_B, state, behind))).isEqualTo(NodeFacts.Lineage.NOT_TOLD);
+
+        memory.withUpstreamAnswer(new UpstreamAnswer(EPOCH.next(), LATER, UpstreamAnswer.Verdict.DIVERGED, "a test"));
+        assertThat(LineageEvaluation.read(view(NODE_B, state, behind))).isEqualTo(NodeFacts.Lineage.LOST_BY_PRIMARY);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, LOST_BY_PRIMARY", "2, DIVERGED"})
+    void a_repeated_election_protects_a_standby_that_could_acknowledge_commits_alone(
+            int acknowledgements, NodeFacts.Lineage expected) {
+        ClusterState repeated = VACANT.change()
+                .lastEpoch(EPOCH.next())
+                .sync(Optional.of(ClusterStates.established(
+                        Map.of(NODE_B, incarnation(NODE_B), NODE_C, incarnation(NODE_C)), acknowledgements)))
+                .vacancy(Optional.of(new Vacancy(
+                        EPOCH.next(),
+                        NODE_B,
+                        false,
+                        Optional.of(RENEWED),
+                        false,
+                        "",
+                        Optional.empty(),
+                        Optional.of(new Completeness(incarnation(NODE_B), RENEWED)))))
+                .build();
+        String reason = grantReason(repeated, Observations.promised(NODE_B, EPOCH.next(), RENEWED));
+        assertThat(LineageEvaluation.read(view(NODE_C, forkedAtRenewal(NODE_B, reason), server(NODE_C))))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void a_winner_that_followed_an_unreported_restart_does_not_cause_a_rewind_of_the_last_copy() {
+        ReservedTimeline restart = new ReservedTimeline(EPOCH, new Timeline(3));
+        String reason = grantReason(
+                VACANT.change()
+                        .lastTimeline(Optional.of(restart))
+                        .unreported(List.of(restart))
+                        .build(),
+                Observations.promised(NODE_B, EPOCH, position(3, "0/3000200")),
+                Observations.promised(NODE_C, EPOCH, LATER));
+        assertThat(LineageEvaluation.read(view(NODE_C, forkedAtRenewal(NODE_B, reason), server(NODE_C))))
+                .isEqualTo(NodeFacts.Lineage.LOST_BY_PRIMARY);
+    }
+
+    private static String grantReason(ClusterState state, NodeStatus... statuses) {
+        ClusterAction action = GrantRules.toMostAdvanced(Observations.coordinatorView(state, statuses))
+                .orElseThrow();
+        return ((ClusterCommand.GrantLease) ((ClusterAction.Propose) action).command()).reason();
     }
 
     private static NodeStatus damaged(NodeId node) {
