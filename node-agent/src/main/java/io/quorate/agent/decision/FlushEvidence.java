@@ -34,8 +34,10 @@ public record FlushEvidence(WalPosition position, String source) {
      * Collects the evidence about the current incarnation of the data directory.
      *
      * @param responses the positions that the standbys have just returned; see {@link #latestOwnTimeline}
+     * @param statuses the current statuses of the other nodes, which count in addition to those of the view
      */
-    public static List<FlushEvidence> of(NodeView view, Map<NodeId, WalPosition> responses) {
+    public static List<FlushEvidence> of(
+            NodeView view, Map<NodeId, WalPosition> responses, Map<NodeId, SeenStatus> statuses) {
         ClusterState state = view.state();
         List<FlushEvidence> all = new ArrayList<>();
         ownRecord(view).ifPresent(own -> all.add(new FlushEvidence(own.position(), "its own agent")));
@@ -52,7 +54,7 @@ public record FlushEvidence(WalPosition position, String source) {
                         .filter(position -> position.timeline().equals(own))
                         .forEach(position -> all.add(new FlushEvidence(position, RAFT_LOG))));
         latestOwnTimeline(view)
-                .ifPresent(own -> standbyPositions(view, responses)
+                .ifPresent(own -> standbyPositions(view, responses, statuses)
                         .filter(standby -> standby.position.timeline().equals(own))
                         .forEach(all::add));
         return all;
@@ -113,20 +115,21 @@ public record FlushEvidence(WalPosition position, String source) {
     }
 
     /** Returns the responses together with the reported positions, which remain evidence however old they are. */
-    private static Stream<FlushEvidence> standbyPositions(NodeView view, Map<NodeId, WalPosition> responses) {
-        Stream<Map.Entry<NodeId, WalPosition>> reported = new TreeMap<>(view.others())
-                .values().stream()
-                        .map(SeenStatus::status)
-                        .filter(status -> status.role() == NodeRole.STANDBY
-                                && status.systemIdentifier()
-                                        .equals(view.server().systemIdentifier()))
-                        .flatMap(status -> status
-                                .timeline()
-                                .flatMap(timeline -> status.lsn()
-                                        .map(lsn -> Map.entry(status.node(), new WalPosition(timeline, lsn))))
-                                .stream());
+    private static Stream<FlushEvidence> standbyPositions(
+            NodeView view, Map<NodeId, WalPosition> responses, Map<NodeId, SeenStatus> statuses) {
+        Stream<Map.Entry<NodeId, WalPosition>> reported = Stream.of(view.others(), statuses)
+                .flatMap(each -> new TreeMap<>(each).values().stream())
+                .map(SeenStatus::status)
+                .filter(status -> status.role() == NodeRole.STANDBY
+                        && status.systemIdentifier().equals(view.server().systemIdentifier()))
+                .flatMap(status -> status
+                        .timeline()
+                        .flatMap(timeline ->
+                                status.lsn().map(lsn -> Map.entry(status.node(), new WalPosition(timeline, lsn))))
+                        .stream());
         // An operator may have written to a server that is in maintenance mode.
         return Stream.concat(responses.entrySet().stream(), reported)
+                .distinct()
                 .filter(standby -> !view.state().isInMaintenance(standby.getKey()))
                 .map(standby -> new FlushEvidence(standby.getValue(), "standby " + standby.getKey()));
     }

@@ -1,6 +1,5 @@
 package io.quorate.agent.loop;
 
-import io.quorate.agent.decision.LostWal;
 import io.quorate.agent.decision.NodeAction;
 import io.quorate.agent.decision.NodeDecision;
 import io.quorate.agent.decision.NodeFacts;
@@ -9,7 +8,6 @@ import io.quorate.agent.decision.NodeRules;
 import io.quorate.agent.decision.sync.SyncWork;
 import io.quorate.agent.fencing.OwnEpoch;
 import io.quorate.agent.loop.eager.SuspicionMonitor;
-import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.LeaseView;
 import io.quorate.agent.observation.NodeView;
@@ -49,6 +47,7 @@ public final class AgentLoop implements AutoCloseable {
 
     private final NodeParts parts;
     private final LinkedBlockingQueue<Runnable> changes = new LinkedBlockingQueue<>(QUEUE_LIMIT);
+    private final FlushTracker flushTracker = new FlushTracker();
     private final LoopMemory memory;
     private final ServerRequests requests;
     private final SynchronousStandbys sync;
@@ -434,9 +433,7 @@ public final class AgentLoop implements AutoCloseable {
                 .filter(RejoinSteps::canResumeRewind)
                 .isPresent());
         parts.server().walSteps().ifPresent(wal -> {
-            if (!LostWal.isOnUnreportedTimeline(state, observation, wal.flushed())) {
-                FlushedWal.advance(wal.flushed(), observation).ifPresent(wal::recordFlushed);
-            }
+            flushTracker.next(state, observation, wal.flushed(), wal::forksOf).ifPresent(wal::recordFlushed);
             memory.recordWal(wal.flushed(), wal.damagedIncarnation());
         });
         sync.update(observation, state);

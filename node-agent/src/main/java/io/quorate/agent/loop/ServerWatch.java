@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 final class ServerWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerWatch.class);
     private static final Duration EXIT_CHECK_INTERVAL = Duration.ofMillis(40);
-    private static final Duration NORMAL_INTERVAL = Duration.ofMillis(500);
+    static final Duration NORMAL_INTERVAL = Duration.ofMillis(500);
     private static final Duration FAST_INTERVAL = Duration.ofMillis(10);
 
     private final PostgresServer server;

@@ -134,7 +134,7 @@ final class WalCheck {
                         ? askStandbys(wal)
                         : ActionResult.done(Map.of());
         if (responses instanceof ActionResult.Done<Map<NodeId, WalPosition>> done) {
-            evidence = FlushEvidence.of(view, done.value());
+            evidence = FlushEvidence.of(view, done.value(), parts.statuses().others());
         }
         return failure(responses);
     }
@@ -144,12 +144,31 @@ final class WalCheck {
         ClusterState state = view.state();
         boolean unused = parts.threads().await(() -> !isStandbyStarting(), POLL, STARTING_STANDBY_TIMEOUT);
         ClusterView cluster = new ClusterView(state, parts.statuses().others(), SeenStatus.FRESH);
-        return wal.positionsOf(
-                StandbyStatuses.of(state, view.self()).stream()
-                        .filter(node -> state.isReliedOn(node) || cluster.isReachable(node))
-                        .map(node -> Upstream.of(node, state, cluster.statuses(), state.lastEpoch()))
-                        .toList(),
-                STANDBY_TIMEOUT);
+        List<Upstream> standbys = StandbyStatuses.of(state, view.self()).stream()
+                .filter(node -> state.isReliedOn(node) || cluster.isReachable(node))
+                .map(node -> Upstream.of(node, state, cluster.statuses(), state.lastEpoch()))
+                .toList();
+        Stopwatch asked = new Stopwatch(parts.nanoTime());
+        asked.restart();
+        ActionResult<Map<NodeId, WalPosition>> responses = wal.positionsOf(standbys, STANDBY_TIMEOUT);
+        if (responses instanceof ActionResult.Done<Map<NodeId, WalPosition>> done) {
+            List<NodeId> silent = standbys.stream()
+                    .map(Upstream::node)
+                    .filter(node -> !done.value().containsKey(node))
+                    .toList();
+            unused = parts.threads()
+                    .await(() -> silent.stream().noneMatch(node -> isStatusDue(node, asked)), POLL, STANDBY_TIMEOUT);
+        }
+        return responses;
+    }
+
+    /** Returns true if the standby's agent reports a position, but may have observed it before the standbys were asked. */
+    private boolean isStatusDue(NodeId standby, Stopwatch asked) {
+        SeenStatus seen = parts.statuses().others().get(standby);
+        return seen != null
+                && seen.isFresh()
+                && seen.status().lsn().isPresent()
+                && seen.age().plus(ServerWatch.NORMAL_INTERVAL).compareTo(asked.elapsed()) > 0;
     }
 
     private boolean isStandbyStarting() {

@@ -4,6 +4,7 @@ import io.quorate.agent.observation.FlushedWal;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.List;
@@ -21,6 +22,12 @@ public interface WalSteps {
 
     /** Stores the value outside the data directory. Never blocks; the value is durable about a second later. */
     void recordFlushed(FlushedWal flushed);
+
+    /**
+     * Reads the local history file of the timeline, and returns where each ancestor ends, oldest first. The list is empty
+     * if the file cannot be read.
+     */
+    List<WalPosition> forksOf(Timeline timeline);
 
     /** Returns the incarnation that {@link #markDamaged} has started, once it has been observed. Never blocks. */
     Optional<Incarnation> damagedIncarnation();

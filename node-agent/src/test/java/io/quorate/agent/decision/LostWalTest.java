@@ -287,7 +287,7 @@ class LostWalTest {
     }
 
     private static List<WalPosition> evidence(NodeView view) {
-        return FlushEvidence.of(view, Map.of(NODE_C, LATER)).stream()
+        return FlushEvidence.of(view, Map.of(NODE_C, LATER), Map.of()).stream()
                 .map(FlushEvidence::position)
                 .toList();
     }

@@ -9,6 +9,7 @@ import io.quorate.agent.postgres.WalSteps;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.List;
@@ -67,6 +68,11 @@ public final class SimWalSteps extends ServerWrapper implements WalSteps {
         isWriteDue = false;
         nextWrite = world.events().now() + WRITE_INTERVAL;
         disk.flushRecord = latest;
+    }
+
+    @Override
+    public List<WalPosition> forksOf(Timeline timeline) {
+        return disk.wal.timeline().equals(timeline) ? disk.wal.forks() : List.of();
     }
 
     @Override

@@ -86,6 +86,17 @@ final class Wal {
         return at;
     }
 
+    /** Returns the end of each earlier timeline, oldest first. */
+    List<WalPosition> forks() {
+        List<WalPosition> forks = new ArrayList<>();
+        for (Wal at = this; at.before != null; at = at.before) {
+            if (!at.before.timeline.equals(at.timeline)) {
+                forks.add(0, at.before.end());
+            }
+        }
+        return forks;
+    }
+
     boolean isPrefixOf(Wal other) {
         return other.first(length) == this;
     }

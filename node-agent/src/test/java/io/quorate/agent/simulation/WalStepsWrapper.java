@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.WalSteps;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.List;
@@ -37,6 +38,11 @@ public class WalStepsWrapper extends ServerWrapper implements WalSteps {
     @Override
     public void recordFlushed(FlushedWal flushed) {
         steps.recordFlushed(flushed);
+    }
+
+    @Override
+    public List<WalPosition> forksOf(Timeline timeline) {
+        return steps.forksOf(timeline);
     }
 
     @Override

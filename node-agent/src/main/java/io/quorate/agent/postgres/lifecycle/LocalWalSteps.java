@@ -15,7 +15,9 @@ import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** Implements {@link WalSteps} for the PostgreSQL server on this machine. */
 public final class LocalWalSteps implements WalSteps {
@@ -48,6 +51,18 @@ public final class LocalWalSteps implements WalSteps {
     @Override
     public void recordFlushed(FlushedWal flushed) {
         context.incarnation().flushedWal().record(flushed);
+    }
+
+    @Override
+    public List<WalPosition> forksOf(Timeline timeline) {
+        try {
+            return context.history().read(timeline).forks().stream()
+                    .map(fork -> new WalPosition(fork.timeline(), fork.lsn()))
+                    .toList();
+        } catch (IOException | IllegalArgumentException e) {
+            LOG.atDebug().log("could not read the history of timeline {}: {}", timeline, e.toString());
+            return List.of();
+        }
     }
 
     @Override
@@ -145,7 +160,10 @@ public final class LocalWalSteps implements WalSteps {
         try {
             positions.put(standby.node(), new UpstreamProbe(context, standby, deadline).walEnd());
         } catch (SQLException | OperationFailed e) {
-            LOG.atInfo()
+            // SQLSTATE classes 28, 42 and 53: a failed login, a missing privilege, and too many connections.
+            boolean isRejected = e instanceof SQLException refusal
+                    && String.valueOf(refusal.getSQLState()).matches("(28|42|53)...");
+            LOG.atLevel(isRejected ? Level.WARN : Level.INFO)
                     .addKeyValue("node", context.settings().node())
                     .addKeyValue("reason", e.getMessage())
                     .log("could not ask {} for its WAL position", standby.node());
