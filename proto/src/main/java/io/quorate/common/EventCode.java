@@ -31,6 +31,7 @@ public enum EventCode {
     SLOT_DATA_LOST(false, "the consumer of a replication slot has missed changes"),
     WAL_ARCHIVE_CHECKED(false, "reported on WAL that a previous primary may not have archived"),
     SERVER_REPAIRED(false, "repaired a role or a setting that Quorate needs"),
+    LOST_WAL_KEPT(true, "refused a rewind, because it has WAL that a primary flushed and then lost"),
     UNKNOWN(false, "the details are not shown without a login");
 
     private static final String FACT_PREFIX = "code: ";

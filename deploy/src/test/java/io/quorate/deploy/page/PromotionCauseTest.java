@@ -8,14 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.agent.decision.ClusterAction;
 import io.quorate.agent.decision.ClusterRules;
+import io.quorate.agent.events.LostWalEvents;
 import io.quorate.agent.observation.CoordinatorView;
 import io.quorate.agent.observation.DetectorResult;
 import io.quorate.client.output.Style;
 import io.quorate.client.status.HistoryText;
 import io.quorate.client.status.StatusTable;
-import io.quorate.common.ProblemCode;
-import io.quorate.common.Remark;
-import io.quorate.common.status.NodeRemarks;
 import io.quorate.consensus.codec.ModelCodec;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
@@ -29,6 +27,7 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.LoggedDecision;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Timeline;
@@ -38,6 +37,7 @@ import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.NodeState;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -110,16 +110,26 @@ class PromotionCauseTest {
     }
 
     @Test
-    void a_restart_is_not_reported_as_lossless_while_a_standby_keeps_the_lost_wal() {
+    void a_restart_is_not_reported_as_lossless_after_a_standby_has_kept_the_lost_wal() {
         cluster.change(state -> ClusterStates.quorum(ClusterStates.healthy()));
         promote(NODE_A, ClusterStates.EPOCH);
         assertThat(HistoryText.table(cluster.history(), Style.PLAIN)).endsWith("none  restarted in place\n");
 
-        Remark refused = ProblemCode.REWIND_REFUSED.remark("has WAL that the primary lost");
-        cluster.updateStatus(
-                NODE_B,
-                status ->
-                        status.setTimeline(2).setNotElectable(refused.text()).addRemarks(NodeRemarks.toProto(refused)));
+        List<LoggedDecision> noted = new ArrayList<>();
+        LostWalEvents events = new LostWalEvents(
+                note -> noted.add(new LoggedDecision(NODE_B, note.epoch(), "", note.what(), note.facts(), "", 0)));
+        cluster.change(state -> {
+            Optional<Timeline> refused = state.walHistory().newest();
+            events.update(state, refused);
+            events.update(state, refused);
+            ClusterState recorded =
+                    state.change().decisions(state.decisions().with(noted)).build();
+            events.update(recorded, refused);
+            assertThat(noted).hasSize(1);
+            events.update(state, refused);
+            assertThat(noted).as("after the event log has dropped the event").hasSize(2);
+            return recorded;
+        });
         assertThat(HistoryText.table(cluster.history(), Style.PLAIN)).endsWith("unknown  restarted in place\n");
     }
 

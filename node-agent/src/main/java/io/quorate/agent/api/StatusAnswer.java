@@ -4,6 +4,7 @@ import io.quorate.agent.decision.operator.AnswerSource;
 import io.quorate.agent.decision.operator.Finding;
 import io.quorate.agent.decision.operator.NextPrimary;
 import io.quorate.agent.decision.operator.ProblemFinder;
+import io.quorate.agent.events.LostWalEvents;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
@@ -89,15 +90,14 @@ public final class StatusAnswer {
     }
 
     public ClusterHistory history(ClusterView view, AnswerSource answerSource) {
-        return promotions(view)
+        return promotions(view.state())
                 .setCluster(name(view.state()))
                 .setSource(source(answerSource))
                 .build();
     }
 
     /** Builds the promotion history without the cluster name and the source. */
-    public static ClusterHistory.Builder promotions(ClusterView view) {
-        ClusterState state = view.state();
+    public static ClusterHistory.Builder promotions(ClusterState state) {
         ClusterHistory.Builder history = ClusterHistory.newBuilder();
         state.history().forEach(promotion -> {
             Promotions.add(history, ModelCodec.toProto(promotion));
@@ -106,12 +106,7 @@ public final class StatusAnswer {
         state.replacements()
                 .forEach(replacement ->
                         history.addReplacedEpochs(replacement.epoch().number()));
-        view.statuses().values().stream()
-                .map(seen -> seen.status())
-                .filter(status -> status.isRewindRefused())
-                .flatMap(status -> status.timeline().flatMap(state.walHistory()::promotionFrom).stream())
-                .forEach(promotion ->
-                        history.addIncompleteTimelines(promotion.timeline().number()));
+        LostWalEvents.incompleteTimelines(state).forEach(timeline -> history.addIncompleteTimelines(timeline.number()));
         return history;
     }
 

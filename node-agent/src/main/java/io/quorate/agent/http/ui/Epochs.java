@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.agent.api.StatusAnswer;
 import io.quorate.agent.decision.Wording;
-import io.quorate.agent.observation.ClusterView;
 import io.quorate.common.LegacyText;
 import io.quorate.common.status.EpochBegin;
 import io.quorate.consensus.codec.ModelCodec;
@@ -25,9 +24,8 @@ final class Epochs {
 
     private Epochs() {}
 
-    static void write(ArrayNode epochs, ClusterView view, EventTimes eventTimes) {
-        ClusterState state = view.state();
-        ClusterHistory.Builder history = StatusAnswer.promotions(view);
+    static void write(ArrayNode epochs, ClusterState state, EventTimes eventTimes) {
+        ClusterHistory.Builder history = StatusAnswer.promotions(state);
         EpochBegin.of(
                         history.build(),
                         ModelCodec.toProto(state.activeSettings()).getDurability())

@@ -54,7 +54,7 @@ final class NowDocument {
                 .put("tone", Wording.word(durability.level()))
                 .put("words", "Durability is " + durability.mode() + ": " + durability.description() + ".");
         backups(json.putObject("backups"), status);
-        Epochs.write(json.putArray("epochs"), model.view(), eventTimes);
+        Epochs.write(json.putArray("epochs"), state, eventTimes);
         return json;
     }
 
