@@ -17,10 +17,25 @@ import io.quorate.proto.v1.DataDirectory;
 import io.quorate.proto.v1.MemberStatus;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 class WaitCommandTest {
     private final FakeAgent n1 = new FakeAgent();
+
+    /** Loads the classes of the client, which can take longer than the timeouts of the tests. */
+    @BeforeAll
+    static void loadClient() {
+        try (FakeAgent agent = new FakeAgent();
+                DeadAgent dead = new DeadAgent()) {
+            agent.service().status(with(Statuses.healthy().build()));
+            assertThat(new ClusterctlRunner()
+                            .endpoints(dead.endpoint(), agent.endpoint())
+                            .run("wait", "--for", "healthy")
+                            .status())
+                    .isEqualTo(ExitCode.OK.number());
+        }
+    }
 
     @AfterEach
     void close() {
@@ -117,12 +132,18 @@ class WaitCommandTest {
 
     @Test
     void an_agent_that_is_still_creating_the_cluster_is_not_called_unresponsive() {
-        n1.service()
-                .status(observer -> observer.onError(
-                        Status.UNAVAILABLE.withDescription("being created").asRuntimeException()));
+        AtomicInteger asked = new AtomicInteger();
+        n1.service().status(observer -> {
+            if (asked.getAndIncrement() < 3) {
+                observer.onError(
+                        Status.UNAVAILABLE.withDescription("being created").asRuntimeException());
+            } else {
+                with(Statuses.healthy().build()).accept(observer);
+            }
+        });
 
         ClusterctlRunner.Result result =
-                new ClusterctlRunner().endpoints(n1.endpoint()).run("wait", "--for", "quorum", "--timeout", "3");
+                new ClusterctlRunner().endpoints(n1.endpoint()).run("wait", "--for", "quorum");
 
         assertThat(result.err()).contains("the cluster status is not available: " + n1.endpoint() + ": being created");
     }

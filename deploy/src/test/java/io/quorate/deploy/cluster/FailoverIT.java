@@ -2,6 +2,7 @@ package io.quorate.deploy.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.decision.NodeFactsReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -76,7 +77,8 @@ class FailoverIT {
             assertThat(Duration.between(
                             log.timeOf("the postmaster has exited").orElseThrow(),
                             log.timeOf("rule=\"N03\"").orElseThrow()))
-                    .isLessThan(Duration.ofSeconds(3));
+                    .as("the session was killed as an orphan, before the server could count as hung")
+                    .isLessThan(NodeFactsReader.MAX_SILENCE);
             assertReplaced(incident, incident.report("postmaster killed", load, Duration.ZERO), AFTER_RELEASE);
         }
     }

@@ -3,10 +3,13 @@ package io.quorate.deploy.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -14,6 +17,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class RejoinFaultsIT {
     private static final Duration STEP = Duration.ofMinutes(3);
+    private static final String REWIND_PID = "state/pg_rewind.pid";
 
     @Test
     void a_standby_that_has_half_a_record_follows_without_a_rewind() throws IOException, SQLException {
@@ -59,12 +63,13 @@ class RejoinFaultsIT {
             String former = cluster.awaitHealthy(STEP).primary().orElseThrow();
             AgentLog log = AgentLog.of(cluster.node(former));
             crashWithUnsentWal(cluster, former);
+            installBlockingRewind(cluster, former);
             cluster.start(former);
-            long first = stopRewindProgram(cluster, former);
+            long first = awaitRewindProgram(cluster, former);
             cluster.crash(former, "host");
             NodeProcesses.signal("KILL", first);
             cluster.start(former);
-            stopRewindProgram(cluster, former);
+            awaitRewindProgram(cluster, former);
             assertThat(log.contains("resume the rewind")).as("%s", log.since()).isTrue();
             assertThat(log.contains("CLONE")).as("%s", log.since()).isFalse();
             cluster.awaitThat(
@@ -100,20 +105,37 @@ class RejoinFaultsIT {
                 .forEach(pid -> NodeProcesses.signal("STOP", pid));
     }
 
-    /** Sends SIGSTOP to this node's pg_rewind as soon as it runs, and returns its process ID. */
-    private static long stopRewindProgram(LocalCluster cluster, String node) {
-        String data = cluster.data(node).toString();
-        long pid = Awaitility.await("pg_rewind runs")
-                .atMost(STEP)
-                .pollInterval(Duration.ofMillis(20))
-                .until(
-                        () -> NodeProcesses.matching(process -> {
-                            String command = NodeProcesses.commandLine(process);
-                            return command.contains("pg_rewind") && command.contains(data);
-                        }),
-                        found -> !found.isEmpty())
-                .get(0);
-        assertThat(NodeProcesses.signal("STOP", pid)).isTrue();
+    /** Gives the stopped node a pg_rewind that never finishes, so that the test cannot miss it. */
+    private static void installBlockingRewind(LocalCluster cluster, String node) throws IOException {
+        Path real = LocalCluster.postgresPrograms();
+        Path bin = Files.createDirectory(cluster.node(node).resolve("blocking-bin"));
+        try (DirectoryStream<Path> programs = Files.newDirectoryStream(real, each -> !each.endsWith("pg_rewind"))) {
+            for (Path program : programs) {
+                Files.createSymbolicLink(bin.resolve(program.getFileName()), program);
+            }
+        }
+        Path script = Files.writeString(
+                bin.resolve("pg_rewind"), """
+                #!/bin/sh
+                if [ "$1" = -D ]; then
+                    echo $$ >'%s'
+                    kill -STOP $$
+                fi
+                exec '%s/pg_rewind' "$@"
+                """.formatted(cluster.node(node).resolve(REWIND_PID), real));
+        for (Path path : List.of(bin, script)) {
+            Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxr-xr-x"));
+        }
+        Path config = cluster.node(node).resolve("quorate-agent.yaml");
+        Files.writeString(config, Files.readString(config).replaceFirst("binaries: .*", "binaries: \"" + bin + "\""));
+    }
+
+    /** Waits for the next run of the node's blocking pg_rewind, and returns its process ID. */
+    private static long awaitRewindProgram(LocalCluster cluster, String node) throws IOException {
+        Path file = cluster.node(node).resolve(REWIND_PID);
+        cluster.awaitThat("pg_rewind runs", STEP, () -> Files.exists(file) && Files.size(file) > 0);
+        long pid = Long.parseLong(Files.readString(file).strip());
+        Files.delete(file);
         return pid;
     }
 }

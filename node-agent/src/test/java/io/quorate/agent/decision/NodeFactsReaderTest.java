@@ -116,6 +116,21 @@ class NodeFactsReaderTest {
     }
 
     @Test
+    void a_session_that_outlives_its_postmaster_is_killed_within_100_ms() {
+        ServerObservation orphan = Observations.server(ServerProcess.UNRESPONSIVE)
+                .withoutPostmaster()
+                .build();
+        LoopMemoryBuilder memory = new LoopMemoryBuilder()
+                .saw(Observations.server(ServerProcess.PRIMARY).build(), Duration.ZERO)
+                .saw(orphan, Duration.ofMillis(100))
+                .saw(orphan, Duration.ZERO);
+        NodeView view = view(state(PauseState.Kind.RUNNING), true, SAFE, GuardView.ARMED, orphan, memory.remembered());
+
+        assertThat(NodeRules.decide(NodeFactsReader.read(view, SyncWork.NONE)).ruleId())
+                .isEqualTo("N03");
+    }
+
+    @Test
     void a_slow_standby_is_hung_only_if_it_delays_a_failover() {
         ClusterState own = state(PauseState.Kind.RUNNING);
         ClusterState vacant = own.change().lease(Optional.empty()).build();

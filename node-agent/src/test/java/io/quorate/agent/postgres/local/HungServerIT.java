@@ -207,10 +207,7 @@ class HungServerIT {
     }
 
     private ServerObservation requireQuickObservation() {
-        long began = System.nanoTime();
-        ServerObservation seen = a.server().observe();
-        assertThat(since(began)).isLessThan(MAX_OBSERVATION_TIME);
-        return seen;
+        return BlockedTime.assertBelow(MAX_OBSERVATION_TIME, a.server()::observe);
     }
 
     private void requireKill() {

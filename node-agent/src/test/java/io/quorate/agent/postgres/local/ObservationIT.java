@@ -52,9 +52,7 @@ class ObservationIT {
             servers.await(
                     () -> a.server().observe().process() == ServerProcess.UNRESPONSIVE,
                     () -> "unresponsive: " + a.server().observe());
-            long before = System.nanoTime();
-            ServerObservation seen = a.server().observe();
-            assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(2));
+            ServerObservation seen = BlockedTime.assertBelow(Duration.ofSeconds(2), a.server()::observe);
             assertThat(seen.process()).isEqualTo(ServerProcess.UNRESPONSIVE);
             assertThat(seen.position()).isEmpty();
             assertThat(seen.receiver().isStopped()).isFalse();
