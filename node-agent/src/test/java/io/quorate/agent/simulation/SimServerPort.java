@@ -286,6 +286,10 @@ public final class SimServerPort implements PostgresServer {
     @Override
     public ActionResult<UpstreamAnswer> queryUpstream(Upstream from, Duration deadline) {
         return inRecovery("ask", () -> {
+            if (!server.isStreaming()) {
+                // A WAL receiver flushes what it has written before it exits.
+                server.flush();
+            }
             Verdict verdict = source(from)
                     .map(source -> disk.wal.isPrefixOf(source.disk.flushedWal()) ? Verdict.FITS : Verdict.DIVERGED)
                     .orElse(Verdict.NOT_KNOWN);
