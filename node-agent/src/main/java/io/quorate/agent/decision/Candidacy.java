@@ -11,6 +11,7 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Vacancy;
 import io.quorate.consensus.model.WalHistory;
+import io.quorate.consensus.model.WalPosition;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -33,6 +34,7 @@ import java.util.stream.Collectors;
  * @param promises all promises, including those of nodes that are not candidates
  * @param obstacles at least one reason for every data member that is not a candidate
  * @param affectedByLostWal the nodes that report a {@link LostWal#obstacle}; a candidate need not have their WAL
+ * @param unranked the positions of the nodes on a timeline that the cluster has no record of, which therefore give no promise
  * @param introduction see {@link PromiseSource#introduction}
  */
 public record Candidacy(
@@ -41,11 +43,13 @@ public record Candidacy(
         List<Promise> promises,
         Map<NodeId, List<Obstacle>> obstacles,
         Set<NodeId> affectedByLostWal,
+        Map<NodeId, WalPosition> unranked,
         String introduction) {
     public Candidacy {
         candidates = List.copyOf(candidates);
         promises = List.copyOf(promises);
         affectedByLostWal = Set.copyOf(affectedByLostWal);
+        unranked = Collections.unmodifiableMap(new TreeMap<>(unranked));
         obstacles = Collections.unmodifiableMap(new TreeMap<>(obstacles));
     }
 
@@ -100,7 +104,14 @@ public record Candidacy(
                         .filter(LostWal::isObstacle)
                         .isPresent())
                 .collect(Collectors.toSet());
-        return new Candidacy(vacant.state(), candidates, promises, refusals, affected, source.introduction());
+        Map<NodeId, WalPosition> unranked = new TreeMap<>();
+        for (NodeId node : affected.isEmpty() ? Set.<NodeId>of() : refusals.keySet()) {
+            vacant.fresh(node)
+                    .flatMap(status -> vacant.positionOf(node))
+                    .filter(at -> !Eligibility.mayPromise(vacant.state(), node, at.timeline()))
+                    .ifPresent(at -> unranked.put(node, at));
+        }
+        return new Candidacy(vacant.state(), candidates, promises, refusals, affected, unranked, source.introduction());
     }
 
     private static Comparator<Promise> order(ClusterView vacant) {
@@ -156,14 +167,26 @@ public record Candidacy(
                         .allMatch(Obstacle::isWaivable))
                 .max(Comparator.comparing(Promise::position, state.walHistory()::compare)
                         .thenComparing(promise -> !affectedByLostWal.contains(promise.node())))
-                .map(best -> "clusterctl failover --to " + best.node())
-                .map(command -> Choice.none(choice.obstacle()
-                        .get()
-                        .withHint(Hint.of(
-                                "start any data node that is down, because it may have the lost WAL; otherwise run '"
-                                        + command + "' to accept the loss",
-                                command))))
+                .map(best -> Choice.none(choice.obstacle().get().withHint(lostWalHint(best))))
                 .orElse(choice);
+    }
+
+    /** Also names a node that cannot be ranked, because an interrupted promotion may have left the last copy there. */
+    private Hint lostWalHint(Promise best) {
+        String failover = "clusterctl failover --to ";
+        String accept = "otherwise run '" + failover + best.node() + "' to accept the loss";
+        return unranked.entrySet().stream()
+                .filter(node -> node.getValue().lsn().isAfter(best.position().lsn()))
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .map(node -> Hint.of(
+                        node + " has more WAL on an unrecorded timeline: run '" + failover + node
+                                + "' if it has the latest rows; " + accept,
+                        failover + node,
+                        failover + best.node()))
+                .orElseGet(() -> Hint.of(
+                        "start any data node that is down, because it may have the lost WAL; " + accept,
+                        failover + best.node()));
     }
 
     /** Returns the pending manual failover, if there is one. */

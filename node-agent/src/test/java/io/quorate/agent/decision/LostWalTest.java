@@ -23,6 +23,7 @@ import io.quorate.agent.observation.RenewalView;
 import io.quorate.agent.observation.ServerBuilder;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.UpstreamAnswer;
+import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.ClusterCommand;
@@ -130,6 +131,21 @@ class LostWalTest {
                         Observations.promised(NODE_C, EPOCH, behind))
                 .cluster());
         assertThat(election.choice().chosen().map(Promise::node)).contains(NODE_B);
+    }
+
+    @Test
+    void a_blocked_election_also_names_a_node_with_more_wal_on_an_unrecorded_timeline() {
+        NodeStatus unranked =
+                StatusBuilder.standby("node-b", "node-a").position(9, 0x9000000).build();
+        ClusterView cluster =
+                Observations.coordinatorView(VACANT, damaged(NODE_A), unranked).cluster();
+        assertThat(Candidacy.of(cluster)
+                        .choice()
+                        .obstacle()
+                        .orElseThrow()
+                        .hint()
+                        .commands())
+                .containsExactly("clusterctl failover --to node-b", "clusterctl failover --to node-a");
     }
 
     @Test
