@@ -87,6 +87,9 @@ class RejoinFaultsIT {
     /** Crashes the primary's host while it has WAL that no standby has received, and waits for the failover. */
     static void crashWithUnsentWal(LocalCluster cluster, String primary) throws SQLException {
         try (ServerProbe probe = cluster.probe(primary)) {
+            assertThat(probe.isWritable()).isTrue();
+            // Otherwise a standby could reconnect after its timeout and receive the WAL.
+            NodeProcesses.signal("STOP", cluster.processes(primary).postmaster());
             stopProcesses(cluster, primary, "walsender");
             assertThat(probe.value("SELECT set_config('synchronous_commit', 'local', true)"
                             + " || pg_logical_emit_message(true, 'test', 'only here')"))
