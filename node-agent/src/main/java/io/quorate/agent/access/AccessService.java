@@ -4,6 +4,10 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.peer.PeerChannels;
+import io.quorate.agent.pki.Caller;
+import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.pki.ClientCertificateFile;
+import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
@@ -17,7 +21,9 @@ import io.quorate.consensus.command.RevokeAccess;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.AccessState;
+import io.quorate.consensus.model.ClientCertificate;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.statemachine.ClusterStateMachine;
 import io.quorate.proto.v1.AccessServiceGrpc;
@@ -26,12 +32,17 @@ import io.quorate.proto.v1.ApplyRotationStepRequest;
 import io.quorate.proto.v1.AuthorityRotation;
 import io.quorate.proto.v1.GetNodeAccessRequest;
 import io.quorate.proto.v1.NodeAccess;
+import io.quorate.proto.v1.RenewCertificateReply;
+import io.quorate.proto.v1.RenewCertificateRequest;
 import io.quorate.proto.v1.RevokeAccessReply;
 import io.quorate.proto.v1.RevokeAccessRequest;
 import io.quorate.proto.v1.RotateAuthorityRequest;
 import io.quorate.proto.v1.StoreAuthorityReply;
 import io.quorate.proto.v1.StoreAuthorityRequest;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -155,6 +166,48 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
                 reply,
                 "RotateAuthority",
                 () -> rotations.rotate(request, requester(request.getRequestedBy()), CallerGate.clientCertificate()));
+    }
+
+    @Override
+    public void renewCertificate(RenewCertificateRequest request, StreamObserver<RenewCertificateReply> reply) {
+        respond(reply, "RenewCertificate", () -> {
+            Duration lifetime = CallerGate.renewal()
+                    .orElseThrow(() -> Refusals.refused("the client certificate was not created with --renewable"));
+            ClientCertificate current = CallerGate.clientCertificate().orElseThrow();
+            if (current.expiresAtMs() - System.currentTimeMillis() > lifetime.toMillis() / 2) {
+                return CompletableFuture.completedFuture(RenewCertificateReply.getDefaultInstance());
+            }
+            Caller caller = CallerGate.caller().orElseThrow();
+            return commands.requireConfirmed()
+                    .thenApplyAsync(confirmed -> renew(caller, current, lifetime), fileThread.executor());
+        });
+    }
+
+    /**
+     * Issues the successor. It keeps the time of issue, so a concurrent revocation of the name covers it too. The call is
+     * refused during a rotation, because a leaked certificate must not be exchanged for one of the new authority. */
+    private RenewCertificateReply renew(Caller caller, ClientCertificate current, Duration lifetime) {
+        ClusterState state = log.applied().state();
+        if (state.access().revocationOf(current).isPresent()) {
+            throw Refusals.refused("the client certificate of " + caller.name() + " was revoked");
+        }
+        if (state.access().rotation().isPresent() || !credentials.trusted().contains(current.authority())) {
+            throw Refusals.refused("the certificate authority is being replaced: run 'quorate-agent access "
+                    + caller.name() + " --renewable' on a node");
+        }
+        try {
+            String file = ClientCertificateFile.of(
+                    CertificateAuthority.read(credentials.files().secrets()),
+                    caller,
+                    Instant.ofEpochMilli(current.issuedAtMs()),
+                    Instant.now().plus(lifetime),
+                    Optional.of(lifetime),
+                    state.members().values().stream().map(Member::apiAddress).toList());
+            commands.recordRequest("renewed client certificate " + current.serial(), caller.name());
+            return RenewCertificateReply.newBuilder().setFile(file).build();
+        } catch (IdentityException e) {
+            throw Refusals.refused(String.valueOf(e.getMessage()));
+        }
     }
 
     private String requester(String name) {

@@ -56,6 +56,12 @@ final class AccessCommand implements Callable<Integer> {
     private boolean isViewer;
 
     @Option(
+            names = "--renewable",
+            description =
+                    "Let the holder renew the certificate until its name is revoked, as the PgBouncer controller does.")
+    private boolean isRenewable;
+
+    @Option(
             names = "--days",
             paramLabel = "DAYS",
             defaultValue = "365",
@@ -86,6 +92,9 @@ final class AccessCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "invalid value \"" + days + "\" for --days: expected an integer from 1 to " + MAX_DAYS);
         }
+        if (isViewer && isRenewable) {
+            throw new ParameterException(spec.commandLine(), "--renewable requires an operator: omit --viewer");
+        }
         PrintWriter err = spec.commandLine().getErr();
         Optional<AgentConfig> loaded = config.read(context.environment(), err).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
@@ -114,7 +123,9 @@ final class AccessCommand implements Callable<Integer> {
         String text = ClientCertificateFile.of(
                 authority,
                 caller,
+                Instant.now(),
                 Instant.now().plus(Duration.ofDays(days)),
+                isRenewable ? Optional.of(Duration.ofDays(days)) : Optional.empty(),
                 agent.members().stream().map(Member::apiAddress).toList());
         DurableFiles.secretsOfAgent().write(to, text);
         spec.commandLine().getOut().println("created " + to + ": " + caller.describe() + " for " + days + " days");

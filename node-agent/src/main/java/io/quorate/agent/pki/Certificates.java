@@ -89,10 +89,28 @@ final class Certificates {
             X509Certificate authority,
             PrivateKey authorityKey)
             throws GeneralSecurityException {
+        return issue(
+                caller,
+                hosts,
+                List.of(ClientCertificates.issueTimeUri(Instant.now())),
+                expiry,
+                key,
+                new CertificateAuthority.Signer(authority, authorityKey));
+    }
+
+    /** Issues a certificate with further alternative names, which only the certificates of users contain. */
+    static X509Certificate issue(
+            Caller caller,
+            List<String> hosts,
+            List<String> userUris,
+            Instant expiry,
+            PublicKey key,
+            CertificateAuthority.Signer signer)
+            throws GeneralSecurityException {
+        X509Certificate authority = signer.certificate();
         boolean isServer = caller.role() == Caller.Role.NODE;
-        Stream<String> uris = isServer
-                ? Stream.of(caller.uri())
-                : Stream.of(caller.uri(), ClientCertificates.issueTimeUri(Instant.now()));
+        Stream<String> uris =
+                isServer ? Stream.of(caller.uri()) : Stream.concat(Stream.of(caller.uri()), userUris.stream());
         byte[][] names = Stream.concat(
                         uris.map(uri -> Der.implicit(URI_NAME, uri.getBytes(StandardCharsets.US_ASCII))),
                         hosts.stream().map(Certificates::host))
@@ -112,7 +130,7 @@ final class Certificates {
                 expiry,
                 key,
                 extensions,
-                authorityKey);
+                signer.key());
     }
 
     /** Returns the first bytes of the key identifier, for operators to compare. */

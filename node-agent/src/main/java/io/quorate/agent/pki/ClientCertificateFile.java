@@ -3,9 +3,12 @@ package io.quorate.agent.pki;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.net.ssl.X509ExtendedKeyManager;
 
 /**
@@ -27,16 +30,36 @@ public final class ClientCertificateFile {
      */
     public static String of(CertificateAuthority authority, Caller caller, Instant expiry, List<String> endpoints)
             throws IdentityException {
+        return of(authority, caller, Instant.now(), expiry, Optional.empty(), endpoints);
+    }
+
+    /** Returns the content of a new file whose certificate has the given time of issue, as a renewed certificate does.
+     *
+     * @param renewal the lifetime of its successors; empty if it is not renewable
+     */
+    public static String of(
+            CertificateAuthority authority,
+            Caller caller,
+            Instant issued,
+            Instant expiry,
+            Optional<Duration> renewal,
+            List<String> endpoints)
+            throws IdentityException {
         CertificateAuthority.Signer signer = authority
                 .signer()
                 .orElseThrow(() -> new IdentityException("cannot issue a client certificate on this node: "
                         + CertificateAuthority.KEY + " is not in the secrets directory"));
         try {
+            List<String> uris = Stream.concat(
+                            Stream.of(ClientCertificates.issueTimeUri(issued)),
+                            renewal.map(ClientCertificates::renewableUri).stream())
+                    .toList();
             KeyPair keys = Certificates.newKeys();
-            X509Certificate certificate = signer.issue(caller, List.of(), expiry, keys.getPublic());
+            X509Certificate certificate = Certificates.issue(caller, List.of(), uris, expiry, keys.getPublic(), signer);
             return "Client certificate of " + caller.name() + " for cluster " + caller.cluster()
                     + ". Keep this file as secret as a password.\n" + "cluster: " + caller.cluster() + "\n"
-                    + "endpoints: " + String.join(",", endpoints) + "\n" + KeyFile.text(keys.getPrivate())
+                    + "endpoints: " + String.join(",", endpoints) + "\n"
+                    + (renewal.isPresent() ? "renewable: yes\n" : "") + KeyFile.text(keys.getPrivate())
                     + KeyFile.text(certificate)
                     + authority.trusted().stream().map(KeyFile::text).collect(Collectors.joining());
         } catch (GeneralSecurityException e) {

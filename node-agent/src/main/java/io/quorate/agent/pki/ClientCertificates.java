@@ -2,13 +2,14 @@ package io.quorate.agent.pki;
 
 import io.quorate.consensus.model.ClientCertificate;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Reads the facts by which the cluster lists and revokes a client certificate. */
-final class ClientCertificates {
+public final class ClientCertificates {
     /**
      * The time of issue is a subject alternative name, because the validity period of every certificate starts in 1970
      * so that a wrong clock cannot invalidate it.
@@ -17,7 +18,21 @@ final class ClientCertificates {
 
     private static final Pattern ISSUE_TIME = Pattern.compile(ISSUED + "([0-9]{1,18})");
 
+    /** Marks a certificate as renewable, and gives the number of days for which each successor is valid. */
+    private static final String RENEWABLE = "urn:quorate:renewable:";
+
+    private static final Pattern RENEWAL_DAYS = Pattern.compile(RENEWABLE + "([0-9]{1,4})");
+
     private ClientCertificates() {}
+
+    static String renewableUri(Duration lifetime) {
+        return RENEWABLE + lifetime.toDays();
+    }
+
+    /** Returns the lifetime of the certificate's successors, or empty if it is not renewable. */
+    public static Optional<Duration> renewal(X509Certificate certificate) {
+        return Caller.findUri(certificate, RENEWAL_DAYS).map(uri -> Duration.ofDays(Long.parseLong(uri.group(1))));
+    }
 
     static String issueTimeUri(Instant now) {
         return ISSUED + now.toEpochMilli();

@@ -11,11 +11,13 @@ import io.grpc.Status;
 import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.Caller.Role;
 import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.pki.ClientCertificates;
 import io.quorate.agent.pki.JoinToken;
 import io.quorate.agent.pki.JoinTokenException;
 import io.quorate.agent.pki.TrustVerifier;
 import io.quorate.consensus.model.ClientCertificate;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
@@ -40,6 +42,7 @@ import org.jspecify.annotations.Nullable;
 public final class CallerGate implements ServerInterceptor {
     private static final Context.Key<Caller> CALLER = Context.key("quorate-caller");
     private static final Context.Key<ClientCertificate> CERTIFICATE = Context.key("quorate-client-certificate");
+    private static final Context.Key<X509Certificate> PRESENTED = Context.key("quorate-presented-certificate");
     private static final Context.Key<JoinToken> JOIN_TOKEN = Context.key("quorate-invited-by");
     /** The header in which a joining machine, which has no certificate yet, presents its join token. */
     static final Metadata.Key<String> JOIN_TOKEN_HEADER =
@@ -92,6 +95,11 @@ public final class CallerGate implements ServerInterceptor {
     /** Returns the certificate of the call that the current thread is handling, if it is one that can be revoked. */
     public static Optional<ClientCertificate> clientCertificate() {
         return Optional.ofNullable(CERTIFICATE.get());
+    }
+
+    /** Returns the lifetime of the successors of that certificate, or empty if it is not renewable. */
+    public static Optional<Duration> renewal() {
+        return Optional.ofNullable(PRESENTED.get()).flatMap(ClientCertificates::renewal);
     }
 
     /**
@@ -192,7 +200,7 @@ public final class CallerGate implements ServerInterceptor {
                                 + " has not read the revoked certificates from the Raft log yet: try again, or run the command on a node");
             }
             access.noteUse(verdict.revocable().get());
-            context = context.withValue(CERTIFICATE, verdict.revocable().get());
+            context = context.withValues(CERTIFICATE, verdict.revocable().get(), PRESENTED, presented.get());
         }
         return authorize(context, caller, invalid, call, headers, next);
     }

@@ -26,7 +26,10 @@ final class Permissions {
         allow(EnumSet.of(NODE), PeerServiceGrpc.SERVICE_NAME, List.of("Probe", "Propose", "Report", "StreamReports"));
         allow(EnumSet.of(NODE), StandbyImageServiceGrpc.SERVICE_NAME, List.of("ReadImage"));
         allow(EnumSet.of(OPERATOR), ScheduleServiceGrpc.SERVICE_NAME, List.of("AddScheduled", "CancelScheduled"));
-        allow(EnumSet.of(OPERATOR), AccessServiceGrpc.SERVICE_NAME, List.of("RevokeAccess", "RotateAuthority"));
+        allow(
+                EnumSet.of(OPERATOR),
+                AccessServiceGrpc.SERVICE_NAME,
+                List.of("RevokeAccess", "RotateAuthority", "RenewCertificate"));
         allow(EnumSet.of(NODE, OPERATOR, VIEWER), AccessServiceGrpc.SERVICE_NAME, List.of("GetNodeAccess"));
         allow(EnumSet.of(NODE), AccessServiceGrpc.SERVICE_NAME, List.of("StoreAuthority", "ApplyRotationStep"));
         allow(

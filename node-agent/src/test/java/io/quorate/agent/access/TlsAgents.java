@@ -54,7 +54,7 @@ final class TlsAgents implements AutoCloseable {
     static final NodeId N3 = new NodeId("n3");
     static final List<NodeId> ALL = List.of(N1, N2, N3);
 
-    private static final String CLUSTER = "orders";
+    static final String CLUSTER = "orders";
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
     private final Path directory;

@@ -1,0 +1,109 @@
+package io.quorate.agent.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quorate.agent.pki.Caller;
+import io.quorate.agent.pki.CertificateAuthority;
+import io.quorate.agent.pki.ClientCertificateFile;
+import io.quorate.agent.pki.IdentityException;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.proto.v1.RenewCertificateRequest;
+import io.quorate.proto.v1.RevokeAccessRequest;
+import io.quorate.proto.v1.RotateAuthorityRequest;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RenewalTest {
+    private static final NodeId N1 = TlsAgents.N1;
+
+    private TlsAgents agents;
+
+    @BeforeEach
+    void start(@TempDir Path directory) throws Exception {
+        agents = new TlsAgents(directory);
+    }
+
+    @AfterEach
+    void stop() {
+        agents.close();
+    }
+
+    @Test
+    void a_certificate_is_renewed_after_half_of_its_lifetime_if_it_is_renewable() throws Exception {
+        assertThat(renew(issue(Caller.Role.OPERATOR, 182, 183))).isEmpty();
+        assertThatThrownBy(() -> renew(agents.issue("alice"))).hasMessageContaining("--renewable");
+        assertThatThrownBy(() -> renew(agents.localOperator())).hasMessageContaining("--renewable");
+
+        String successor = renew(issue(Caller.Role.OPERATOR, 3000, 182));
+
+        assertThat(Duration.between(
+                                Instant.now(),
+                                ClientCertificateFile.certificateOf(successor)
+                                        .getNotAfter()
+                                        .toInstant())
+                        .toDays())
+                .isEqualTo(364);
+        assertThat(renew(successor)).isEmpty();
+    }
+
+    @Test
+    void a_viewer_and_an_expired_or_revoked_certificate_get_no_successor() throws Exception {
+        String due = issue(Caller.Role.OPERATOR, 300, 10);
+        String successor = renew(due);
+        assertThatThrownBy(() -> renew(issue(Caller.Role.VIEWER, 300, 10)))
+                .hasMessageContaining("requires the operator role");
+        assertThatThrownBy(() -> renew(issue(Caller.Role.OPERATOR, 300, -1))).hasMessageContaining("expired");
+
+        assertThat(agents.call(N1, agents.localOperator())
+                        .revokeAccess(RevokeAccessRequest.newBuilder()
+                                .setName("pool1")
+                                .setUnlisted(true)
+                                .setRequestedBy("root")
+                                .build())
+                        .hasRevocation())
+                .isTrue();
+
+        assertThatThrownBy(() -> renew(due)).hasMessageContaining("revoked");
+        assertThatThrownBy(() -> renew(successor)).hasMessageContaining("revoked");
+    }
+
+    @Test
+    void no_certificate_is_exchanged_for_one_of_a_new_authority() throws Exception {
+        String due = issue(Caller.Role.OPERATOR, 300, 10);
+
+        assertThat(agents.call(N1, agents.localOperator())
+                        .rotateAuthority(RotateAuthorityRequest.newBuilder()
+                                .setGoal(RotateAuthorityRequest.Goal.GOAL_PREPARE)
+                                .setRequestedBy("root")
+                                .build())
+                        .getAuthority())
+                .isNotEmpty();
+
+        assertThatThrownBy(() -> renew(due)).hasMessageContaining("is being replaced");
+    }
+
+    private String issue(Caller.Role role, int daysOld, int daysLeft) throws IdentityException {
+        Instant now = Instant.now();
+        return ClientCertificateFile.of(
+                CertificateAuthority.read(agents.secrets(N1)),
+                new Caller(TlsAgents.CLUSTER, role, "pool1"),
+                now.minus(Duration.ofDays(daysOld)),
+                now.plus(Duration.ofDays(daysLeft)),
+                Optional.of(Duration.ofDays(365)),
+                List.of());
+    }
+
+    private String renew(String file) throws Exception {
+        return agents.call(N1, file)
+                .renewCertificate(RenewCertificateRequest.getDefaultInstance())
+                .getFile();
+    }
+}
