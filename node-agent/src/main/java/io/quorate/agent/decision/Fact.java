@@ -6,6 +6,7 @@ import io.quorate.agent.decision.sync.SyncWork;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.observation.TcpPort;
 import java.util.function.BiPredicate;
 
 /**
@@ -130,6 +131,12 @@ public enum Fact {
             Scope.EAGER_FAILOVER,
             "no other node responds",
             (view, sync) -> view.memory().detectorResult().isIsolated()),
+    /** The server has been rejecting clients that could otherwise go on to the primary; see {@link BlockedClients}. */
+    BLOCKS_CLIENTS(
+            Scope.STANDBY_PORT,
+            "",
+            (view, sync) -> view.memory().port() == TcpPort.BLOCKING && BlockedClients.areRejected(view)),
+    PORT_CLOSED(Scope.STANDBY_PORT, "", (view, sync) -> view.memory().port() == TcpPort.CLOSED),
     REWIND_TRIED(Scope.OTHER_NODES, "", (view, sync) -> view.memory().rewindTried()),
     REWIND_RESUMABLE(
             Scope.OTHER_NODES_UNFINISHED,
@@ -197,6 +204,8 @@ public enum Fact {
         EAGER_FAILOVER((standing, server) -> false),
         /** The fact applies to the lease holder after its server has crashed, together with few other facts. */
         CRASHED_PRIMARY((standing, server) -> false),
+        /** The fact applies to a server in recovery, together with few other facts. */
+        STANDBY_PORT((standing, server) -> false),
         EVERYBODY((standing, server) -> true),
         HOLDER((standing, server) -> standing.isMine()),
         HOLDER_DOWN((standing, server) -> standing.isMine() && server == Server.DOWN),

@@ -32,6 +32,10 @@ public enum NodeAction {
     ADMIT_CLIENTS(true),
     /** Terminates client sessions and rejects new connections. The server keeps running. */
     REFUSE_CLIENTS(true),
+    /** Restarts a server that is in recovery with only its Unix sockets. */
+    CLOSE_PORT(true),
+    /** Stops a server that has only its Unix sockets. Other rules then start it as usual. */
+    REOPEN_PORT(true),
     KEEP_SLOTS(true),
     FOLLOW(true),
     /**

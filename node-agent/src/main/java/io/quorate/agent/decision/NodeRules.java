@@ -105,6 +105,27 @@ public final class NodeRules {
                     facts -> facts.is(Fact.IN_MAINTENANCE),
                     NodeAction.WAIT));
 
+    /** These rules precede the rewind and the clone, whose repeated failures would otherwise delay them indefinitely. */
+    private static final List<NodeRule> PORT = List.of(
+            new NodeRule(
+                    "N79",
+                    "this node cannot follow a primary yet, and clients stop at its rejections: restart PostgreSQL without its TCP port, so that they try the next host",
+                    facts -> facts.is(Fact.BLOCKS_CLIENTS)
+                            && !facts.standing().mayWrite()
+                            && facts.server() == Server.STANDBY
+                            && facts.identity() == Identity.SAME,
+                    NodeAction.CLOSE_PORT),
+            new NodeRule(
+                    "N80",
+                    "this standby follows the primary, but has no TCP port: restart PostgreSQL",
+                    facts -> facts.is(Fact.PORT_CLOSED)
+                            && facts.is(Fact.ADMITS_CLIENTS)
+                            && facts.is(Fact.PRIMARY_RECORDED)
+                            && !facts.is(Fact.DOUBTED)
+                            && facts.server() == Server.STANDBY
+                            && facts.identity() == Identity.SAME,
+                    NodeAction.REOPEN_PORT));
+
     private static final NodeRule LAST = new NodeRule("N99", "no action is needed", facts -> true, NodeAction.WAIT);
 
     private static final List<NodeRule> RULES = Stream.of(
@@ -114,6 +135,7 @@ public final class NodeRules {
                     DURABILITY,
                     List.of(RELOAD, SUSPICION_CLEARED, PAUSED, DETACHED),
                     MAINTENANCE,
+                    PORT,
                     HolderRules.RULES,
                     StandbyRules.RULES,
                     List.of(LAST))

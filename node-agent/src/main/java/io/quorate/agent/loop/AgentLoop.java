@@ -352,6 +352,7 @@ public final class AgentLoop implements AutoCloseable {
             return;
         }
         memory.recordRecoveryProgress(parts.server().isRecoveryAdvancing());
+        parts.server().rejoinSteps().map(RejoinSteps::isPortClosed).ifPresent(memory::recordPort);
         for (int i = 0; i < ACTIONS_PER_ITERATION; i++) {
             NodeView view = view(applied.state(), observation);
             SyncWork standbys =

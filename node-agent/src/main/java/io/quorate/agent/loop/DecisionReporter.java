@@ -73,6 +73,8 @@ final class DecisionReporter {
                     RESTART,
                     ADMIT_CLIENTS,
                     REFUSE_CLIENTS,
+                    CLOSE_PORT,
+                    REOPEN_PORT,
                     FOLLOW,
                     REWIND,
                     CLONE -> true;

@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.decision.BlockedClients;
 import io.quorate.agent.decision.CrashRules;
 import io.quorate.agent.decision.NodeAction;
 import io.quorate.agent.decision.NodeFacts;
@@ -17,6 +18,7 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.observation.SwitchoverActivity;
+import io.quorate.agent.observation.TcpPort;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerError;
@@ -92,11 +94,13 @@ final class LoopMemory {
     private final PostponedHandOver handOver;
     private final Stopwatch uptime;
     private final Stopwatch withoutLease;
+    private final Stopwatch rejectingClients;
     private CrashHistory crashes;
     private Duration backoff = Duration.ZERO;
     private Optional<Operation> operation = Optional.empty();
     private boolean isNonDisruptive;
     private boolean wasSlowStandby;
+    private TcpPort port = TcpPort.OPEN;
     private Optional<Epoch> servedEpoch = Optional.empty();
     private Optional<Epoch> failedEpoch = Optional.empty();
     private Optional<ElectionPromise> cut = Optional.empty();
@@ -124,6 +128,7 @@ final class LoopMemory {
         uptime.restart();
         crashes = CrashHistory.empty(crashPolicy);
         withoutLease = new Stopwatch(nanoTime);
+        rejectingClients = new Stopwatch(nanoTime);
         silence = new Stopwatch(nanoTime);
         orphans = new OrphanTracker(nanoTime);
         starting = new Stopwatch(nanoTime);
@@ -165,6 +170,7 @@ final class LoopMemory {
                 isDataUnusable(),
                 areSlotsDue(),
                 upstreamAnswer,
+                port,
                 request,
                 isStopping,
                 detectorResult);
@@ -173,6 +179,7 @@ final class LoopMemory {
     /** Records a decision of the node's rules, which affects how the server is started after it has stopped. */
     void decided(NodeView view, NodeFacts facts, NodeAction action) {
         crashes = CrashRules.record(view, facts, action);
+        rejectingClients.track(action != NodeAction.CLOSE_PORT && BlockedClients.areRejected(view));
         withoutLease.track(view.state()
                 .lease()
                 .filter(lease -> lease.holder().equals(view.self()))
@@ -180,6 +187,11 @@ final class LoopMemory {
         if (action == NodeAction.END_AT_ONCE || !facts.standing().mayWrite()) {
             requirePromotion();
         }
+    }
+
+    void recordPort(boolean isClosed) {
+        boolean isBlocking = rejectingClients.elapsed().compareTo(BlockedClients.LIMIT) > 0;
+        port = isClosed ? TcpPort.CLOSED : isBlocking ? TcpPort.BLOCKING : TcpPort.OPEN;
     }
 
     void recordDetectorResult(DetectorResult now) {
@@ -295,6 +307,7 @@ final class LoopMemory {
     }
 
     void operationSucceeded() {
+        rejectingClients.stop();
         operation = Optional.empty();
         silence.stop();
         starting.stop();

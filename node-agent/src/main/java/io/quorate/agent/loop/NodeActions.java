@@ -48,6 +48,7 @@ import org.slf4j.LoggerFactory;
 final class NodeActions {
     private static final Logger LOG = LoggerFactory.getLogger(NodeActions.class);
     private static final Operation STARTING = OperationCode.START.named("starting");
+    private static final Operation RESTARTING = OperationCode.RESTART.named("restarting");
     private static final Operation PROMOTING = OperationCode.PROMOTE.named("promoting");
     private static final Duration INITIALISE = Duration.ofMinutes(2);
 
@@ -133,6 +134,9 @@ final class NodeActions {
                 run(OperationCode.ACCEPT_CONNECTIONS.operation(), true, () -> server.admitClients(SHORT));
             case REFUSE_CLIENTS -> refuseClients();
             case KEEP_SLOTS -> reconcileSlots(view);
+            case CLOSE_PORT ->
+                run(RESTARTING, false, () -> server.rejoinSteps().orElseThrow().restartWithoutTcp(START));
+            case REOPEN_PORT -> run(RESTARTING, false, () -> server.stopFast(START));
             case FOLLOW -> standby.follow(view);
             case ASK_UPSTREAM -> standby.queryPrimary(view);
             case REWIND -> standby.rewind(view);
@@ -219,7 +223,12 @@ final class NodeActions {
     }
 
     private boolean start(NodeView view) {
-        Supplier<ActionResult<WalPosition>> starting = () -> parts.server().startFenced(START);
+        Supplier<ActionResult<WalPosition>> starting = () -> parts.server()
+                .startFenced(
+                        START,
+                        () -> parts.statuses().others().values().stream()
+                                .anyMatch(
+                                        seen -> seen.isFresh() && seen.status().acceptsWrites()));
         boolean isHolder = view.state()
                 .lease()
                 .filter(l -> l.holder().equals(parts.self()))
@@ -400,8 +409,7 @@ final class NodeActions {
             memory.markRestartInPlace();
         }
         requests.markStarted();
-        return run(
-                OperationCode.RESTART.named("restarting"), false, requests.stopping(parts.server()), requests::stopped);
+        return run(RESTARTING, false, requests.stopping(parts.server()), requests::stopped);
     }
 
     private boolean reconcileSlots(NodeView view) {

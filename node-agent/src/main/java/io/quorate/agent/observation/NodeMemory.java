@@ -38,6 +38,7 @@ import java.util.Optional;
  *     otherwise
  * @param upstreamAnswer the primary's last assessment of this standby's WAL; empty if the standby has streamed or its server
  *     was changed since
+ * @param port the state of the server's TCP port
  * @param request the operator's pending request for the server
  * @param isStopping whether the node is being stopped permanently
  * @param detectorResult the failure detector's findings about the lease holder, or about the other nodes
@@ -66,6 +67,7 @@ public record NodeMemory(
         boolean isDataUnusable,
         boolean slotsAreDue,
         Optional<UpstreamAnswer> upstreamAnswer,
+        TcpPort port,
         ServerRequest request,
         boolean isStopping,
         DetectorResult detectorResult) {

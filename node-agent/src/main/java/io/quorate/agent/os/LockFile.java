@@ -13,6 +13,7 @@ import java.util.Optional;
  */
 public record LockFile(List<String> lines) {
     private static final int PORT = 3;
+    private static final int LISTEN_ADDRESS = 5;
     private static final int STATUS = 7;
 
     public LockFile {
@@ -43,6 +44,11 @@ public record LockFile(List<String> lines) {
 
     public Optional<String> port() {
         return line(PORT);
+    }
+
+    /** Returns the first address on which the server listens, which is blank if it has only Unix sockets. */
+    public Optional<String> listenAddress() {
+        return line(LISTEN_ADDRESS);
     }
 
     /** Returns the postmaster's status, such as {@code starting}, {@code ready} or {@code standby}. */

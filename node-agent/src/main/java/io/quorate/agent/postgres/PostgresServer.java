@@ -103,6 +103,11 @@ public interface PostgresServer {
      */
     ActionResult<WalPosition> startFenced(Duration deadline);
 
+    /** Works like {@link #startFenced(Duration)}, but closes the TCP port for a long replay while another node is the primary. */
+    default ActionResult<WalPosition> startFenced(Duration deadline, BooleanSupplier isOtherPrimaryUp) {
+        return startFenced(deadline);
+    }
+
     /**
      * Restores the standing fence, whether or not the server is running. This method is idempotent, and must not run
      * concurrently with a promotion.

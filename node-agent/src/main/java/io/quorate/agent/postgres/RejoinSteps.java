@@ -1,12 +1,13 @@
 package io.quorate.agent.postgres;
 
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * Provides the operations that let a node avoid a clone or a rewind. The rules of {@link PostgresServer} apply to them.
+ * Provides the operations of a node that has to rejoin the cluster. The rules of {@link PostgresServer} apply to them.
  */
 public interface RejoinSteps {
 
@@ -33,4 +34,13 @@ public interface RejoinSteps {
      * has no such record, or can get past it by streaming.
      */
     ActionResult<Void> discardIncompleteRecord(Upstream upstream, Duration stallLimit);
+
+    /**
+     * Restarts a server that is in recovery with only its Unix sockets. Every later start listens on TCP again, and
+     * {@link PostgresServer#promote} begins with such a start.
+     */
+    ActionResult<WalPosition> restartWithoutTcp(Duration stallLimit);
+
+    /** Returns true if the last observation found a server in recovery that has only its Unix sockets. Does not block. */
+    boolean isPortClosed();
 }

@@ -105,6 +105,29 @@ final class FactSpace {
             visitDetaching(renewals, visitor);
             visitEager(visitor);
             visitCrashed(renewals, visitor);
+            visitPort(visitor);
+        }
+
+        private void visitPort(Consumer<NodeFacts> visitor) {
+            if (server != Server.STANDBY) {
+                return;
+            }
+            FactSet fenced = FactSet.of(Fact.FENCE_STANDS)
+                    .with(Fact.PAUSED, standing == Standing.MINE_PAUSED)
+                    .with(Fact.PRIMARY_RECORDED, standing == Standing.OTHERS)
+                    .with(Fact.PRIMARY_UP, standing == Standing.OTHERS);
+            List<Fact> besides = standing.isMine()
+                    ? List.of(Fact.ADMITS_CLIENTS)
+                    : List.of(Fact.ADMITS_CLIENTS, Fact.PAUSED, Fact.IN_MAINTENANCE);
+            for (Fact port : List.of(Fact.BLOCKS_CLIENTS, Fact.PORT_CLOSED)) {
+                for (int bits = 0; bits < 1 << besides.size(); bits++) {
+                    visitor.accept(with(
+                            Renewal.NOT_DUE,
+                            Receiver.CUT,
+                            Lineage.NOT_TOLD,
+                            FactSpace.with(fenced.with(port, true), besides, bits)));
+                }
+            }
         }
 
         /** Visits a lease holder that has a reason to restart its server in place, or has run out of time for that. */

@@ -398,6 +398,18 @@ class NodeRulesExhaustiveTest {
     }
 
     @Test
+    void a_closed_port_never_delays_a_promise_or_a_promotion() {
+        everywhere((facts, action) -> !facts.is(Fact.PORT_CLOSED)
+                || facts.is(Fact.PRIMARY_UP)
+                || action
+                        == NodeRules.decide(changed(
+                                        facts, facts.server(), facts.others().with(Fact.PORT_CLOSED, false)))
+                                .action());
+        everywhere((facts, action) ->
+                action != NodeAction.CLOSE_PORT || !facts.standing().mayWrite());
+    }
+
+    @Test
     void no_rule_is_shadowed_by_the_rules_before_it() {
         Set<String> used = decisions.stream().map(NodeDecision::ruleId).collect(Collectors.toSet());
         assertThat(NodeRules.rules())

@@ -39,6 +39,14 @@ public final class Listeners {
         boolean unused = write(false, false, deadline);
     }
 
+    /** Removes all TCP addresses from the file that {@link #prepareStart} has written. */
+    public void omitTcp() throws IOException {
+        synchronized (context.live()) {
+            context.writer()
+                    .write(context.files().listeners(), read() + ConfigText.setting(ListenerSettings.ADDRESSES, ""));
+        }
+    }
+
     /**
      * Brings the file of a running server up to date, so that PostgreSQL reports a pending restart if the settings have
      * changed. Returns true if a reload is needed.

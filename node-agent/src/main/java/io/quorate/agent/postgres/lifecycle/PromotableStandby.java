@@ -48,7 +48,7 @@ final class PromotableStandby {
                 awaitReplay(session, isLeaseSafe);
             }
         }
-        if (!stuckSessions.isEmpty()) {
+        if (!stuckSessions.isEmpty() || StartPhase.isReadyWithoutTcp(context.files())) {
             WalPosition unused = new StandbyRestart(context).run(stuckSessions, replayed);
             try (ServerSession session = context.sessions().openQuickly(deadline.restarted())) {
                 awaitReplay(session, isLeaseSafe);

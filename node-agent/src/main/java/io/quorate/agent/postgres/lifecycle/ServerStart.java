@@ -31,6 +31,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,6 +49,9 @@ public final class ServerStart {
 
     private static final Duration BETWEEN_REFUSALS = Duration.ofMillis(200);
 
+    /** A round of polling a consistent server takes a second. */
+    private static final int LONG_REPLAY_ROUNDS = 3;
+
     private final ServerContext context;
     private final ServerLog serverLog;
 
@@ -55,6 +59,8 @@ public final class ServerStart {
     private ServerLog.Mark attemptStart;
 
     private Optional<PassphraseCommand> passphrase = Optional.empty();
+    private BooleanSupplier hasOtherPrimary = () -> false;
+    private boolean isWithoutTcp;
 
     public ServerStart(ServerContext context) {
         this.context = context;
@@ -70,6 +76,27 @@ public final class ServerStart {
         try (ServerWork work = ServerWork.of(context, "recovery")) {
             return startAndReplay(work.extend(stall));
         }
+    }
+
+    /**
+     * Starts the server like {@link #run(Deadline)}. If it would reject clients during a long replay while another node is the
+     * primary, it is started again without TCP, because libpq does not try the next host after a rejection.
+     */
+    public WalPosition run(BooleanSupplier isOtherPrimaryUp, Deadline stall)
+            throws IOException, OperationFailed, InterruptedException {
+        hasOtherPrimary = isOtherPrimaryUp;
+        WalPosition reached = run(stall);
+        if (!isWithoutTcp) {
+            return reached;
+        }
+        new ServerStop(context).run(stall.restarted());
+        return run(stall.restarted());
+    }
+
+    /** Starts the server like {@link #run(Deadline)}, but with only its Unix sockets. */
+    public WalPosition runWithoutTcp(Deadline stall) throws IOException, OperationFailed, InterruptedException {
+        isWithoutTcp = true;
+        return run(stall);
     }
 
     private WalPosition startAndReplay(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
@@ -368,6 +395,9 @@ public final class ServerStart {
         new SlotCopies(context).install(deadline);
         new LeftOverLocks(context).remove();
         new Listeners(context).prepareStart(deadline);
+        if (isWithoutTcp) {
+            new Listeners(context).omitTcp();
+        }
     }
 
     private ControlData readControl(Deadline deadline) throws OperationFailed, InterruptedException {
@@ -409,13 +439,20 @@ public final class ServerStart {
             throws IOException, OperationFailed, InterruptedException {
         String lastResponse = "none";
         Optional<Deadline> rejectionTimeout = Optional.empty();
+        int rounds = 0;
         AwaitedWal awaited = new AwaitedWal(context.processes(), context.files());
         while (!deadline.hasPassed()) {
             try (ServerSession session = open(deadline)) {
+
                 Optional<WalPosition> position = replayedWithin(session, deadline);
                 if (position.isPresent()) {
                     requireClientSessions(deadline);
                     return position;
+                }
+                if (++rounds >= LONG_REPLAY_ROUNDS && !isWithoutTcp && hasOtherPrimary.getAsBoolean()) {
+                    WalPosition reached = position(deadline);
+                    isWithoutTcp = true;
+                    return Optional.of(reached);
                 }
             } catch (RefusedByServer refusal) {
                 rejectionTimeout = rejectionTimeout.or(() -> Optional.of(deadline.atMost(REJECTION_TIMEOUT)));

@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restarts a standby behind the fence to remove sessions that do not terminate. PostgreSQL cannot interrupt a system
+ * Restarts a standby behind the fence to open its TCP port or to remove sessions that do not terminate. PostgreSQL cannot interrupt a system
  * call or a call into another language, and killing one backend brings down all others. The standby keeps its received
  * WAL, which is flushed, and its promise, which is stored in a file.
  */
@@ -42,7 +42,9 @@ final class StandbyRestart {
         LOG.atWarn()
                 .addKeyValue("node", context.settings().node())
                 .addKeyValue("sessions", stuckSessions)
-                .log("killing and restarting the standby, because these sessions did not terminate");
+                .log(
+                        "killing and restarting the standby, because {}",
+                        stuckSessions.isEmpty() ? "it has no TCP port" : "these sessions did not terminate");
         if (!context.processes().killAll(KILL_TIMEOUT)) {
             throw new OperationFailed(
                     "could not kill the server after these sessions did not terminate: " + stuckSessions);

@@ -48,6 +48,15 @@ public final class StartPhase {
         return status(files).filter("ready"::equals).isPresent();
     }
 
+    /** Returns true if the server accepts connections, but only on its Unix sockets. */
+    public static boolean isReadyWithoutTcp(ServerFiles files) {
+        return lockFile(files)
+                .filter(file -> file.status().equals(Optional.of("ready")))
+                .flatMap(LockFile::listenAddress)
+                .filter(String::isEmpty)
+                .isPresent();
+    }
+
     /** Returns true if the server was asked to stop and has not exited yet. */
     static boolean isStopping(ServerFiles files) {
         return status(files).filter("stopping"::equals).isPresent();
@@ -75,8 +84,12 @@ public final class StartPhase {
     }
 
     private static Optional<String> status(ServerFiles files) {
+        return lockFile(files).flatMap(LockFile::status);
+    }
+
+    private static Optional<LockFile> lockFile(ServerFiles files) {
         try {
-            return LockFile.read(files.data()).flatMap(LockFile::status);
+            return LockFile.read(files.data());
         } catch (IOException e) {
             return Optional.empty();
         }

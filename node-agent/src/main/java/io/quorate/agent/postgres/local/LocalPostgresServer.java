@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.local;
 
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
@@ -35,6 +36,7 @@ import io.quorate.agent.postgres.lifecycle.PromotionRun;
 import io.quorate.agent.postgres.lifecycle.ServerStart;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
 import io.quorate.agent.postgres.lifecycle.StartLocking;
+import io.quorate.agent.postgres.lifecycle.StartPhase;
 import io.quorate.agent.postgres.lifecycle.UninterruptibleSessions;
 import io.quorate.agent.postgres.lifecycle.UpstreamProbe;
 import io.quorate.agent.postgres.lifecycle.UpstreamSwitch;
@@ -90,6 +92,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     private volatile boolean isNoProgramLeft;
 
     private volatile boolean isHolder;
+    private volatile boolean isPortClosed;
 
     /**
      * Creates the adapter for this node's server.
@@ -161,7 +164,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public Optional<RejoinSteps> rejoinSteps() {
-        return Optional.of(new LocalRejoinSteps(context, this::beginChange));
+        return Optional.of(new LocalRejoinSteps(context, this::beginChange, () -> isPortClosed));
     }
 
     @Override
@@ -176,12 +179,18 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ServerObservation observe() {
-        return rebuilds.observed(observer.observe());
+        return observed(observer.observe());
     }
 
     @Override
     public ServerObservation poll() {
-        return rebuilds.observed(observer.poll());
+        return observed(observer.poll());
+    }
+
+    private ServerObservation observed(ServerObservation observation) {
+        isPortClosed =
+                observation.process() == ServerProcess.IN_RECOVERY && StartPhase.isReadyWithoutTcp(context.files());
+        return rebuilds.observed(observation);
     }
 
     @Override
@@ -210,6 +219,11 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ActionResult<WalPosition> startFenced(Duration deadline) {
+        return startFenced(deadline, () -> false);
+    }
+
+    @Override
+    public ActionResult<WalPosition> startFenced(Duration deadline, BooleanSupplier isOtherPrimaryUp) {
         return attempt("start", deadline, limit -> {
             catchUp.stop();
             own.acquire();
@@ -218,7 +232,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
             boolean mayBeRecorded = isHolder;
             ReplacementDirectories.settleAll(context, own.clusterSystem(), mayBeRecorded);
             FinalArchiveMark.record(context);
-            return new ServerStart(context).run(limit);
+            return new ServerStart(context).run(isOtherPrimaryUp, limit);
         });
     }
 

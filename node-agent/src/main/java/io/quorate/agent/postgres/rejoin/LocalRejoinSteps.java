@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.lifecycle.Attempts;
 import io.quorate.agent.postgres.lifecycle.CrossingRecord;
+import io.quorate.agent.postgres.lifecycle.ServerStart;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
 import io.quorate.agent.postgres.lifecycle.UpstreamProbe;
 import io.quorate.agent.postgres.rewind.WalFiles;
@@ -37,6 +38,7 @@ public final class LocalRejoinSteps implements RejoinSteps {
 
     private final ServerContext context;
     private final Takeover takeover;
+    private final BooleanSupplier isPortClosed;
 
     /**
      * Verifies that this node may change the data directory, and kills programs that an earlier agent left running in
@@ -47,7 +49,8 @@ public final class LocalRejoinSteps implements RejoinSteps {
         void run() throws IOException, OperationFailed, InterruptedException;
     }
 
-    public LocalRejoinSteps(ServerContext context, Takeover takeover) {
+    public LocalRejoinSteps(ServerContext context, Takeover takeover, BooleanSupplier isPortClosed) {
+        this.isPortClosed = isPortClosed;
         this.context = context;
         this.takeover = takeover;
     }
@@ -112,6 +115,20 @@ public final class LocalRejoinSteps implements RejoinSteps {
             }
             return ActionResult.done();
         });
+    }
+
+    @Override
+    public ActionResult<WalPosition> restartWithoutTcp(Duration stallLimit) {
+        return Attempts.runAndCatch("restart", stallLimit, limit -> {
+            takeover.run();
+            new ServerStop(context).run(limit);
+            return ActionResult.done(new ServerStart(context).runWithoutTcp(limit.restarted()));
+        });
+    }
+
+    @Override
+    public boolean isPortClosed() {
+        return isPortClosed.getAsBoolean();
     }
 
     private UpstreamProbe probe(Upstream upstream) {

@@ -49,7 +49,7 @@ final class TargetShutdown {
         if (control.isShutDownAsPrimary() || (hasReachedEnd && isShutDownAsStandby(control))) {
             return before;
         }
-        new ServerStart(context).run(step());
+        new ServerStart(context).runWithoutTcp(step());
         SessionObservation replay = awaitEndOrDelay();
         before = stop();
         if (!hasReachedEnd(replay)) {
