@@ -64,11 +64,11 @@
       <artifactId>jackson-databind</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Tests use this driver to parse the connection strings that the client generates. -->
+    <!-- The setup of PgBouncer tests a login with this driver. -->
     <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
-      <scope>test</scope>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
@@ -114,7 +114,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <!-- Excludes annotations, empty JARs and Google's own service messages. They are never executed, and clusterctl opens every JAR at startup. -->
         <configuration>
-          <excludeArtifactIds>animal-sniffer-annotations,annotations,error_prone_annotations,grpc-context,j2objc-annotations,jspecify,jsr305,kotlin-stdlib-common,kotlin-stdlib-jdk7,kotlin-stdlib-jdk8,listenablefuture,okio,proto-google-common-protos</excludeArtifactIds>
+          <excludeArtifactIds>animal-sniffer-annotations,annotations,checker-qual,error_prone_annotations,grpc-context,j2objc-annotations,jspecify,jsr305,kotlin-stdlib-common,kotlin-stdlib-jdk7,kotlin-stdlib-jdk8,listenablefuture,okio,proto-google-common-protos</excludeArtifactIds>
         </configuration>
       </plugin>
     </plugins>

@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import io.quorate.common.LocalApi;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -75,8 +76,23 @@ public final class AccessFile {
         }
     }
 
+    /** Returns the content of the file, with one character for each byte. It includes the private key. */
+    public String text() {
+        return text;
+    }
+
     public Path path() {
         return file;
+    }
+
+    /** Returns true if the file says that the agents renew its certificate on request. */
+    public boolean isRenewable() {
+        return text.contains("\nrenewable: yes");
+    }
+
+    /** Returns true for the file that an agent provides on its node, and replaces whenever that is necessary. */
+    public boolean isFromAgent() {
+        return file.toAbsolutePath().endsWith("tls/" + LocalApi.CERTIFICATE_FILE);
     }
 
     /** Returns the agents that the file lists, if any. */

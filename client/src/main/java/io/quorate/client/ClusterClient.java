@@ -46,6 +46,8 @@ import io.quorate.proto.v1.ReloadServerReply;
 import io.quorate.proto.v1.ReloadServerRequest;
 import io.quorate.proto.v1.RemoveMemberReply;
 import io.quorate.proto.v1.RemoveMemberRequest;
+import io.quorate.proto.v1.RenewCertificateReply;
+import io.quorate.proto.v1.RenewCertificateRequest;
 import io.quorate.proto.v1.RestartServerReply;
 import io.quorate.proto.v1.RestartServerRequest;
 import io.quorate.proto.v1.ResumeReply;
@@ -287,6 +289,15 @@ public final class ClusterClient implements AutoCloseable {
     /** Records the revocation of client certificates, or only checks it. {@link #nodeAccess} shows where it is in effect. */
     public Outcome<RevokeAccessReply> revokeAccess(RevokeAccessRequest request, Duration timeout) {
         return command(AccessServiceGrpc.getRevokeAccessMethod(), request, timeout);
+    }
+
+    /** Returns the content of a client certificate file that succeeds the caller's, or an empty text if no renewal is due. */
+    public Outcome<String> renewCertificate(Duration timeout) {
+        return command(
+                        AccessServiceGrpc.getRenewCertificateMethod(),
+                        RenewCertificateRequest.getDefaultInstance(),
+                        timeout)
+                .map(RenewCertificateReply::getFile);
     }
 
     /** Starts, continues or cancels a rotation of the certificate authority. {@link #status} shows its progress. */

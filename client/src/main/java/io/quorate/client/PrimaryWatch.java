@@ -93,8 +93,8 @@ public final class PrimaryWatch implements AutoCloseable {
                 : Optional.empty();
     }
 
-    private void updateEndpoints(List<String> addresses) {
-        List<Endpoint> named = addresses.stream().map(Endpoint::parse).toList();
+    /** Also watches these agents, until they are unreachable and the cluster no longer names them. */
+    public void updateEndpoints(List<Endpoint> named) {
         named.forEach(endpoint -> links.computeIfAbsent(endpoint, Link::new));
         // An agent that has just joined knows no members yet, so an empty list removes nothing.
         links.values()
@@ -178,7 +178,8 @@ public final class PrimaryWatch implements AutoCloseable {
             isRefused = false;
             due = System.nanoTime() + SILENCE_TIMEOUT.toNanos();
             received.add(news);
-            updateEndpoints(news.getApiAddressesList());
+            updateEndpoints(
+                    news.getApiAddressesList().stream().map(Endpoint::parse).toList());
             sendReport();
             source.request(1);
         }

@@ -16,7 +16,7 @@ final class AccessCheck {
     private AccessCheck() {}
 
     /**
-     * Reports a certificate until it is revoked. A newer certificate for the same name does not end the warning, because it
+     * Reports a certificate until it is revoked or renewed. Any other certificate for the same name does not end the warning, because it
      * may not have been installed.
      */
     static Judgement judge(AccessStatus access, long nowMs) {
@@ -24,6 +24,7 @@ final class AccessCheck {
                 .filter(entry -> !entry.hasRevocation())
                 .map(AccessStatus.Entry::getCertificate)
                 .filter(each -> each.getExpiresAtMs() <= nowMs + NOTICE_DAYS * MILLIS_PER_DAY)
+                .filter(each -> !isRenewed(each, access))
                 .sorted(Comparator.comparingLong(ClientCertificate::getExpiresAtMs))
                 .toList();
         if (!expiring.isEmpty()) {
@@ -41,5 +42,15 @@ final class AccessCheck {
                     + (access.getRotation().getStep() == AuthorityRotation.Step.STEP_CANCELLING ? " --cancel'" : "'"));
         }
         return Judgement.ok("no listed client certificate expires within " + NOTICE_DAYS + " days");
+    }
+
+    /** Returns true if a successor is listed. It has the same time of issue, and is listed only once it is in use. */
+    private static boolean isRenewed(ClientCertificate certificate, AccessStatus access) {
+        return certificate.getIssuedAtMs() != 0
+                && access.getCertificatesList().stream()
+                        .map(AccessStatus.Entry::getCertificate)
+                        .anyMatch(other -> other.getName().equals(certificate.getName())
+                                && other.getIssuedAtMs() == certificate.getIssuedAtMs()
+                                && other.getExpiresAtMs() > certificate.getExpiresAtMs());
     }
 }

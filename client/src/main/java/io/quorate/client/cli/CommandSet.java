@@ -10,6 +10,7 @@ import io.quorate.client.invocation.ParentCommand;
 import io.quorate.client.member.MemberCommand;
 import io.quorate.client.policy.PolicyCommand;
 import io.quorate.client.pool.FollowCommand;
+import io.quorate.client.pool.PgBouncerCommand;
 import io.quorate.client.primary.FailoverCommand;
 import io.quorate.client.primary.PauseCommand;
 import io.quorate.client.primary.ResumeCommand;
@@ -22,6 +23,7 @@ import io.quorate.client.server.RestartCommand;
 import io.quorate.client.settings.SettingsCommand;
 import io.quorate.client.status.EventsCommand;
 import io.quorate.client.status.ExplainCommand;
+import io.quorate.client.status.HaproxyCommand;
 import io.quorate.client.status.HistoryCommand;
 import io.quorate.client.status.LeaseCommand;
 import io.quorate.client.status.StatusCommand;
@@ -55,7 +57,7 @@ final class CommandSet {
                     "upgrade-server"),
             CommandGroup.of("Cluster membership", "member", "reinit", "detach"),
             CommandGroup.of("Backup and recovery", "backup", "restore", "recover-quorum"),
-            CommandGroup.of("Client connections", "uri", "follow"),
+            CommandGroup.of("Client connections", "pgbouncer", "haproxy", "uri", "follow"),
             CommandGroup.of("Other commands", "completion", "version"));
 
     /** The command names, in the order in which the help lists them. */
@@ -148,6 +150,8 @@ final class CommandSet {
             case "settings" -> new SettingsCommand();
             case "policy" -> new PolicyCommand();
             case "access" -> new AccessCommand();
+            case "pgbouncer" -> new PgBouncerCommand();
+            case "haproxy" -> new HaproxyCommand(invocation);
             case "uri" -> new UriCommand(invocation);
             case "follow" -> new FollowCommand(invocation);
             case "completion" -> new CompletionCommand(invocation);

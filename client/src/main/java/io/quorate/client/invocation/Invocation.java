@@ -87,7 +87,12 @@ public final class Invocation {
         return new PrimaryWatch(requiredEndpoints(), access(), this::progress);
     }
 
-    private List<Endpoint> requiredEndpoints() {
+    /**
+     * Returns the configured endpoints.
+     *
+     * @throws UsageException if there is none, or one is invalid
+     */
+    public List<Endpoint> requiredEndpoints() {
         return endpoints()
                 .orElseThrow(() -> new UsageException("no endpoints specified: use --endpoints or set "
                         + GlobalOptions.ENDPOINTS_VARIABLE + " to a comma-separated list of " + Endpoint.ALLOWED
@@ -95,7 +100,7 @@ public final class Invocation {
     }
 
     /** Returns the client certificate file. It is read only once, because a command may connect several times. */
-    private Optional<AccessFile> accessFile() {
+    public Optional<AccessFile> accessFile() {
         if (!isAccessFileKnown) {
             accessFile = AccessFileLocator.read(options.access, shell.environment());
             isAccessFileKnown = true;

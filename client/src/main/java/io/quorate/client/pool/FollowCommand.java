@@ -1,5 +1,6 @@
 package io.quorate.client.pool;
 
+import io.quorate.client.AccessFile;
 import io.quorate.client.PrimaryWatch;
 import io.quorate.client.invocation.DurationConverter;
 import io.quorate.client.invocation.ExitCode;
@@ -26,7 +27,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Keep PgBouncer pointed at the primary, and pause its clients during a switchover.",
-            "Run this on the PgBouncer host as the PgBouncer user, with an operator's client certificate. It runs until it is stopped."
+            "Run this on the PgBouncer host as the PgBouncer user, with an operator's client certificate. It runs until it is stopped. 'clusterctl pgbouncer setup' starts it as a service."
         },
         footer = "  clusterctl follow --pgbouncer")
 public final class FollowCommand implements Callable<Integer> {
@@ -82,8 +83,17 @@ public final class FollowCommand implements Callable<Integer> {
     public Integer call() {
         PoolFollower follower = new PoolFollower(
                 Requester.name(), checkedSocket(), checkedFile(), checkedLimits(), invocation::progress);
-        try (PrimaryWatch agents = invocation.watchPrimary()) {
-            Optional<String> refusal = runUntilSignal(follower, agents);
+        KnownAgents known =
+                new KnownAgents(KnownAgents.beside(file), invocation.requiredEndpoints(), invocation::progress);
+        try (PrimaryWatch agents = invocation.watchPrimary();
+                CertificateRenewal renewal = new CertificateRenewal(known, invocation::progress)) {
+            agents.updateEndpoints(known.all());
+            invocation
+                    .accessFile()
+                    .filter(AccessFile::isRenewable)
+                    .map(AccessFile::path)
+                    .ifPresent(renewal::start);
+            Optional<String> refusal = runUntilSignal(follower, agents, known);
             refusal.ifPresent(why -> invocation.progress("clusterctl: refused: " + why));
             return (refusal.isPresent() ? ExitCode.REFUSED : ExitCode.OK).number();
         } catch (InterruptedException e) {
@@ -96,7 +106,7 @@ public final class FollowCommand implements Callable<Integer> {
      * Runs the pool controller until the process receives a signal. The shutdown hook delays the exit until the pool
      * has been resumed.
      */
-    private static Optional<String> runUntilSignal(PoolFollower follower, PrimaryWatch agents)
+    private static Optional<String> runUntilSignal(PoolFollower follower, PrimaryWatch agents, KnownAgents known)
             throws InterruptedException {
         AtomicBoolean isStopping = new AtomicBoolean();
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
@@ -107,7 +117,7 @@ public final class FollowCommand implements Callable<Integer> {
         };
         Runtime.getRuntime().addShutdownHook(new Thread(awaitEnd, "shutdown"));
         try {
-            return follower.run(agents, isStopping::get);
+            return follower.run(agents, known::update, isStopping::get);
         } finally {
             ended.complete(true);
         }

@@ -26,9 +26,9 @@ final class PgBouncer implements Pool {
     private static final Duration LOGIN_WAIT = Duration.ofMillis(500);
     /**
      * How long to wait for connections to the previous primary to close. A running server has terminated its sessions
-     * long before, but a read transaction on a standby may still finish.
+     * long before. After a lost host, the wait prolongs the outage.
      */
-    private static final Duration OLD_CONNECTION_WAIT = Duration.ofMillis(500);
+    private static final Duration OLD_CONNECTION_WAIT = Duration.ofMillis(100);
 
     private static final Duration GUARD_DELAY = Duration.ofSeconds(2);
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
@@ -162,7 +162,9 @@ final class PgBouncer implements Pool {
                 .map(database -> database.getOrDefault("name", ""))
                 .collect(Collectors.toSet());
         return console.run("SHOW SERVERS").stream()
-                .filter(server -> "1".equals(server.get("close_needed")) && "active".equals(server.get("state")))
+                // A login counts too, because a pool opens only one connection at a time.
+                .filter(server -> "1".equals(server.get("close_needed"))
+                        && Set.of("active", "new").contains(server.getOrDefault("state", "")))
                 .map(server -> server.getOrDefault("database", ""))
                 .filter(following::contains)
                 .collect(Collectors.toSet());

@@ -2,6 +2,7 @@ package io.quorate.client.pool;
 
 import io.quorate.client.PrimaryWatch;
 import io.quorate.proto.v1.PoolReport;
+import io.quorate.proto.v1.PrimaryNews;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,15 +48,17 @@ public final class PoolFollower {
     /**
      * Runs until it is asked to stop, or until PgBouncer or every agent refuses it. The pool is resumed in every case.
      *
+     * @param listener also receives every update
      * @return the reason for the refusal; empty if it was asked to stop
      */
-    public Optional<String> run(PrimaryWatch agents, BooleanSupplier shouldStop) throws InterruptedException {
+    public Optional<String> run(PrimaryWatch agents, Consumer<PrimaryNews> listener, BooleanSupplier shouldStop)
+            throws InterruptedException {
         try {
             while (!shouldStop.getAsBoolean() && agents.refusal().isEmpty()) {
                 controller.step(latest.get());
                 agents.report(self.toBuilder().mergeFrom(controller.report()).build());
                 boolean isUrgent = controller.isDraining() && !controller.isFailing();
-                agents.next(isUrgent ? Duration.ZERO : POLL_INTERVAL).forEach(latest::update);
+                agents.next(isUrgent ? Duration.ZERO : POLL_INTERVAL).forEach(listener.andThen(latest::update));
             }
             return agents.refusal();
         } catch (ConsoleRefusal e) {

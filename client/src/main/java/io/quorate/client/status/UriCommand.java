@@ -3,6 +3,7 @@ package io.quorate.client.status;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.UsageException;
 import io.quorate.proto.v1.ClusterStatus;
 import java.time.Duration;
 import java.util.Optional;
@@ -20,15 +21,26 @@ import picocli.CommandLine.Option;
             "The string stays valid when the primary changes. It contains no password: use PGPASSWORD, a password"
                     + " file, or the driver's password property."
         },
-        footer = {"  clusterctl uri --database shop --user app", "  clusterctl uri --jdbc --read-only"})
+        footer = {
+            "  clusterctl uri --driver libpq --database shop --user app",
+            "  clusterctl uri --driver jdbc --read-only"
+        })
 public final class UriCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private final Invocation invocation;
 
     @Option(
+            names = "--driver",
+            paramLabel = "NAME",
+            completionCandidates = Driver.Names.class,
+            description =
+                    "Print the string for this driver, with timeouts that detect a lost host: ${COMPLETION-CANDIDATES}.")
+    private @Nullable String driverName;
+
+    @Option(
             names = "--jdbc",
-            description = "Print a URL for the PostgreSQL JDBC driver. Default: a URI for psql and libpq.")
+            description = "Without --driver, print a JDBC URL instead of a URI for libpq. Neither detects a lost host.")
     private boolean isJdbc;
 
     @Option(
@@ -51,23 +63,47 @@ public final class UriCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        Optional<Driver> driver = Optional.ofNullable(driverName)
+                .map(name -> Driver.named(name)
+                        .filter(named -> !isJdbc || named == Driver.JDBC)
+                        .orElseThrow(() -> new UsageException("invalid value \"" + name + "\" for --driver: expected "
+                                + (isJdbc
+                                        ? "jdbc together with --jdbc"
+                                        : "one of " + String.join(", ", new Driver.Names())))));
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.status(invocation.timeout(TIMEOUT)), this::printResult)
+                    .report(client.status(invocation.timeout(TIMEOUT)), status -> printResult(status, driver))
                     .number();
         }
     }
 
     /** Prints the connection string. No majority is needed, because addresses do not change while a cluster runs. */
-    private ExitCode printResult(ClusterStatus status) {
-        if (ConnectionUri.hosts(status).isEmpty()) {
-            invocation.progress("clusterctl: no responding agent knows the nodes of cluster " + status.getCluster());
+    private ExitCode printResult(ClusterStatus status, Optional<Driver> driver) {
+        if (!knowsNodes(status, invocation)) {
             return ExitCode.NO_QUORUM;
         }
         ConnectionUri wanted = new ConnectionUri(given(database), given(user), isReadOnly);
-        String uri = isJdbc ? wanted.jdbc(status) : wanted.libpq(status);
-        invocation.result(() -> ConnectionUri.json(status, uri), () -> uri + "\n");
-        return ExitCode.OK;
+        Optional<String> uri = driver.isPresent()
+                ? wanted.forDriver(driver.get(), status)
+                : Optional.of(isJdbc ? wanted.jdbc(status) : wanted.libpq(status));
+        uri.ifPresent(text -> invocation.result(() -> ConnectionUri.json(status, text), () -> text + "\n"));
+        driver.flatMap(Driver::warning)
+                .ifPresent(warning ->
+                        invocation.progress("clusterctl: " + (uri.isPresent() ? "warning: " : "") + warning));
+        if (driver.isEmpty() && invocation.shell().terminal().stdout()) {
+            invocation.progress(
+                    "clusterctl: hint: sessions with this string hang when the primary's host is lost: add --driver NAME");
+        }
+        return uri.isPresent() ? ExitCode.OK : ExitCode.REFUSED;
+    }
+
+    /** Returns false, after printing the reason, if the status lists no data node. */
+    static boolean knowsNodes(ClusterStatus status, Invocation invocation) {
+        boolean isKnown = !ConnectionUri.hosts(status).isEmpty();
+        if (!isKnown) {
+            invocation.progress("clusterctl: no responding agent knows the nodes of cluster " + status.getCluster());
+        }
+        return isKnown;
     }
 
     private static Optional<String> given(@Nullable String value) {

@@ -55,4 +55,42 @@ class UriCommandTest {
         assertThat(result.err()).contains("knows the nodes of cluster demo");
         assertThat(result.status()).isEqualTo(ExitCode.NO_QUORUM.number());
     }
+
+    @Test
+    void a_driver_gets_only_the_options_that_it_understands() {
+        n1.service().status(with(Statuses.partial().build()));
+        String timeouts =
+                "&connect_timeout=2&keepalives_idle=2&keepalives_interval=1&keepalives_count=3&tcp_user_timeout=5000\n";
+
+        assertThat(uri("--driver", "psycopg").out())
+                .isEqualTo("postgresql://" + HOSTS + "/?target_session_attrs=read-write" + timeouts);
+        assertThat(uri("--driver", "SQLAlchemy", "--user", "a@b", "--database", "c&d")
+                        .out())
+                .isEqualTo(
+                        "postgresql+psycopg://a%40b@/?dbname=c%26d&host=10.0.0.1,10.0.0.2,10.0.0.3&port=5432,5432,5432&target_session_attrs=read-write"
+                                + timeouts);
+        assertThat(uri("--driver", "asyncpg").out()).endsWith("/?target_session_attrs=read-write\n");
+        assertThat(uri("--driver", "npgsql", "--user", "a;\"b").out())
+                .startsWith("Host=" + HOSTS + ";Username=\"a;\"\"b\";Target Session Attributes=primary;");
+    }
+
+    @Test
+    void a_driver_that_cannot_detect_a_lost_host_is_sent_to_pgbouncer() {
+        n1.service().status(with(Statuses.partial().build()));
+
+        ClusterctlRunner.Result node = uri("--driver", "node-postgres");
+
+        assertThat(node.out()).isEmpty();
+        assertThat(node.err()).contains("clusterctl pgbouncer setup");
+        assertThat(node.status()).isEqualTo(ExitCode.REFUSED.number());
+        assertThat(uri("--driver", "pgx").err()).contains("warning", "clusterctl pgbouncer setup");
+        assertThat(uri("--driver", "libpq").err()).isEmpty();
+    }
+
+    @Test
+    void an_unknown_or_contradictory_driver_is_a_usage_error() {
+        assertThat(uri("--driver", "odbc").err())
+                .contains("invalid value \"odbc\" for --driver: expected one of libpq,");
+        assertThat(uri("--driver", "pgx", "--jdbc").status()).isEqualTo(ExitCode.USAGE.number());
+    }
 }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests real agents with the real HAProxy and Prometheus, using the configuration files in {@code deploy}. */
+/** Tests real agents with the real HAProxy and Prometheus, using the configurations that Quorate provides. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
 class HttpIT {
@@ -50,7 +50,7 @@ class HttpIT {
         LocalCluster cluster = incident.cluster();
         int writes = FreePorts.next();
         int reads = FreePorts.next();
-        Path file = configure(cluster, "haproxy.cfg", "*:5000", writes, "*:5001", reads);
+        Path file = configureHaproxy(cluster, writes, reads);
         try (ExternalProgram haproxy =
                 ExternalProgram.start("haproxy", directory, List.of("-db", "-f", file.toString()))) {
             awaitRole(haproxy, cluster, writes, PRIMARY);
@@ -79,7 +79,7 @@ class HttpIT {
         LocalCluster cluster = incident.cluster();
         String primary = incident.primary();
         int writes = FreePorts.next();
-        Path file = configure(cluster, "haproxy.cfg", "*:5000", writes, "*:5001", FreePorts.next());
+        Path file = configureHaproxy(cluster, writes, FreePorts.next());
         cluster.succeed("clusterctl", "pause");
         try (ExternalProgram haproxy =
                         ExternalProgram.start("haproxy", directory, List.of("-db", "-f", file.toString()));
@@ -122,7 +122,7 @@ class HttpIT {
     void prometheus_scrapes_all_agents_and_sees_one_primary(Incident incident) throws IOException {
         LocalCluster cluster = incident.cluster();
         int port = FreePorts.next();
-        Path file = configure(cluster, "prometheus.yml", "", port, "", port);
+        Path file = configurePrometheus(cluster);
         try (ExternalProgram prometheus = startPrometheus(file, port)) {
             Waiting.until(
                     "Prometheus has scraped three agents",
@@ -154,22 +154,7 @@ class HttpIT {
             Path authority = cluster.node("n1").resolveSibling("secrets/authority.pem");
             int writes = FreePorts.next();
             int queries = FreePorts.next();
-            // The route depends on the HTTPS check, and the server's state on the unencrypted agent check.
-            Path balancer = Files.writeString(directory.resolve("haproxy.cfg"), """
-                    defaults
-                        mode tcp
-                        timeout connect 2s
-                        timeout client 1m
-                        timeout server 1m
-                        timeout check 5s
-                    listen primary
-                        bind 127.0.0.1:%d
-                        option httpchk HEAD /primary
-                        default-server disabled agent-check agent-inter 100ms agent-send "/primary?wait=1s\\n"
-                        default-server check-ssl verify required ca-file %s
-                        server n1 127.0.0.1:%d check inter 200ms fall 1 rise 1 port %d agent-port %4$d verifyhost localhost
-                    """.formatted(
-                            writes, authority, cluster.postgresPort("n1"), https));
+            Path balancer = configureHaproxy(cluster, writes, FreePorts.next());
             Path scraper = Files.writeString(directory.resolve("prometheus.yml"), """
                     scrape_configs:
                       - job_name: quorate
@@ -187,6 +172,7 @@ class HttpIT {
                         () -> query(queries, "quorate_is_primary").equals("1"),
                         prometheus::describe);
                 awaitRole(haproxy, cluster, writes, PRIMARY);
+                assertThat(haproxy.describe()).as("the check over HTTPS").doesNotContain("agents/n1 is DOWN");
             }
         }
     }
@@ -202,19 +188,20 @@ class HttpIT {
     }
 
     /** Copies the configuration file and changes only the addresses. */
-    private Path configure(LocalCluster cluster, String name, String one, int port, String other, int otherPort)
-            throws IOException {
-        String text = Files.readString(DEPLOY.resolve(name));
+    private Path configurePrometheus(LocalCluster cluster) throws IOException {
+        String text = Files.readString(DEPLOY.resolve("prometheus.yml"));
         for (String node : cluster.names()) {
-            String number = node.substring(1);
-            text = text.replace("127.0.0.1:554" + number, "127.0.0.1:" + cluster.postgresPort(node))
-                    .replace("port 584" + number, "port " + cluster.httpPort(node))
-                    .replace("127.0.0.1:584" + number, "127.0.0.1:" + cluster.httpPort(node));
+            text = text.replace("127.0.0.1:584" + node.substring(1), "127.0.0.1:" + cluster.httpPort(node));
         }
-        if (!one.isEmpty()) {
-            text = text.replace(one, "127.0.0.1:" + port).replace(other, "127.0.0.1:" + otherPort);
-        }
-        return Files.writeString(directory.resolve(name), text);
+        return Files.writeString(directory.resolve("prometheus.yml"), text);
+    }
+
+    private Path configureHaproxy(LocalCluster cluster, int writes, int reads) throws IOException {
+        String text = cluster.succeed(
+                        "clusterctl", "haproxy", "--primary=127.0.0.1:" + writes, "--standbys=127.0.0.1:" + reads)
+                .stdout();
+        return Files.writeString(
+                directory.resolve("haproxy.cfg"), text.replace("/etc/haproxy", cluster.directory + "/secrets"));
     }
 
     /**

@@ -1,0 +1,59 @@
+package io.quorate.client.pool;
+
+import io.quorate.client.Endpoint;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+
+/** The credentials with which the application connects. This is not a record, so that no text contains the password. */
+final class Login {
+    private static final int TIMEOUT_SECONDS = 10;
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    final String user;
+    final String database;
+    final String password;
+
+    Login(String user, String database, String password) {
+        this.user = user;
+        this.database = database;
+        this.password = password;
+    }
+
+    /** Checks that a session at the address runs on a primary, and retries for the given time. */
+    void test(Endpoint address, Duration retries) throws IOException, InterruptedException {
+        long end = System.nanoTime() + retries.toNanos();
+        while (true) {
+            try {
+                requirePrimary(address);
+                return;
+            } catch (SQLException e) {
+                if (System.nanoTime() - end >= 0) {
+                    throw new IOException(
+                            "role \"" + user + "\" could not use database \"" + database + "\" at " + address + ": "
+                                    + e.getMessage(),
+                            e);
+                }
+                Thread.sleep(POLL.toMillis());
+            }
+        }
+    }
+
+    private void requirePrimary(Endpoint address) throws SQLException {
+        String url = "jdbc:postgresql://" + address + "/" + URLEncoder.encode(database, StandardCharsets.UTF_8)
+                + "?socketTimeout=" + TIMEOUT_SECONDS;
+        try (Connection connection = DriverManager.getConnection(url, user, password);
+                Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("SELECT pg_is_in_recovery()")) {
+            if (!row.next() || row.getBoolean(1)) {
+                throw new SQLException("the session is not on the primary");
+            }
+        }
+    }
+}

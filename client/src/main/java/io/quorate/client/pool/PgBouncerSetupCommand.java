@@ -1,0 +1,244 @@
+package io.quorate.client.pool;
+
+import io.quorate.client.AccessFile;
+import io.quorate.client.Endpoint;
+import io.quorate.client.Outcome;
+import io.quorate.client.PrimaryWatch;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.UsageException;
+import io.quorate.client.output.JsonText;
+import io.quorate.client.status.ConnectionUri;
+import io.quorate.proto.v1.PrimaryNews;
+import java.io.Console;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Configures PgBouncer and its controller on an application's host. It changes nothing until all checks have passed. */
+@Command(
+        name = "setup",
+        sortOptions = false,
+        description = {
+            "Configure and start PgBouncer and its controller on this host, and test a login.",
+            "Run this as root on the application's host, with a client certificate from 'quorate-agent access NAME --renewable'. The role's password is read from PGPASSWORD or from the terminal. Run it again to add a role, or to replace a password or the certificate."
+        },
+        footer = {
+            "  clusterctl --access pool1.pem pgbouncer setup --user app",
+            "  clusterctl pgbouncer setup --user report --database shop --directory ~/pool"
+        })
+final class PgBouncerSetupCommand implements Callable<Integer> {
+    private static final int DEFAULT_PORT = 6432;
+    private static final int OLDEST_VERSION = 18;
+    private static final int PREPARED_STATEMENTS_VERSION = 21;
+    private static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+    private final Invocation invocation;
+
+    @Option(names = "--user", paramLabel = "NAME", description = "Role of the application. Default: app.")
+    private String user = "app";
+
+    @Option(
+            names = "--database",
+            paramLabel = "NAME",
+            description = "Database for the test. The pool serves all databases. Default: the same as the role name.")
+    private @Nullable String database;
+
+    @Option(
+            names = "--port",
+            paramLabel = "PORT",
+            description = "Port on which PgBouncer listens, on localhost. Default: 6432.")
+    private @Nullable Integer port;
+
+    @Option(
+            names = "--directory",
+            paramLabel = "DIR",
+            description =
+                    "Write all files to this directory and print the two commands to run, instead of starting services. This needs neither root nor systemd.")
+    private @Nullable Path directory;
+
+    PgBouncerSetupCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+        if (port != null && (port < 1024 || port > 65_535)) {
+            throw new UsageException(
+                    "invalid value \"" + port + "\" for --port: expected an integer from 1024 to 65535");
+        }
+        // The path of a Unix socket is short, and the printed commands need no quotes with these characters.
+        if (directory != null && !directory.toAbsolutePath().toString().matches("[\\p{L}\\p{N}/._@+-]{1,90}")) {
+            throw new UsageException("invalid value \"" + directory.toAbsolutePath()
+                    + "\" for --directory: expected at most 90 letters, digits or characters of /._@+-");
+        }
+        invocation
+                .accessFile()
+                .filter(file -> !file.isFromAgent() && !file.isRenewable())
+                .ifPresent(file -> {
+                    throw new UsageException(
+                            "the controller could not renew the certificate in " + file.path()
+                                    + ": run 'quorate-agent access pool1 --renewable' on a node, and pass that file with --access");
+                });
+        requireOneLine(user, "value \"" + user + "\" for --user");
+        try {
+            String program =
+                    PoolHost.findPgBouncer(invocation.shell().environment().getOrDefault("PATH", ""));
+            PoolHost host = directory == null ? PoolHost.services() : PoolHost.in(directory.toAbsolutePath());
+            String settings = settings(host, program);
+            Outcome<Endpoint> primary = findPrimary(host);
+            if (primary instanceof Outcome.Done<Endpoint> found) {
+                Login login = new Login(user, database == null ? user : database, password());
+                login.test(found.value(), Duration.ZERO);
+                install(host, program, settings, found.value(), login);
+            }
+            return invocation.report(primary, done -> ExitCode.OK).number();
+        } catch (IOException e) {
+            invocation.progress("clusterctl: " + (e instanceof AccessDeniedException ? "permission denied for " : "")
+                    + e.getMessage());
+            return ExitCode.REFUSED.number();
+        }
+    }
+
+    private String password() {
+        String password = invocation.shell().environment().get("PGPASSWORD");
+        Console console = invocation.shell().terminal().stdin() ? System.console() : null;
+        if (password == null && console != null) {
+            char[] typed = console.readPassword("Password for role %s: ", user);
+            password = typed == null ? null : new String(typed);
+        }
+        if (password == null) {
+            throw new UsageException("the password of role \"" + user + "\" is missing: set PGPASSWORD");
+        }
+        requireOneLine(password, "password");
+        return password;
+    }
+
+    private static void requireOneLine(String text, String name) {
+        if (!text.matches("\\P{Cntrl}+")) {
+            throw new UsageException(
+                    "invalid " + name + ": expected a text without line breaks or other control characters");
+        }
+    }
+
+    /** Returns the content that pgbouncer.ini should have. */
+    private String settings(PoolHost host, String program) throws IOException, InterruptedException {
+        String version = PoolHost.run(program, "--version").lines().findFirst().orElse("");
+        if (!PgBouncerConfig.isAtLeast(version, OLDEST_VERSION)) {
+            throw new IOException(program + " reports \"" + version + "\": expected PgBouncer 1.18 or later");
+        }
+        String settings = PoolFiles.read(host.settings());
+        if (!PgBouncerConfig.isOwn(settings)) {
+            if (PgBouncerConfig.isInUse(settings)) {
+                throw new IOException(
+                        host.settings()
+                                + " already defines databases, and was left unchanged: rename it and run this command again, or see \"Use an existing PgBouncer\" in the manual");
+            }
+            settings = PgBouncerConfig.initial(DEFAULT_PORT, host.sockets(), host.users(), host.databases());
+        }
+        if (port != null) {
+            settings = PgBouncerConfig.withPort(settings, port);
+        }
+        if (PgBouncerConfig.isAtLeast(version, PREPARED_STATEMENTS_VERSION)) {
+            return PgBouncerConfig.withPreparedStatements(settings);
+        }
+        invocation.progress(
+                "clusterctl: warning: " + version
+                        + " does not support prepared statements, which pgjdbc, psycopg 3, asyncpg and pgx use by default: install version 1.21 or later and run this command again, or disable them in the driver");
+        return settings;
+    }
+
+    /** Uses the controller's own call, which also shows that the agents accept the certificate for it. */
+    private Outcome<Endpoint> findPrimary(PoolHost host) throws IOException, InterruptedException {
+        long end = System.nanoTime() + invocation.timeout(TIMEOUT).toNanos();
+        try (PrimaryWatch watch = invocation.watchPrimary()) {
+            while (System.nanoTime() - end < 0 && watch.refusal().isEmpty()) {
+                for (PrimaryNews news : watch.next(Duration.ofMillis(100))) {
+                    if (news.getPrimary().getFirstHand()) {
+                        host.requireSameCluster(news.getApiAddressesList());
+                        return new Outcome.Done<>(
+                                Endpoint.parse(news.getPrimary().getPostgresAddress()));
+                    }
+                }
+            }
+            return watch.refusal()
+                    .<Outcome<Endpoint>>map(Outcome.Refused::new)
+                    .orElseGet(() -> new Outcome.Unreached<>(
+                            "no agent reported that it is the primary: see 'clusterctl status'"));
+        }
+    }
+
+    private void install(PoolHost host, String program, String settings, Endpoint primary, Login login)
+            throws IOException, InterruptedException {
+        PoolFiles files = host.files();
+        String before = PoolFiles.read(host.settings());
+        String users = PgBouncerConfig.withUser(PoolFiles.read(host.users()), login.user, login.password);
+        String databases = DatabasesText.pointedAt(PoolFiles.read(host.databases()), primary);
+        files.createDirectory(host.configuration());
+        files.createDirectory(host.state());
+        if (!before.isEmpty() && !PgBouncerConfig.isOwn(before)) {
+            files.write(Path.of(host.settings() + ".before-quorate"), before);
+        }
+        String access = installCertificate(host);
+        files.write(host.users(), users);
+        files.write(host.databases(), databases);
+        files.write(host.settings(), settings);
+
+        Endpoint pool = new Endpoint("localhost", PgBouncerConfig.port(settings).orElse(DEFAULT_PORT));
+        String endpoints = KnownAgents.text(invocation.requiredEndpoints());
+        String socket = "--socket=" + host.socket(pool.port());
+        if (host.usesServices()) {
+            boolean isNew = !PgBouncerConfig.isOwn(before)
+                    || !PgBouncerConfig.port(before).equals(PgBouncerConfig.port(settings));
+            host.startServices(
+                    Map.of("CLUSTERCTL_ACCESS", access, "CLUSTERCTL_ENDPOINTS", endpoints, "SETUP_OPTIONS", socket),
+                    isNew,
+                    login,
+                    pool);
+            printResult(pool, login, List.of());
+        } else {
+            host.tryPgBouncer(program, login, pool);
+            printResult(
+                    pool,
+                    login,
+                    List.of(
+                            program + " " + host.settings(),
+                            "clusterctl follow --pgbouncer --file=" + host.databases() + " " + socket + " --access='"
+                                    + access.replace("'", "'\\''") + "' --endpoints='" + endpoints + "'"));
+        }
+    }
+
+    /** Copies the certificate to where the controller can renew it, and returns the value for {@code --access}. */
+    private String installCertificate(PoolHost host) throws IOException {
+        Optional<AccessFile> given = invocation.accessFile();
+        if (given.isEmpty() || given.get().isFromAgent()) {
+            return given.map(file -> file.path().toAbsolutePath().toString()).orElse("none");
+        }
+        Path copy = host.state().resolve("access.pem");
+        host.files().write(copy, given.get().text());
+        return copy.toString();
+    }
+
+    private void printResult(Endpoint pool, Login login, List<String> commands) {
+        ConnectionUri uri = new ConnectionUri(Optional.of(login.database), Optional.of(login.user), false);
+        String plain = uri.single(pool.toString());
+        invocation.result(
+                () -> JsonText.of(json -> json.object(fields -> {
+                    fields.field("uri", plain);
+                    fields.texts("commands", commands);
+                })),
+                () -> "role " + login.user + " reached the primary through PgBouncer\n"
+                        + (commands.isEmpty()
+                                ? ""
+                                : "keep these two commands running:\n  " + String.join("\n  ", commands) + "\n")
+                        + "connect the application to " + plain + "\n");
+    }
+}

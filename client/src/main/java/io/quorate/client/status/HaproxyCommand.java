@@ -1,0 +1,92 @@
+package io.quorate.client.status;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.Endpoint;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.UsageException;
+import io.quorate.client.output.JsonText;
+import io.quorate.proto.v1.ClusterStatus;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Prints an HAProxy configuration for the current members. */
+@Command(
+        name = "haproxy",
+        sortOptions = false,
+        description = {
+            "Print a complete HAProxy configuration, for applications that need session state.",
+            "One port leads to the primary, and holds new connections while there is none. The other leads to the standbys."
+        },
+        footer = {
+            "  clusterctl haproxy > haproxy.cfg",
+            "  clusterctl haproxy --primary 0.0.0.0:5000 --standbys 0.0.0.0:5001"
+        })
+public final class HaproxyCommand implements Callable<Integer> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    private final Invocation invocation;
+
+    @Option(
+            names = "--primary",
+            paramLabel = "HOST:PORT",
+            description = "Address on which HAProxy accepts clients of the primary. Default: 127.0.0.1:5000.")
+    private String primary = "127.0.0.1:5000";
+
+    @Option(
+            names = "--standbys",
+            paramLabel = "HOST:PORT",
+            description = "Address on which HAProxy accepts clients of the standbys. Default: 127.0.0.1:5001.")
+    private String standbys = "127.0.0.1:5001";
+
+    public HaproxyCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        // HAProxy would accept the same address twice, and send some writers to the standbys.
+        if (address("--primary", primary).equals(address("--standbys", standbys))) {
+            throw new UsageException("invalid value \"" + standbys
+                    + "\" for --standbys: expected an address other than that of --primary");
+        }
+        try (ClusterClient client = invocation.connect()) {
+            return invocation
+                    .report(client.status(invocation.timeout(TIMEOUT)), this::printResult)
+                    .number();
+        }
+    }
+
+    private static Endpoint address(String option, String value) {
+        try {
+            return Endpoint.parse(value);
+        } catch (IllegalArgumentException e) {
+            throw new UsageException(option + ": " + e.getMessage());
+        }
+    }
+
+    private ExitCode printResult(ClusterStatus status) {
+        if (!UriCommand.knowsNodes(status, invocation)) {
+            return ExitCode.NO_QUORUM;
+        }
+        HaproxyText haproxy = new HaproxyText(status);
+        if (!haproxy.closedNodes().isEmpty()) {
+            invocation.progress(
+                    "clusterctl: refused: HAProxy could not reach the health checks of "
+                            + String.join(", ", haproxy.closedNodes())
+                            + ": set listen.http to 0.0.0.0:8008 in the agent configuration file there, and restart one agent at a time");
+            return ExitCode.REFUSED;
+        }
+        haproxy.assumedNodes()
+                .forEach(
+                        node -> invocation.progress(
+                                "clusterctl: warning: " + node
+                                        + " does not respond, so the configuration assumes that it has the same HTTP port as the others"));
+        String text = haproxy.text(primary, standbys);
+        invocation.result(
+                () -> JsonText.of(json -> json.object(fields -> fields.field("configuration", text))), () -> text);
+        return ExitCode.OK;
+    }
+}

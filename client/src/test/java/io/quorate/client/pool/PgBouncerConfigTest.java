@@ -1,0 +1,62 @@
+package io.quorate.client.pool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Random;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PgBouncerConfigTest {
+    @Test
+    void only_a_configuration_without_databases_may_be_replaced() {
+        assertThat(PgBouncerConfig.isInUse(
+                        ";; comment\r\n[databases]\r\n;a = b\r\n\r\n[pgbouncer]\r\nlisten_port = 1\r\n;%include x"))
+                .isFalse();
+        assertThat(PgBouncerConfig.isInUse("[pgbouncer]\n[databases]\n  shop = host=a"))
+                .isTrue();
+        assertThat(PgBouncerConfig.isInUse("[pgbouncer]\n%include more.ini")).isTrue();
+    }
+
+    @Test
+    void prepared_statements_are_enabled_once_and_a_value_of_the_user_stays() {
+        assertThat(PgBouncerConfig.isAtLeast("PgBouncer 1.20.1", 21)).isFalse();
+        assertThat(PgBouncerConfig.isAtLeast("PgBouncer 1.21.0", 21)).isTrue();
+        assertThat(PgBouncerConfig.withPreparedStatements("[pgbouncer]\n"))
+                .isEqualTo("[pgbouncer]\nmax_prepared_statements = 200\n");
+        assertThat(PgBouncerConfig.withPreparedStatements("[pgbouncer]\nmax_prepared_statements = 0\n"))
+                .doesNotContain("200");
+    }
+
+    @Test
+    void a_new_password_replaces_only_the_line_of_its_role() {
+        Random random = new Random(1);
+        String others = "\"a\"\"\" \"x\"\n\"ab\" \"y\"\n";
+        String users = others;
+        for (int round = 0; round < 200; round++) {
+            String password =
+                    random.ints(8, ' ', 0x180).mapToObj(Character::toString).collect(Collectors.joining());
+            users = PgBouncerConfig.withUser(users, "a", password);
+        }
+
+        assertThat(PgBouncerConfig.withUser(users, "a", "p\"$1")).isEqualTo(others + "\"a\" \"p\"\"$1\"\n");
+    }
+
+    @Test
+    void a_link_is_neither_read_nor_written_through(@TempDir Path directory) throws IOException {
+        Path secret = Files.writeString(directory.resolve("secret"), "secret");
+        Path link = Files.createSymbolicLink(directory.resolve("userlist.txt"), secret);
+
+        assertThatThrownBy(() -> PoolFiles.read(link)).hasMessageContaining("expected a regular file");
+        PoolFiles.OWN.write(link, "new");
+
+        assertThat(secret).hasContent("secret");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(link)))
+                .isEqualTo("rw-------");
+    }
+}

@@ -1,0 +1,49 @@
+package io.quorate.client.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.MemberKind;
+import io.quorate.proto.v1.MemberStatus;
+import org.junit.jupiter.api.Test;
+
+class HaproxyTextTest {
+    private final ClusterStatus.Builder status = ClusterStatus.newBuilder();
+
+    @Test
+    void a_node_whose_health_checks_are_off_or_on_loopback_is_reported() {
+        node("n1", "http://n1:8008");
+        node("n2", "http://127.0.0.1:8008");
+        node("n3", "");
+        node("n4", "").getMemberBuilder().setKind(MemberKind.MEMBER_KIND_WITNESS);
+
+        assertThat(new HaproxyText(status.build()).closedNodes()).containsExactly("n2", "n3");
+    }
+
+    @Test
+    void a_node_that_is_down_gets_the_port_and_the_protocol_of_the_others() {
+        node("n1", "").setReachable(false);
+        node("n2", "https://admin2:8010");
+
+        HaproxyText haproxy = new HaproxyText(status.build());
+
+        assertThat(haproxy.closedNodes()).isEmpty();
+        assertThat(haproxy.assumedNodes()).containsExactly("n1");
+        assertThat(haproxy.text("a:1", "a:2"))
+                .contains(
+                        "server n1 n1:5432 agent-port 8010 ",
+                        "server n1 n1:8010 check-ssl",
+                        "server n2 n2:5432 agent-addr admin2 agent-port 8010 ");
+    }
+
+    private MemberStatus.Builder node(String name, String url) {
+        MemberStatus.Builder node = status.addMembersBuilder().setReachable(true);
+        node.getMemberBuilder()
+                .setName(name)
+                .setKind(MemberKind.MEMBER_KIND_DATA)
+                .setApiAddress(name + ":7401")
+                .setPostgresAddress(name + ":5432");
+        node.getStatusBuilder().setHttpUrl(url);
+        return node;
+    }
+}
