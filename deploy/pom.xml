@@ -55,6 +55,13 @@
       <artifactId>postgresql</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- The connection pool of the test application. -->
+    <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+      <version>5.1.0</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -233,7 +240,7 @@
                 <data>
                   <type>archive</type>
                   <src>${project.build.directory}/quorate-${quorate.version}.tar.gz</src>
-                  <includes>*/bin/quorate-agent,*/lib/**,*/libexec/guard.sh,*/libexec/record-agent,*/libexec/stop-unit,*/conf/**,*/share/monitoring/**</includes>
+                  <includes>*/bin/quorate-agent,*/lib/**,*/libexec/guard.sh,*/libexec/record-agent,*/libexec/stop-unit,*/conf/**,*/share/monitoring/**,*/share/keepalived/**</includes>
                   <excludes>*/lib/client/**</excludes>
                   <mapper>
                     <type>perm</type>

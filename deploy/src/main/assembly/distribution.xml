@@ -44,6 +44,12 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
+      <directory>src/main/keepalived</directory>
+      <outputDirectory>share/keepalived</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
       <directory>monitoring</directory>
       <outputDirectory>share/monitoring</outputDirectory>
       <fileMode>0644</fileMode>
