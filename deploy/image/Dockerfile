@@ -31,7 +31,8 @@ ENV PATH=/opt/quorate/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbi
     PGDATA=/var/lib/quorate/postgres/data \
     AGENT_LOAD_PROTECTION=realtime,nice \
     QUORATE_CONFIG=/etc/quorate/quorate-agent.yaml \
-    CLUSTERCTL_ENDPOINTS=127.0.0.1:7401
+    CLUSTERCTL_ENDPOINTS=127.0.0.1:7401 \
+    CLUSTERCTL_LOCAL_SOCKET=on
 
 USER postgres
 WORKDIR /var/lib/quorate
