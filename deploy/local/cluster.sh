@@ -6,7 +6,7 @@ cluster_file_title='# A local cluster of Quorate (deploy/local). "down --purge" 
 application=app
 cluster_name=local
 # For each host in turn: a frozen one takes connections and never answers.
-connect_seconds=5
+connect_seconds=2
 
 default_directory() {
     if [[ $EUID -eq 0 ]]; then
@@ -275,13 +275,15 @@ print_uri() {
     password=$(url_encoded "$password")
     ! has_own_password || password=''
     case ${1:-} in
+        --pgbouncer) printf 'postgresql://%s%s@127.0.0.1:%s/%s\n' "$application" "${password:+:$password}" "$port_base" "$application" ;;
         --jdbc)
-            printf 'jdbc:postgresql://%s/%s?targetServerType=primary&user=%s%s&connectTimeout=%s&tcpKeepAlive=true\n' \
+            printf 'jdbc:postgresql://%s/%s?targetServerType=primary&user=%s%s&connectTimeout=%s&tcpKeepAlive=true&socketTimeout=10\n' \
                 "$(postgres_addresses)" "$application" "$application" "${password:+&password=$password}" "$connect_seconds"
             ;;
         *)
-            printf 'postgresql://%s%s@%s/%s?target_session_attrs=read-write&connect_timeout=%s\n' \
-                "$application" "${password:+:$password}" "$(postgres_addresses)" "$application" "$connect_seconds"
+            printf 'postgresql://%s%s@%s/%s?target_session_attrs=read-write&connect_timeout=%s&%s\n' \
+                "$application" "${password:+:$password}" "$(postgres_addresses)" "$application" "$connect_seconds" \
+                'keepalives_idle=2&keepalives_interval=1&keepalives_count=3&tcp_user_timeout=5000'
             ;;
     esac
 }

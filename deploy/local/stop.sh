@@ -11,6 +11,7 @@ stop_cluster() {
     local node primaries=() standbys=()
     # The cluster itself is stopped whatever becomes of this.
     remove_recording || true
+    stop_pgbouncer
     stop_agents
     for node in $(node_names); do
         [[ $(server_pid "$node") ]] || continue
@@ -35,6 +36,7 @@ stop_cluster() {
 discard_cluster() {
     local node pids servers=()
     remove_recording || true
+    stop_pgbouncer
     for node in $(node_names); do
         mapfile -t pids < <(agent_and_supervisor "$node")
         signal KILL "${pids[@]}"
@@ -51,6 +53,8 @@ discard_cluster() {
     done
     say "terminated the cluster in $dir"
 }
+
+stop_pgbouncer() { [[ ! -d $dir/pgbouncer ]] || kill_all pgbouncer; }
 
 # What is frozen could not end.
 stop_agents() {
@@ -114,7 +118,7 @@ purge() {
     for node in $(node_names); do
         rm -rf "$(node_directory "$node")"
     done
-    rm -rf "$dir"/dist-* "$dir/unpacking" "$dir/secrets"
+    rm -rf "$dir"/dist-* "$dir/unpacking" "$dir/secrets" "$dir/pgbouncer"
     rm -f "$dir/dist" "$dir/supervise" "$dir/supervise.new" "$dir/founding" "$dir/lock" "$dir/$cluster_file.new" "$dir/$cluster_file"
     forget_directory
     if rmdir "$dir" 2>/dev/null; then

@@ -44,14 +44,15 @@ class LocalClusterTest {
                 .content()
                 .contains("node: n2", "name: n3, raft: \"127.0.0.1:" + (cluster.portBase + 203) + "\"");
         assertThat(cluster.run("uri"))
-                .isEqualTo(new CommandRun(
-                        0,
-                        "postgresql://app:p%3A%40%25%2Fw%20application@" + addresses()
-                                + "/app?target_session_attrs=read-write&connect_timeout=5\n"));
+                .isEqualTo(
+                        new CommandRun(
+                                0,
+                                "postgresql://app:p%3A%40%25%2Fw%20application@" + addresses()
+                                        + "/app?target_session_attrs=read-write&connect_timeout=2&keepalives_idle=2&keepalives_interval=1&keepalives_count=3&tcp_user_timeout=5000\n"));
         assertThat(cluster.run("uri", "--jdbc").output())
                 .isEqualTo(
                         "jdbc:postgresql://" + addresses()
-                                + "/app?targetServerType=primary&user=app&password=p%3A%40%25%2Fw%20application&connectTimeout=5&tcpKeepAlive=true\n");
+                                + "/app?targetServerType=primary&user=app&password=p%3A%40%25%2Fw%20application&connectTimeout=2&tcpKeepAlive=true&socketTimeout=10\n");
         assertThat(cluster.run("clusterctl", "history", "--x").output()).startsWith("stand-in: history --x at ");
         List<String> pids = agentPids();
         assertThat(cluster.run("down", "--purge").exitCode()).isZero();
