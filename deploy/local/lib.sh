@@ -205,17 +205,14 @@ install_docker() {
 install_chromium() { apt_install chromium chromium-driver fonts-dejavu-core; }
 
 install_haproxy() { install_unstarted haproxy; }
+install_keepalived() { install_unstarted keepalived; }
 install_pgbouncer() { install_unstarted pgbouncer; }
 install_prometheus() { install_unstarted prometheus; }
-install_etcd() { install_unstarted etcd etcd-server; }
-install_patroni() { install_unstarted patroni patroni python3-etcd; }
 
 # Some packages start a service of their own, now and with the machine. The tests want their programs only. Whether a service may be started is
 # asked of a program, if there is one (invoke-rc.d(8)).
-# Arguments: SERVICE [PACKAGE]... The default package has the name of the service.
 install_unstarted() {
     local service=$1
-    shift
     apt_refresh
     (
         if [[ ! -e $service_policy ]]; then
@@ -223,12 +220,12 @@ install_unstarted() {
             printf '#!/bin/sh\nexit 101\n' >"$service_policy"
             chmod 755 "$service_policy"
         fi
-        apt_install "${@:-$service}"
+        apt_install "$service"
     )
     update-rc.d "$service" disable
 }
 
-# Installs what is missing of: jdk maven postgresql iproute2 debootstrap docker haproxy pgbouncer prometheus chromium curl libfaketime shellcheck etcd patroni tini. Without the right to install it says what to install, and ends.
+# Installs what is missing of: jdk maven postgresql iproute2 debootstrap docker haproxy keepalived pgbouncer prometheus chromium curl libfaketime shellcheck tini. Without the right to install it says what to install, and ends.
 ensure() {
     local tool missing=() packages=()
     for tool in "$@"; do
@@ -244,13 +241,11 @@ ensure() {
             xfsprogs) have xfs_io || missing+=(xfsprogs) packages+=(xfsprogs) ;;
             systemd-container) have systemd-nspawn || missing+=(systemd-container) packages+=(systemd-container) ;;
             debootstrap) have debootstrap || missing+=(debootstrap) packages+=(debootstrap) ;;
-            haproxy | pgbouncer | prometheus | curl | docker-compose | pgbackrest | shellcheck | tini) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
-            etcd) have etcd || missing+=(etcd) packages+=(etcd-server) ;;
-            patroni) have patroni || missing+=(patroni) packages+=(patroni python3-etcd) ;;
+            haproxy | keepalived | pgbouncer | prometheus | curl | docker-compose | pgbackrest | shellcheck | tini) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
             chromium) { have chromium && have chromedriver; } || missing+=(chromium) packages+=(chromium chromium-driver) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, shellcheck, etcd, patroni, tini" ;;
+            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, shellcheck, tini" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then

@@ -78,7 +78,8 @@ parts_by_subject() {
     slow_part "disks and load" FullDiskIT,SlowDiskIT,RefusingPrimaryIT,LargeSwitchoverIT,LargeCatalogIT
     slow_part adoption AdoptionIT,AdoptionCheckIT,AdoptedSettingsIT,ReleaseIT,HurriedOwnerIT,StandaloneServerIT
     slow_part security AccessIT,CertificateAuthorityIT,TlsChangeoverIT,EncryptionIT,LocalConnectionsIT
-    prepare='ensure haproxy prometheus' slow_part routing HttpIT,PgBouncerIT,HookIT
+    prepare='ensure haproxy prometheus' slow_part routing HttpIT,PgBouncerIT,PgBouncerSetupIT,ConnectionStringsIT,HookIT
+    needs_root=yes prepare='ensure keepalived' test_part "applications with the drivers of Debian 13" deploy ApplicationsIT
     prepare='ensure prometheus chromium' slow_part monitoring AlertsIT,PageIT,OddPageIT,ExplainIT,ClusterctlIT
     slow_part "agent upgrades" RollingUpgradeIT
     slow_part "major upgrades" UpgradeServerIT,UpgradeReadinessIT,StandbyUpgradeIT,LargeUpgradeIT
@@ -148,7 +149,7 @@ long_parts() {
     test_part "throughput overhead" deploy OverheadIT -Doverhead.output="$project_root/target/overhead.txt"
     # As in bench, tini reaps a killed postmaster, which Patroni would otherwise consider to be running.
     local maven_wrapper=(tini -s --)
-    prepare='ensure etcd patroni tini' test_part "comparison with Patroni" deploy PatroniComparisonIT -Dbenchmark.rounds=1 \
+    needs_root=yes prepare='ensure tini' test_part "comparison with Patroni" deploy PatroniComparisonIT -Dbenchmark.rounds=1 \
         -Dbenchmark.output="$project_root/target"
 }
 

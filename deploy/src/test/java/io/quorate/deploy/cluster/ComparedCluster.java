@@ -2,17 +2,23 @@ package io.quorate.deploy.cluster;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.function.DoubleSupplier;
 
 /** The operations that {@link PatroniComparisonIT} performs on both clusters. */
 interface ComparedCluster {
     List<String> NODES = List.of("n1", "n2", "n3");
 
-    /** Returns the application's JDBC URL, which selects the writable server. */
-    String jdbcUrl();
+    String PGBOUNCER = "PgBouncer";
+    String HAPROXY = "HAProxy";
 
-    /** Returns the application's libpq URI, which selects the writable server. */
-    String uri();
+    /** Starts the routes that the product's manual describes, and returns their addresses by name. */
+    Map<String, String> startRoutes(Routes routes) throws IOException;
+
+    NodeNetwork network();
+
+    /** Returns the password of the role app. */
+    String password();
 
     /** Runs a statement as the superuser and returns psql's unaligned output. */
     String sql(String node, String statement);

@@ -1,38 +1,53 @@
 package io.quorate.deploy.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import java.util.function.DoubleSupplier;
 
 /** Quorate's side of the comparison with Patroni. */
-record ComparedQuorate(LocalCluster cluster) implements ComparedCluster {
-    @Override
-    public String jdbcUrl() {
-        return cluster.jdbcUrl();
+final class ComparedQuorate implements ComparedCluster {
+    private final NetworkedCluster cluster;
+
+    ComparedQuorate(NetworkedCluster cluster) {
+        this.cluster = cluster;
     }
 
     @Override
-    public String uri() {
-        return cluster.succeed("uri").stdout().strip();
+    public Map<String, String> startRoutes(Routes routes) throws IOException {
+        return Map.of(PGBOUNCER, routes.pgBouncer(cluster), HAPROXY, routes.haproxy(cluster));
+    }
+
+    @Override
+    public NodeNetwork network() {
+        return cluster.network;
+    }
+
+    @Override
+    public String password() {
+        return cluster.password;
     }
 
     @Override
     public String sql(String node, String statement) {
-        return cluster.succeed("psql", node, "-XAtc", statement).stdout().strip();
+        return cluster.sql(node, statement);
     }
 
     @Override
     public String awaitHealthy() {
-        return cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
+        return cluster.awaitHealthy().primary().orElseThrow();
     }
 
     @Override
     public void runStatusCommand() {
-        cluster.succeed("clusterctl", "status");
+        cluster.shell("n1", "clusterctl status");
     }
 
     @Override
     public void switchover() {
-        cluster.succeed("clusterctl", "switchover", "--yes");
+        cluster.shell("n1", "clusterctl switchover --yes");
     }
 
     @Override
@@ -42,7 +57,7 @@ record ComparedQuorate(LocalCluster cluster) implements ComparedCluster {
 
     @Override
     public void crashHost(String node) {
-        cluster.crash(node, "host");
+        cluster.stop(node);
     }
 
     @Override
@@ -50,23 +65,32 @@ record ComparedQuorate(LocalCluster cluster) implements ComparedCluster {
         cluster.start(node);
     }
 
-    /** Restarts the agent while PostgreSQL keeps running, and waits until it has started. */
     void restartAgent(String node) throws IOException {
-        AgentLog log = AgentLog.of(cluster.node(node));
         cluster.restartAgent(node);
-        cluster.awaitThat("the agent of " + node + " runs", Incident.STREAMS, log::isRunning);
     }
 
     @Override
-    public IdleCost idleCost(String node) throws IOException {
-        return IdleCost.of(cluster, node);
+    public IdleCost idleCost(String node) {
+        return new IdleCost(
+                cluster.agent(node), new GuardProcesses(cluster.node(node).resolve("lease")).pids());
     }
 
     @Override
     public double whileSuspended(DoubleSupplier measurement) {
-        FrozenAgents frozen = FrozenAgents.of(cluster, awaitHealthy());
-        try (frozen) {
+        cluster.ask("pause");
+        cluster.ask("wait", "--for", "paused");
+        List<Long> pids =
+                NODES.stream().flatMap(node -> idleCost(node).pids().stream()).toList();
+        pids.forEach(pid -> assertThat(NodeProcesses.signal("STOP", pid)).isTrue());
+        try {
             return measurement.getAsDouble();
+        } finally {
+            // The guards continue first, because a running agent would replace a stopped guard.
+            for (int i = pids.size() - 1; i >= 0; i--) {
+                NodeProcesses.signal("CONT", pids.get(i));
+            }
+            awaitHealthy();
+            cluster.ask("resume");
         }
     }
 
@@ -76,6 +100,6 @@ record ComparedQuorate(LocalCluster cluster) implements ComparedCluster {
     }
 
     void setEagerFailover(boolean isEnabled) {
-        cluster.succeed("clusterctl", "policy", "set", "eager_failover=" + isEnabled, "--yes");
+        cluster.ask("policy", "set", "eager_failover=" + isEnabled, "--yes");
     }
 }

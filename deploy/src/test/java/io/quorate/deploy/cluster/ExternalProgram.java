@@ -64,6 +64,15 @@ final class ExternalProgram implements AutoCloseable {
                         + " (Debian, Ubuntu: apt install " + name + "), or run deploy/local/verify as root"));
     }
 
+    /** Returns the directory of a set of programs from {@code deploy/local/fetch-debian13}, which requires root. */
+    static Path fromDebian13(String set) {
+        return Path.of(ProgramRun.of(
+                        System.getenv(),
+                        Duration.ofMinutes(15),
+                        List.of(LocalCluster.SCRIPTS.resolve("fetch-debian13").toString(), set))
+                .checkedOutput());
+    }
+
     private static Path log(Path directory) {
         return directory.resolve("log");
     }

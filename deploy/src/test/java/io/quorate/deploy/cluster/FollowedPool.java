@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -21,6 +22,13 @@ import java.util.Map;
  */
 final class FollowedPool implements AutoCloseable {
     static final Duration SOON = Duration.ofSeconds(40);
+
+    /** With explicit JVM options, as in its systemd unit, the program writes no class data archive. */
+    static final Map<String, String> SERVICE_ENVIRONMENT = Map.of(
+            "JAVA_HOME",
+            requireNonNull(System.getProperty("java.home")),
+            "CLUSTERCTL_JAVA_OPTS",
+            "-Xmx48m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData");
 
     private static final String SETTINGS = """
             [pgbouncer]
@@ -39,9 +47,9 @@ final class FollowedPool implements AutoCloseable {
 
     private final LocalCluster cluster;
     private final Path folder;
-    private final Path home;
+    final Path home;
     private final int port = FreePorts.next();
-    private final String password;
+    final String password;
     private final Deque<ExternalProgram> started = new ArrayDeque<>();
     private final Runnable onExit = this::stopPrograms;
 
@@ -62,17 +70,31 @@ final class FollowedPool implements AutoCloseable {
                 "--pgbouncer",
                 "--file=" + home.resolve("databases.ini"),
                 "--socket=" + home.resolve(".s.PGSQL." + port),
-                "--access=" + InProcessClusterctl.access(cluster.directory),
+                "--access="
+                        + (Files.exists(home.resolve("access.pem"))
+                                ? home.resolve("access.pem")
+                                : InProcessClusterctl.access(cluster.directory)),
                 "--endpoints=127.0.0.1:" + cluster.apiPort("n1")));
         command.addAll(List.of(options));
-        // With explicit JVM options, as in its systemd unit, the program writes no class data archive.
-        return start(
-                ServerAccount.command(command),
-                Map.of(
-                        "JAVA_HOME",
-                        requireNonNull(System.getProperty("java.home")),
-                        "CLUSTERCTL_JAVA_OPTS",
-                        "-Xmx48m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData"));
+        return start(ServerAccount.command(command), SERVICE_ENVIRONMENT);
+    }
+
+    /** Runs {@code clusterctl pgbouncer setup} for this pool's directory and port. */
+    ProgramRun setUp(String certificate, String user, String itsPassword) throws IOException {
+        Map<String, String> environment = new HashMap<>(SERVICE_ENVIRONMENT);
+        environment.put("PGPASSWORD", itsPassword);
+        return ProgramRun.of(
+                environment,
+                SOON,
+                ServerAccount.command(List.of(
+                        cluster.directory.resolve("dist/bin/clusterctl").toString(),
+                        "--access=" + Files.writeString(folder.resolve("pool1.pem"), certificate),
+                        "pgbouncer",
+                        "setup",
+                        "--database=app",
+                        "--user=" + user,
+                        "--port=" + port,
+                        "--directory=" + home)));
     }
 
     /** Starts PgBouncer once the follower has written the database file, and waits until the follower controls it. */

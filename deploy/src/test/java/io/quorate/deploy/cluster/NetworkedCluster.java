@@ -3,6 +3,7 @@ package io.quorate.deploy.cluster;
 import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -26,8 +27,8 @@ final class NetworkedCluster implements AutoCloseable {
     /** The URL of the status page, as seen from a node's host. */
     static final String PAGE = "http://127.0.0.1:8008/ui";
 
-    private static final List<String> NAMES = ClusterShape.ofData(3).names();
-    private static final int POSTGRES = 5432;
+    static final List<String> NAMES = ClusterShape.ofData(3).names();
+    static final int POSTGRES = 5432;
     private static final int RAFT = 7400;
     private static final int API = 7401;
     private static final int STANDBYS = NAMES.size() - 1;
@@ -38,19 +39,19 @@ final class NetworkedCluster implements AutoCloseable {
     private final UnpackedPrograms programs;
     private final AgentHome home;
     private final String login;
+    private final Path binaries = LocalCluster.postgresPrograms();
     private final Runnable onExit = this::removeOnExit;
 
     final NodeNetwork network;
+    final String password;
 
     private NetworkedCluster(UnpackedPrograms programs, NodeNetwork network) throws IOException {
         this.programs = programs;
         this.network = network;
         this.home = programs.home(0);
-        this.login = "/app?user=app&password="
-                + URLEncoder.encode(
-                        Files.readString(home.secrets().resolve("application.password"))
-                                .strip(),
-                        StandardCharsets.UTF_8)
+        this.password =
+                Files.readString(home.secrets().resolve("application.password")).strip();
+        this.login = "/app?user=app&password=" + URLEncoder.encode(password, StandardCharsets.UTF_8)
                 + "&connectTimeout=1&hostRecheckSeconds=0";
         Leftovers.add(onExit);
     }
@@ -156,14 +157,16 @@ final class NetworkedCluster implements AutoCloseable {
                     "  - {name: %s, raft: \"%s\", api: \"%s\", postgres: \"%s\"}%n",
                     peer, address(peer, RAFT), address(peer, API), address(peer, POSTGRES)));
         }
-        return text + "listen:\n  http: 127.0.0.1:8008\npostgres:\n  data: " + data(name) + "\n";
+        return text
+                + "primary_crash:\n  min_failover_interval: 0s\nlisten:\n  http: 0.0.0.0:8008\npostgres:\n  listen: 0.0.0.0:5432\n  data: "
+                + data(name) + "\n";
     }
 
     /**
      * Starts the node's supervisor in its own session, so that a signal that terminates this JVM does not stop it
      * prematurely.
      */
-    private void start(String name) {
+    void start(String name) {
         List<String> supervisor = ServerAccount.command(List.of(
                 home.directory().resolve("supervise").toString(), node(name).toString()));
         List<String> command = new ArrayList<>(List.of("setsid", "--fork"));
@@ -182,6 +185,87 @@ final class NetworkedCluster implements AutoCloseable {
         }
     }
 
+    /** Runs clusterctl in this process, and returns its output. */
+    String ask(String... arguments) {
+        ProgramRun run = clusterctl(arguments);
+        if (run.exitCode() != 0) {
+            throw new AssertionError(run.output() + describe());
+        }
+        return run.stdout().strip();
+    }
+
+    /** Returns the connection string that the manual recommends for the driver, without a password. */
+    String uri(String driver) {
+        return ask("uri", "--driver", driver, "--user", "app", "--database", "app");
+    }
+
+    /** Makes the first host of the connection strings the primary of a healthy cluster. */
+    String awaitFirstAsPrimary() {
+        String first = NAMES.get(0);
+        if (!awaitHealthy().primary().orElseThrow().equals(first)) {
+            ask("switchover", "--yes", "--to", first);
+            awaitHealthy();
+        }
+        return first;
+    }
+
+    void awaitSuccessorOf(String node) {
+        await(
+                "another primary than " + node,
+                LocalCluster.STARTUP_TIMEOUT,
+                now -> now.established().isPresent()
+                        && now.primary()
+                                .filter(primary -> !primary.equals(node))
+                                .isPresent());
+    }
+
+    /** Returns the directory of the unpacked archive. */
+    Path programs() {
+        return programs.programs();
+    }
+
+    /** Runs a command line on a node as its server's user, with the packaged programs. Returns the output. */
+    String shell(String name, String line) {
+        Map<String, String> environment = Map.of(
+                "PATH", programs().resolve("bin") + ":" + binaries + ":/usr/sbin:/usr/bin:/bin",
+                "JAVA_HOME", requireNonNull(System.getProperty("java.home")),
+                "XDG_CACHE_HOME", "/dev/null",
+                "QUORATE_CONFIG", node(name).resolve("quorate-agent.yaml").toString(),
+                "CLUSTERCTL_ACCESS",
+                        node(name).resolve("state/tls/operator.pem").toString(),
+                "CLUSTERCTL_LOCAL_SOCKET", "on",
+                "PGHOST", node(name).resolve("state/postgres/socket").toString());
+        return ProgramRun.of(environment, COMMAND, network.on(name, ServerAccount.command(List.of("sh", "-c", line))))
+                .checkedOutput();
+    }
+
+    /** Runs a statement as the superuser in the database app. */
+    String sql(String name, String statement) {
+        return shell(name, "psql -XAt -v ON_ERROR_STOP=1 app <<'END'\n" + statement + "\nEND");
+    }
+
+    long agent(String name) {
+        try {
+            return Long.parseLong(
+                    Files.readString(node(name).resolve("agent.pid")).strip());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Restarts the agent as a service manager does, and waits until the new one runs. */
+    void restartAgent(String name) throws IOException {
+        AgentLog log = AgentLog.of(node(name));
+        NodeProcesses.signal("TERM", agent(name));
+        awaitThat("the agent of " + name + " runs", Incident.STREAMS, log::isRunning);
+    }
+
+    void killPostmaster(String name) {
+        ProcessHandle.of(new NodeProcesses(data(name)).postmaster())
+                .orElseThrow()
+                .destroyForcibly();
+    }
+
     private ProgramRun clusterctl(String... arguments) {
         return InProcessClusterctl.run(home.directory(), addresses(NAMES, API), arguments);
     }
@@ -198,7 +282,7 @@ final class NetworkedCluster implements AutoCloseable {
         return network.address(name) + ":" + port;
     }
 
-    private Path node(String name) {
+    Path node(String name) {
         return home.directory().resolve(name);
     }
 
@@ -227,7 +311,7 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     /** Stops the node. Its server gets time to shut down, because a killed server leaks shared memory. */
-    private void stop(String name) {
+    void stop(String name) {
         NodeProcesses processes = new NodeProcesses(data(name));
         List<Long> servers = processes.postgres();
         network.pids(name).stream()

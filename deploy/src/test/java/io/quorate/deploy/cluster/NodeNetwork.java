@@ -31,6 +31,7 @@ final class NodeNetwork implements AutoCloseable {
     private static final String BRIDGE = "bridge";
     private static final String ATTACHED_TO = "master";
     private static final String DETACHED = "nomaster";
+    private static final String UNUSED_MAC = "02:00:00:00:00:01";
     private static final String UPLINK = "uplink";
 
     private final String id;
@@ -119,10 +120,45 @@ final class NodeNetwork implements AutoCloseable {
         isolate(other, "on");
     }
 
+    /** Takes the node's link down, as the loss of its host does. Nothing that it sends afterwards closes a connection. */
+    void unplug(String node) {
+        ip("-n", namespace(SWITCH), "link", "set", node, "down");
+    }
+
+    /** Partitions a node from the other nodes, but not from this machine, by giving them wrong hardware addresses. */
+    void partitionFromNodes(String node) {
+        for (String other : nodes) {
+            if (!other.equals(node)) {
+                ip("-n", namespace(node), "neigh", "replace", address(other), "lladdr", UNUSED_MAC, "dev", "eth0");
+                ip("-n", namespace(other), "neigh", "replace", address(node), "lladdr", UNUSED_MAC, "dev", "eth0");
+            }
+        }
+    }
+
+    /** Makes the node's connections to a port of other hosts fail, or lets them succeed again. */
+    void blockPort(String node, int port, boolean isBlocked) {
+        ip(
+                "-n",
+                namespace(node),
+                "rule",
+                isBlocked ? "add" : "del",
+                "ipproto",
+                "tcp",
+                "dport",
+                String.valueOf(port),
+                "unreachable");
+    }
+
+    /** Returns an address of the subnet that no host has. */
+    String spareAddress() {
+        return subnet + (OWN_HOST + 1);
+    }
+
     /** Heals all partitions. It is safe to call this method if there are none. */
     void heal() {
         for (String node : nodes) {
-            ip("-n", namespace(SWITCH), "link", "set", node, ATTACHED_TO, BRIDGE);
+            ip("-n", namespace(SWITCH), "link", "set", node, ATTACHED_TO, BRIDGE, "up");
+            ip("-n", namespace(node), "neigh", "flush", "dev", "eth0", "nud", "permanent");
             isolate(node, "off");
         }
     }

@@ -19,24 +19,41 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.DoubleSupplier;
 import java.util.stream.Collectors;
 
-/** Three nodes with Patroni and etcd on the loopback address. Closing the cluster kills them and deletes their files. */
+/** Three nodes with Patroni and etcd from Debian 13, each in its own network namespace. Closing the cluster kills them and deletes their files. */
 final class PatroniCluster implements ComparedCluster, AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int HTTP_TIMEOUT_MILLIS = 3000;
 
+    /** Has the settings of the HAProxy example in Patroni's documentation, without the statistics page. */
+    private static final String HAPROXY_CONFIGURATION = """
+    global
+        maxconn 100
+    defaults
+        mode tcp
+        retries 2
+        timeout client 30m
+        timeout connect 4s
+        timeout server 30m
+        timeout check 5s
+    listen primary
+        bind %s
+        option httpchk HEAD /primary
+        http-check expect status 200
+        default-server inter 3s fall 3 rise 2 on-marked-down shutdown-sessions
+    %s""";
+
     private final ClusterLocation location = ClusterLocation.singleUse(NODES.size());
     private final List<PatroniHost> hosts = new ArrayList<>();
     private final Runnable onExit = this::close;
-    private final String jdbcUrl;
-    private final String uri;
+    private final NodeNetwork network = NodeNetwork.of(NODES);
 
-    /** Creates a cluster with the PostgreSQL parameters, server certificate and client options of the given one. */
+    /** Creates a cluster with the PostgreSQL parameters and the server certificate of the given one. */
     PatroniCluster(ComparedCluster model) throws IOException {
         Leftovers.add(onExit);
         try {
             Map<String, String> parameters = ComparedParameters.configured(model);
             for (String node : NODES) {
-                hosts.add(new PatroniHost(node, location, parameters));
+                hosts.add(new PatroniHost(node, network, location.folder(), parameters));
                 host(node).startEtcd();
             }
             for (PatroniHost host : hosts) {
@@ -45,11 +62,7 @@ final class PatroniCluster implements ComparedCluster, AutoCloseable {
             String primary = awaitHealthy();
             sql(primary, "CREATE ROLE app LOGIN PASSWORD '" + PatroniHost.PASSWORD + "'");
             sql(primary, "CREATE DATABASE app OWNER app");
-            String addresses = hosts.stream().map(PatroniHost::postgresAddress).collect(Collectors.joining(","));
-            jdbcUrl = model.jdbcUrl()
-                    .replaceFirst("//[^/]*", "//" + addresses)
-                    .replaceFirst("password=[^&]*", "password=" + PatroniHost.PASSWORD);
-            uri = model.uri().replaceFirst("//[^/]*", "//app:" + PatroniHost.PASSWORD + "@" + addresses);
+
         } catch (IOException | RuntimeException | Error e) {
             close();
             throw e;
@@ -58,7 +71,7 @@ final class PatroniCluster implements ComparedCluster, AutoCloseable {
 
     /** Returns the version number of {@code patroni} or {@code etcd}. */
     static String version(String program) {
-        return succeed(List.of(program, "--version"))
+        return succeed(PatroniHost.command(program, "--version"))
                 .lines()
                 .findFirst()
                 .orElseThrow()
@@ -66,13 +79,22 @@ final class PatroniCluster implements ComparedCluster, AutoCloseable {
     }
 
     @Override
-    public String jdbcUrl() {
-        return jdbcUrl;
+    public Map<String, String> startRoutes(Routes routes) throws IOException {
+        String servers = NODES.stream()
+                .map(node ->
+                        "    server " + node + " " + host(node).postgresAddress() + " maxconn 100 check port 8008\n")
+                .collect(Collectors.joining());
+        return Map.of(HAPROXY, routes.haproxy(address -> HAPROXY_CONFIGURATION.formatted(address, servers)));
     }
 
     @Override
-    public String uri() {
-        return uri;
+    public NodeNetwork network() {
+        return network;
+    }
+
+    @Override
+    public String password() {
+        return PatroniHost.PASSWORD;
     }
 
     @Override
@@ -168,7 +190,7 @@ final class PatroniCluster implements ComparedCluster, AutoCloseable {
     @Override
     public void close() {
         hosts.forEach(PatroniHost::kill);
-        hosts.forEach(PatroniHost::removeControlGroup);
+        network.close();
         Leftovers.unregister(onExit);
         try {
             location.cleanUp();
@@ -200,10 +222,10 @@ final class PatroniCluster implements ComparedCluster, AutoCloseable {
     }
 
     private String patronictl(String... arguments) {
-        List<String> command = new ArrayList<>(
-                List.of("patronictl", "-c", hosts.get(0).configuration().toString()));
+        List<String> command = new ArrayList<>(PatroniHost.command(
+                "patronictl", "-c", hosts.get(0).configuration().toString()));
         command.addAll(List.of(arguments));
-        return succeed(command);
+        return succeed(network.on("n1", ServerAccount.command(command)));
     }
 
     private PatroniHost host(String node) {

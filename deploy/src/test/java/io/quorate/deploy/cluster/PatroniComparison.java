@@ -8,12 +8,17 @@ import static io.quorate.deploy.cluster.ComparedCluster.NODES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Measures two running clusters alternately, and saves the report in {@code output} after every round. */
@@ -24,9 +29,11 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
     private static final Duration PGBENCH_WARM_UP = Duration.ofSeconds(2);
     private static final Duration PGBENCH = Duration.ofSeconds(6);
     private static final Duration BEFORE_FAULT = Duration.ofSeconds(2);
-    private static final Duration AFTER_RESTART = Duration.ofSeconds(5);
 
-    /** Replaces the epoch, which Patroni does not have, with the timeline. Every promotion starts a new one. */
+    /** The writes must continue for this long before an outage counts as over. */
+    private static final Duration SETTLED = Duration.ofSeconds(1);
+
+    /** Returns the timeline. Every promotion starts a new one. */
     private static final String TIMELINE =
             "SELECT ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint";
 
@@ -106,31 +113,34 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
         }
     }
 
-    /** Discards one event on each cluster, so that no sample is the first event of the agents. */
+    /** Discards one event, so that no sample is the first event of the agents. */
     private void repeated(String figure, Event event) throws IOException, SQLException {
-        for (ComparedCluster cluster : both()) {
-            outageMillis(cluster, event, Duration.ZERO);
-        }
-        for (int round = 0; round < ROUNDS; round++) {
-            Duration delay = delay(round, ROUNDS);
-            pair(figure, "ms", round, cluster -> outageMillis(cluster, event, delay));
+        try (Routes routes = new Routes()) {
+            Clients ofQuorate = Clients.start(quorate, routes);
+            Clients ofPatroni = Clients.start(patroni, routes);
+            ofQuorate.outageMillis(event, Duration.ZERO);
+            for (int round = 0; round < ROUNDS; round++) {
+                Duration delay = delay(round, ROUNDS);
+                compare(figure, ofQuorate.outageMillis(event, delay), ofPatroni.outageMillis(event, delay));
+            }
         }
     }
 
-    /**
-     * Restarts only Quorate's agents. Patroni has no JIT compiler to warm up, and version 3.0.2 can clear
-     * {@code synchronous_standby_names} when it is restarted beside a running primary.
-     */
+    /** Restarts only Quorate's agents and its controller, because Patroni has no JIT compiler to warm up. */
     private void first(String figure, Event event) throws IOException, SQLException {
-        for (int round = 0; round < FIRST_ROUNDS; round++) {
-            restartAgents(quorate);
-            sleep(AFTER_RESTART);
-            Duration delay = delay(round, FIRST_ROUNDS);
-            pair(
-                    figure + ", first after the agents' start",
-                    "ms",
-                    round,
-                    cluster -> outageMillis(cluster, event, delay));
+        try (Routes lasting = new Routes()) {
+            Clients ofPatroni = Clients.start(patroni, lasting);
+            for (int round = 0; round < FIRST_ROUNDS; round++) {
+                restartAgents(quorate);
+                try (Routes routes = new Routes()) {
+                    Clients ofQuorate = Clients.start(quorate, routes);
+                    Duration delay = delay(round, FIRST_ROUNDS);
+                    compare(
+                            figure + ", first after the agents' start",
+                            ofQuorate.outageMillis(event, delay),
+                            ofPatroni.outageMillis(event, delay));
+                }
+            }
         }
     }
 
@@ -149,55 +159,123 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
      * the 30 seconds that must pass between eager failovers.
      */
     private void hostLost() throws IOException, SQLException {
-        for (int round = 0; round < ROUNDS; round++) {
-            Duration delay = delay(round, ROUNDS);
+        try (Routes routes = new Routes()) {
+            Clients standard = Clients.start(quorate, routes);
+            Clients ofPatroni = Clients.start(patroni, routes);
+            // The configuration of HAProxy depends on the policy.
             quorate.setEagerFailover(true);
-            double eager = outageMillis(quorate, Event.HOST_LOST, delay);
-            quorate.setEagerFailover(false);
-            double reference = outageMillis(patroni, Event.HOST_LOST, delay);
-            report.compare("host lost", "ms", outageMillis(quorate, Event.HOST_LOST, delay), reference);
-            report.compare("host lost, eager failover", "ms", eager, reference);
-            save();
+            Clients ofEager = Clients.start(quorate, routes);
+            for (int round = 0; round < ROUNDS; round++) {
+                Duration delay = delay(round, ROUNDS);
+                quorate.setEagerFailover(true);
+                Map<String, Double> eager = ofEager.outageMillis(Event.HOST_LOST, delay);
+                quorate.setEagerFailover(false);
+                Map<String, Double> reference = ofPatroni.outageMillis(Event.HOST_LOST, delay);
+                compare("host lost", standard.outageMillis(Event.HOST_LOST, delay), reference);
+                compare("host lost, eager failover", eager, reference);
+            }
         }
     }
 
-    /** Spreads the events evenly over one second, which is both the renewal interval and {@code loop_wait}. */
-    private static Duration delay(int round, int rounds) {
-        return BEFORE_FAULT.plus(Duration.ofSeconds(round).dividedBy(rounds));
+    /** Compares each route of Quorate with Patroni behind HAProxy. */
+    private void compare(String figure, Map<String, Double> ofQuorate, Map<String, Double> ofPatroni)
+            throws IOException {
+        double reference = Objects.requireNonNull(ofPatroni.get(ComparedCluster.HAPROXY));
+        ofQuorate.forEach(
+                (route, outage) -> report.compare(figure + ", Quorate through " + route, "ms", outage, reference));
+        save();
     }
 
-    /** Returns the write outage, after the cluster has recovered and every acknowledged row has been found. */
-    private static double outageMillis(ComparedCluster cluster, Event event, Duration delay)
-            throws IOException, SQLException {
-        String primary = cluster.awaitHealthy();
-        String url = cluster.jdbcUrl() + NO_TLS;
-        InsertLoad load = InsertLoad.start(url, "benchmark", BenchmarkIT.BETWEEN_ATTEMPTS, TIMELINE);
-        List<Answer> around;
-        try (load) {
-            long timeline = load.acknowledgements().all().get(0).epoch();
-            sleep(delay);
+    /** Spreads the events evenly over the 3 s between HAProxy's checks, and so over the renewals and {@code loop_wait}. */
+    private static Duration delay(int round, int rounds) {
+        return BEFORE_FAULT.plus(Duration.ofSeconds(3L * round).dividedBy(rounds));
+    }
+
+    /** The routes to one cluster, as JDBC URLs without options. */
+    private record Clients(ComparedCluster cluster, Map<String, String> urls) {
+        static Clients start(ComparedCluster cluster, Routes routes) throws IOException {
+            Map<String, String> urls = new TreeMap<>(cluster.startRoutes(routes));
+            urls.replaceAll((route, address) -> "jdbc:postgresql://" + address + login(cluster));
+            return new Clients(cluster, urls);
+        }
+
+        /** Returns the write outage of each route, after the cluster has recovered and every acknowledged row has been found. */
+        Map<String, Double> outageMillis(Event event, Duration delay) throws IOException, SQLException {
+            String primary = cluster.awaitHealthy();
+            Map<String, InsertLoad> loads = new TreeMap<>();
+            Map<String, Double> outages = new TreeMap<>();
+            try {
+                for (Map.Entry<String, String> route : urls.entrySet()) {
+                    awaitOnlyPrimary(route.getValue());
+                    loads.put(
+                            route.getKey(),
+                            InsertLoad.start(route.getValue(), route.getKey(), BenchmarkIT.BETWEEN_ATTEMPTS, TIMELINE));
+                }
+                sleep(delay);
+                inject(event, primary);
+                long settled = System.nanoTime() + SETTLED.toNanos();
+                Waiting.until(
+                        "the clients write again",
+                        Incident.STREAMS,
+                        () -> loads.values().stream()
+                                .noneMatch(load -> load.acknowledgements()
+                                        .begunAfter(settled)
+                                        .isEmpty()),
+                        cluster::describe);
+                loads.forEach((route, load) -> outages.put(
+                        route, (double) load.acknowledgements().longestGap().toMillis()));
+            } finally {
+                loads.values().forEach(InsertLoad::close);
+            }
+            if (event == Event.HOST_LOST) {
+                cluster.network().heal();
+                cluster.startHost(primary);
+            }
+            try (ServerProbe probe = new ServerProbe("jdbc:" + direct(cluster))) {
+                for (InsertLoad load : loads.values()) {
+                    Set<Long> missing = new TreeSet<>(load.acknowledgements().ids());
+                    missing.removeAll(probe.ids(load.table()));
+                    assertThat(missing)
+                            .as("acknowledged rows that %s lost after %s", cluster, event)
+                            .isEmpty();
+                }
+            }
+            return outages;
+        }
+
+        private void inject(Event event, String primary) {
             switch (event) {
                 case SWITCHOVER -> cluster.switchover();
                 case POSTGRESQL_KILLED -> cluster.killPostmaster(primary);
-                case HOST_LOST -> cluster.crashHost(primary);
+                case HOST_LOST -> {
+                    cluster.network().unplug(primary);
+                    cluster.crashHost(primary);
+                }
             }
-            around = BenchmarkIT.awaitNextEpoch(load, timeline, cluster::describe);
         }
-        if (event == Event.HOST_LOST) {
-            cluster.startHost(primary);
+
+        /** Waits until HAProxy, which uses its servers in turn, has noticed the previous event. */
+        private void awaitOnlyPrimary(String url) {
+            Waiting.until(
+                    "the route leads only to the primary",
+                    Incident.STREAMS,
+                    () -> NODES.stream().allMatch(turn -> {
+                        try (ServerProbe probe = new ServerProbe(url)) {
+                            return "f".equals(probe.value("SELECT pg_is_in_recovery()"));
+                        } catch (SQLException noServer) {
+                            return false;
+                        }
+                    }),
+                    cluster::describe);
         }
-        cluster.awaitHealthy();
-        Set<Long> missing = new TreeSet<>(load.acknowledgements().ids());
-        try (ServerProbe probe = new ServerProbe(url)) {
-            missing.removeAll(probe.ids(load.table()));
-        }
-        assertThat(missing)
-                .as(
-                        "acknowledged rows that %s lost after %s",
-                        cluster.getClass().getSimpleName(), event)
-                .isEmpty();
-        return (double)
-                Duration.ofNanos(around.get(1).at() - around.get(0).at()).toMillis();
+    }
+
+    private static String direct(ComparedCluster cluster) {
+        return "postgresql://" + cluster.network().address(cluster.awaitHealthy()) + login(cluster);
+    }
+
+    private static String login(ComparedCluster cluster) {
+        return "/app?user=app&password=" + URLEncoder.encode(cluster.password(), StandardCharsets.UTF_8);
     }
 
     /** Measures both clusters. Every second round begins with Patroni. */
@@ -216,7 +294,7 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
     }
 
     private Pgbench pgbench(ComparedCluster cluster) {
-        return new Pgbench(cluster.uri() + NO_TLS, output);
+        return new Pgbench(direct(cluster) + NO_TLS, output);
     }
 
     private static List<IdleCost> idleCosts(ComparedCluster cluster) throws IOException {

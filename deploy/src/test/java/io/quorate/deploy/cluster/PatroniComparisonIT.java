@@ -56,8 +56,9 @@ class PatroniComparisonIT {
                 .toList();
         assumeTrue(!parts.isEmpty());
         Path output = Path.of(System.getProperty("benchmark.output"));
-        try (LocalCluster local = LocalCluster.up(ComparedCluster.NODES.size(), ClusterTemplate.REPEATED_FAILOVERS)) {
-            ComparedQuorate quorate = new ComparedQuorate(local);
+        UnpackedPrograms.ofThisRun().recordClasses();
+        try (NetworkedCluster cluster = NetworkedCluster.up()) {
+            ComparedQuorate quorate = new ComparedQuorate(cluster);
             try (PatroniCluster patroni = new PatroniCluster(quorate)) {
                 ComparedParameters.assertEqual(quorate, patroni);
                 PatroniComparison comparison = new PatroniComparison(quorate, patroni, report, output);

@@ -17,11 +17,11 @@ import java.util.stream.Stream;
 final class PatroniHost {
     static final String PASSWORD = UUID.randomUUID().toString();
 
-    // The offsets of the ports, which PortBases has found to be free.
-    private static final int POSTGRES = 0;
-    private static final int ETCD_CLIENT = 100;
-    private static final int ETCD_PEER = 200;
-    private static final int REST = 300;
+    private static final Path DEBIAN = ExternalProgram.fromDebian13("patroni");
+    private static final int POSTGRES = 5432;
+    private static final int ETCD_CLIENT = 2379;
+    private static final int ETCD_PEER = 2380;
+    private static final int REST = 8008;
 
     /** Patroni requires {@code loop_wait + 2 * retry_timeout <= ttl}. */
     private static final String CONFIGURATION = """
@@ -38,7 +38,7 @@ final class PatroniHost {
                 postgresql: {use_pg_rewind: true, parameters: %4$s}
               initdb: [data-checksums, encoding: UTF8, locale: C.UTF-8]
             postgresql:
-              listen: "%5$s"
+              listen: "0.0.0.0:5432"
               connect_address: "%5$s"
               data_dir: "%6$s/data"
               pgpass: "%6$s/pgpass"
@@ -51,21 +51,21 @@ final class PatroniHost {
                 replication: {username: replicator, password: "%8$s", sslmode: require, channel_binding: require}
               pg_hba:
                 - local all all trust
-                - host all all 127.0.0.1/32 scram-sha-256
-                - hostssl replication replicator 127.0.0.1/32 scram-sha-256
+                - host all all all scram-sha-256
+                - hostssl replication replicator all scram-sha-256
             watchdog: {mode: "off"}
             """;
 
     private final String name;
-    private final int portBase;
+    private final NodeNetwork network;
     private final Path home;
     private final Path binaries = LocalCluster.postgresPrograms();
     private final Map<String, Process> programs = new HashMap<>();
 
-    PatroniHost(String name, ClusterLocation location, Map<String, String> parameters) throws IOException {
+    PatroniHost(String name, NodeNetwork network, Path folder, Map<String, String> parameters) throws IOException {
         this.name = name;
-        this.portBase = location.portBase();
-        this.home = ServerAccount.newDirectory(location.folder());
+        this.network = network;
+        this.home = ServerAccount.newDirectory(folder);
         Files.writeString(
                 configuration(),
                 CONFIGURATION.formatted(
@@ -99,7 +99,7 @@ final class PatroniHost {
     }
 
     List<String> psqlCommand(String statement) {
-        String connection = "host=" + home + " port=" + port(name, POSTGRES) + " user=postgres";
+        String connection = "host=" + home + " user=postgres";
         return List.of(binaries.resolve("psql").toString(), "-XAtc", statement, connection);
     }
 
@@ -149,11 +149,9 @@ final class PatroniHost {
 
     /** Starts a program without the caller's environment, whose variables could point it to another cluster. */
     private void start(String program, String... arguments) throws IOException {
-        List<String> command =
-                new ArrayList<>(List.of("setsid", ExternalProgram.find(program).toString()));
-        command.addAll(List.of(arguments));
-        ProcessBuilder builder = new ProcessBuilder(controlGroupCommand(
-                        "enter_control_group " + name + "; exec \"$@\"", ServerAccount.command(command)))
+        List<String> command = new ArrayList<>(List.of("setsid"));
+        command.addAll(command(program, arguments));
+        ProcessBuilder builder = new ProcessBuilder(network.on(name, ServerAccount.command(command)))
                 .directory(home.toFile())
                 // After the postmaster is killed, a backend can read its standard input and would block on a pipe.
                 .redirectInput(Path.of("/dev/null").toFile())
@@ -165,41 +163,19 @@ final class PatroniHost {
         programs.put(program, builder.start());
     }
 
-    /** Removes the control group of a node that has been killed. */
-    void removeControlGroup() {
-        System.err.print(ProgramRun.of(
-                        Map.of(), Incident.WRITABLE, controlGroupCommand("remove_control_group " + name, List.of()))
-                .stderr());
-    }
-
-    /**
-     * Returns a command that runs a script with the functions that give each of Quorate's local nodes a CPU control
-     * group, where that is possible. Without such a group, each backend of Patroni could weigh as much as a whole node.
-     */
-    private List<String> controlGroupCommand(String script, List<String> arguments) {
-        String preamble = ". \"$1/lib.sh\"; . \"$1/control-group.sh\"; dir=$2 owner=$3; shift 3; ";
-        return Stream.concat(
-                        Stream.of(
-                                "bash",
-                                "-c",
-                                preamble + script,
-                                "bench",
-                                LocalCluster.SCRIPTS.toString(),
-                                home.toString(),
-                                ServerAccount.name()),
-                        arguments.stream())
-                .toList();
+    /** Returns the command that runs etcd or one of Patroni's programs. */
+    static List<String> command(String program, String... arguments) {
+        Stream<String> start = program.equals("etcd")
+                ? Stream.of(DEBIAN + "/bin/etcd")
+                : Stream.of(DEBIAN + "/bin/python3", DEBIAN + "/root/usr/bin/" + program);
+        return Stream.concat(start, Stream.of(arguments)).toList();
     }
 
     private Process process(String program) {
         return Objects.requireNonNull(programs.get(program), program + " is not running on " + name);
     }
 
-    private String address(String node, int offset) {
-        return "127.0.0.1:" + port(node, offset);
-    }
-
-    private int port(String node, int offset) {
-        return portBase + offset + Integer.parseInt(node.substring(1));
+    private String address(String node, int port) {
+        return network.address(node) + ":" + port;
     }
 }

@@ -23,6 +23,14 @@ record ProgramRun(int exitCode, String stdout, String stderr) {
         return "exit code " + exitCode + "\n" + stdout + stderr;
     }
 
+    /** Returns the standard output without surrounding white space, or fails if the program did. */
+    String checkedOutput() {
+        if (exitCode != 0) {
+            throw new AssertionError(output());
+        }
+        return stdout.strip();
+    }
+
     /** Parses the standard output as JSON. Returns a missing node if the output is blank. */
     JsonNode json() {
         try {

@@ -24,6 +24,7 @@ final class UnpackedPrograms {
 
     private final Path folder;
     private final Path programs;
+    private boolean hasClassArchives;
 
     private UnpackedPrograms(Path folder) throws IOException {
         this.folder = folder;
@@ -54,6 +55,20 @@ final class UnpackedPrograms {
                         unpacked.programs.toString()));
         assertThat(run.exitCode()).as(run.output()).isZero();
         return unpacked;
+    }
+
+    /** Creates the class data archives as the Debian packages do, unless that was done before. This requires root. */
+    void recordClasses() {
+        for (String script : hasClassArchives ? List.<String>of() : List.of("record-classes", "record-agent")) {
+            ProgramRun.of(
+                            Map.of("JAVA_HOME", requireNonNull(System.getProperty("java.home"))),
+                            Duration.ofMinutes(4),
+                            List.of(
+                                    "bash",
+                                    programs.resolve("libexec").resolve(script).toString()))
+                    .checkedOutput();
+        }
+        hasClassArchives = true;
     }
 
     /** Returns the directory that contains {@code bin}. */
