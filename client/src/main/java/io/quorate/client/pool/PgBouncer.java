@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -147,37 +148,60 @@ final class PgBouncer implements Pool {
     public void closeOldConnections(Endpoint primary) throws IOException, InterruptedException {
         try (PgBouncerConsole console = PgBouncerConsole.open(socket)) {
             long end = System.nanoTime() + OLD_CONNECTION_WAIT.toNanos();
-            while (!withFormerConnections(console, primary).isEmpty() && end - System.nanoTime() > 0) {
+            while (!formerConnections(console, primary).isEmpty() && end - System.nanoTime() > 0) {
                 Thread.sleep(POLL.multipliedBy(10).toMillis());
             }
-            for (String database : withFormerConnections(console, primary)) {
+            List<Map<String, String>> stuck = formerConnections(console, primary);
+            if (stuck.stream().anyMatch(server -> server.containsKey("id"))) {
+                killClients(console, values(stuck, "ptr"));
+                return;
+            }
+            for (String database : values(stuck, "database")) {
                 kill(console, database);
             }
         }
     }
 
-    private static Set<String> withFormerConnections(PgBouncerConsole console, Endpoint primary) throws IOException {
+    private static List<Map<String, String>> formerConnections(PgBouncerConsole console, Endpoint primary)
+            throws IOException {
         Set<String> following = console.run("SHOW DATABASES").stream()
                 .filter(database -> pointsTo(database, primary) && "0".equals(database.get("paused")))
                 .map(database -> database.getOrDefault("name", ""))
                 .collect(Collectors.toSet());
         return console.run("SHOW SERVERS").stream()
-                // A login counts too, because a pool opens only one connection at a time.
-                .filter(server -> "1".equals(server.get("close_needed"))
-                        && Set.of("active", "new").contains(server.getOrDefault("state", "")))
-                .map(server -> server.getOrDefault("database", ""))
-                .filter(following::contains)
-                .collect(Collectors.toSet());
+                .filter(server -> "1".equals(server.get("close_needed")) && "active".equals(server.get("state")))
+                .filter(server -> following.contains(server.get("database")))
+                .toList();
+    }
+
+    private static Set<String> values(List<Map<String, String>> rows, String column) {
+        return rows.stream().map(row -> row.getOrDefault(column, "")).collect(Collectors.toSet());
+    }
+
+    /** Closes only the clients of the given server connections. Version 1.24 has added this command and the column id. */
+    private void killClients(PgBouncerConsole console, Set<String> servers) throws IOException {
+        for (Map<String, String> client : console.run("SHOW CLIENTS")) {
+            if (servers.contains(client.get("link"))) {
+                console.run("KILL_CLIENT " + client.get("id"));
+            }
+        }
+        log.accept("killed " + servers.size() + " connections that were stuck on the previous primary");
     }
 
     /**
-     * Kills all connections of the database, because PgBouncer 1.18 cannot kill a single connection. KILL leaves the
+     * Kills all connections of the database, because PgBouncer before 1.24 cannot kill a single connection. KILL leaves the
      * database paused, so it is resumed afterwards.
      */
     private void kill(PgBouncerConsole console, String database) throws IOException {
         String name = " \"" + database.replace("\"", "\"\"") + "\"";
         ResumeGuard killGuard = ResumeGuard.start(socket, RESUME + name, KILL_TIMEOUT);
         try {
+            // PgBouncer can crash if KILL frees the pool of a client that is still authenticating.
+            long end = System.nanoTime() + LOGIN_WAIT.toNanos();
+            while (!console.run("SHOW LISTS").contains(Map.of("list", "login_clients", "items", "0"))
+                    && end - System.nanoTime() > 0) {
+                LockSupport.parkNanos(POLL.toNanos());
+            }
             console.run("KILL" + name);
             console.run(RESUME + name);
         } catch (IOException e) {

@@ -121,7 +121,7 @@ class PgBouncerIT {
             try (Connection hanging = begin(pool)) {
                 cluster.succeed("freeze", incident.primary(), "host");
 
-                pool.awaitOutput(follower, "killed all connections of database app");
+                pool.awaitOutput(follower, "stuck on the previous primary");
                 assertThatThrownBy(hanging::commit).isInstanceOf(SQLException.class);
                 pool.awaitServer(awaitSuccessor(incident));
             } finally {
