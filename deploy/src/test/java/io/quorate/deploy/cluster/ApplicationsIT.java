@@ -138,6 +138,7 @@ class ApplicationsIT {
     @Test
     void clients_recover_from_a_lost_host() throws IOException {
         failOver("host lost", cluster.network::unplug);
+        assertThat(routes.describe()).as("KILL can crash PgBouncer").doesNotContain("KILL 'app'");
     }
 
     @Test
@@ -163,6 +164,8 @@ class ApplicationsIT {
     @Test
     void no_transaction_fails_while_the_agent_restarts_or_a_standby_is_partitioned_or_rebuilt() throws IOException {
         List<Attempt> attempts = survive("agent restarted, standby partitioned and rebuilt", primary -> {
+            cluster.ask("reinit", "n2", "--yes");
+            cluster.awaitHealthy();
             cluster.restartAgent(primary);
             cluster.awaitHealthy();
             cluster.network.partitionFromNodes("n2");
@@ -173,8 +176,6 @@ class ApplicationsIT {
                             .filter(members -> !members.contains("n2"))
                             .isPresent());
             cluster.network.heal();
-            cluster.awaitHealthy();
-            cluster.ask("reinit", "n2", "--yes");
         });
         assertThat(attempts)
                 .filteredOn(attempt -> !attempt.isOk() && !attempt.client().startsWith(CLUSTER))

@@ -3,6 +3,9 @@ package io.quorate.deploy.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.function.DoubleSupplier;
@@ -101,5 +104,13 @@ final class ComparedQuorate implements ComparedCluster {
 
     void setEagerFailover(boolean isEnabled) {
         cluster.ask("policy", "set", "eager_failover=" + isEnabled, "--yes");
+    }
+
+    /** Returns when the agent opened the primary to clients, as a value of {@link System#nanoTime}. */
+    long admissionNanos() throws IOException {
+        Instant written = Files.getLastModifiedTime(
+                        cluster.node(awaitHealthy()).resolve("state/postgres/admission.conf"))
+                .toInstant();
+        return System.nanoTime() - Duration.between(written, Instant.now()).toNanos();
     }
 }

@@ -151,6 +151,10 @@ class HttpIT {
                 assertThat(cluster.succeed("clusterctl", "status").toString())
                         .contains("could not listen on 127.0.0.1:" + patroni.getLocalPort());
             }
+            cluster.awaitThat(
+                    "the agent has its port",
+                    DETECTION_TIMEOUT,
+                    () -> cluster.run("clusterctl", "haproxy").exitCode() == 0);
             Path authority = cluster.node("n1").resolveSibling("secrets/authority.pem");
             int writes = FreePorts.next();
             int queries = FreePorts.next();

@@ -116,8 +116,8 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
     /** Discards one event, so that no sample is the first event of the agents. */
     private void repeated(String figure, Event event) throws IOException, SQLException {
         try (Routes routes = new Routes()) {
-            Clients ofQuorate = Clients.start(quorate, routes);
-            Clients ofPatroni = Clients.start(patroni, routes);
+            Clients ofQuorate = Clients.start(quorate, routes, report);
+            Clients ofPatroni = Clients.start(patroni, routes, report);
             ofQuorate.outageMillis(event, Duration.ZERO);
             for (int round = 0; round < ROUNDS; round++) {
                 Duration delay = delay(round, ROUNDS);
@@ -129,11 +129,11 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
     /** Restarts only Quorate's agents and its controller, because Patroni has no JIT compiler to warm up. */
     private void first(String figure, Event event) throws IOException, SQLException {
         try (Routes lasting = new Routes()) {
-            Clients ofPatroni = Clients.start(patroni, lasting);
+            Clients ofPatroni = Clients.start(patroni, lasting, report);
             for (int round = 0; round < FIRST_ROUNDS; round++) {
                 restartAgents(quorate);
                 try (Routes routes = new Routes()) {
-                    Clients ofQuorate = Clients.start(quorate, routes);
+                    Clients ofQuorate = Clients.start(quorate, routes, report);
                     Duration delay = delay(round, FIRST_ROUNDS);
                     compare(
                             figure + ", first after the agents' start",
@@ -160,11 +160,11 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
      */
     private void hostLost() throws IOException, SQLException {
         try (Routes routes = new Routes()) {
-            Clients standard = Clients.start(quorate, routes);
-            Clients ofPatroni = Clients.start(patroni, routes);
+            Clients standard = Clients.start(quorate, routes, report);
+            Clients ofPatroni = Clients.start(patroni, routes, report);
             // The configuration of HAProxy depends on the policy.
             quorate.setEagerFailover(true);
-            Clients ofEager = Clients.start(quorate, routes);
+            Clients ofEager = Clients.start(quorate, routes, report);
             for (int round = 0; round < ROUNDS; round++) {
                 Duration delay = delay(round, ROUNDS);
                 quorate.setEagerFailover(true);
@@ -192,11 +192,11 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
     }
 
     /** The routes to one cluster, as JDBC URLs without options. */
-    private record Clients(ComparedCluster cluster, Map<String, String> urls) {
-        static Clients start(ComparedCluster cluster, Routes routes) throws IOException {
+    private record Clients(ComparedCluster cluster, Map<String, String> urls, BenchmarkReport report) {
+        static Clients start(ComparedCluster cluster, Routes routes, BenchmarkReport report) throws IOException {
             Map<String, String> urls = new TreeMap<>(cluster.startRoutes(routes));
             urls.replaceAll((route, address) -> "jdbc:postgresql://" + address + login(cluster));
-            return new Clients(cluster, urls);
+            return new Clients(cluster, urls, report);
         }
 
         /** Returns the write outage of each route, after the cluster has recovered and every acknowledged row has been found. */
@@ -239,6 +239,16 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
                             .as("acknowledged rows that %s lost after %s", cluster, event)
                             .isEmpty();
                 }
+            }
+            if (cluster instanceof ComparedQuorate own) {
+                long admitted = own.admissionNanos();
+                loads.forEach((route, load) -> report.add(
+                        event + ": from the admission of clients to a commit through " + route,
+                        Duration.ofNanos(load.acknowledgements().all().stream()
+                                .mapToLong(answer -> answer.at() - admitted)
+                                .filter(after -> after > 0)
+                                .findFirst()
+                                .orElseThrow())));
             }
             return outages;
         }
