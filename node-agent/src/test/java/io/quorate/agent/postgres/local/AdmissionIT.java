@@ -12,9 +12,12 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -214,5 +217,46 @@ class AdmissionIT {
         return Files.exists(arguments)
                 ? new String(Files.readAllBytes(arguments), StandardCharsets.UTF_8).replace('\0', ' ')
                 : "";
+    }
+
+    /** A named pipe in place of a WAL segment holds up the replay until the start asks whether another node is the primary. */
+    @Test
+    void a_long_replay_beside_a_primary_closes_the_tcp_port_until_the_next_start()
+            throws IOException, InterruptedException {
+        TestServer b = servers.node(1);
+        servers.makePrimary(a);
+        servers.makeStandby(b, a);
+        servers.await(() -> b.observe().receiver().isStreaming(), servers::logs);
+        b.execute("SELECT pg_wal_replay_pause()");
+        // This WAL exceeds the read-ahead of recovery, so the standby is consistent before it opens the pipe.
+        a.execute("CREATE TABLE backlog AS SELECT generate_series(1, 50000)");
+        a.execute("SELECT pg_switch_wal(); CREATE TABLE after_switch ()");
+        Path segment = b.dataFile("pg_wal/"
+                + a.query("SELECT pg_walfile_name(pg_current_wal_lsn())").get(0));
+        servers.await(() -> Files.exists(segment), servers::logs);
+        b.done(b.server().stopFast(LIMIT));
+        Path aside = Files.move(segment, servers.root().resolve("segment"));
+        assertThat(new ProcessBuilder("mkfifo", "-m", "666", segment.toString())
+                        .start()
+                        .waitFor())
+                .isZero();
+
+        b.done(b.server().startFenced(LIMIT, () -> replacePipe(segment, aside)));
+
+        assertThat(b.query("SHOW listen_addresses")).containsExactly("");
+        assertThatThrownBy(() -> b.queryAsApplication("SELECT 1")).hasMessageContaining("refused");
+        b.done(b.server().stopFast(LIMIT));
+        b.done(b.server().startFenced(LIMIT));
+        assertThatThrownBy(() -> b.queryAsApplication("SELECT 1")).hasMessageContaining("no pg_hba.conf entry");
+    }
+
+    /** Opens the pipe, which releases its reader, and puts the file in its place. */
+    private static boolean replacePipe(Path pipe, Path file) {
+        try (FileChannel open = FileChannel.open(pipe, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+            Files.move(file, pipe, StandardCopyOption.ATOMIC_MOVE);
+            return open.isOpen();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }
