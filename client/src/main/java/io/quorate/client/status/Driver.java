@@ -12,7 +12,7 @@ enum Driver {
     SQLALCHEMY("", "sqlalchemy", "sqlalchemy-psycopg"),
     SQLALCHEMY_PSYCOPG2("", "sqlalchemy-psycopg2"),
     JDBC(
-            "pgjdbc detects a lost host only by socketTimeout, which also ends every statement that runs for 10 s, and a pool such as HikariCP then needs over a minute to discard its connections",
+            "pgjdbc detects a lost host only by socketTimeout, which also ends every statement that runs for 10 s, and a pool such as HikariCP can then need a minute to discard its connections",
             "jdbc"),
     NPGSQL("Npgsql detects a lost host only by its command timeout of 30 s if it has just sent a statement", "npgsql"),
     ASYNCPG(

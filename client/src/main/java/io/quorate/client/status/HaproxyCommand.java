@@ -20,10 +20,7 @@ import picocli.CommandLine.Option;
             "Print a complete HAProxy configuration, for applications that need session state.",
             "One port leads to the primary, and holds new connections while there is none. The other leads to the standbys."
         },
-        footer = {
-            "  clusterctl haproxy > haproxy.cfg",
-            "  clusterctl haproxy --primary 0.0.0.0:5000 --standbys 0.0.0.0:5001"
-        })
+        footer = {"  clusterctl haproxy", "  clusterctl haproxy --primary 0.0.0.0:5000 --standbys 0.0.0.0:5001"})
 public final class HaproxyCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
