@@ -101,7 +101,7 @@ class PackagesIT {
                 .lines()
                 .filter(name -> !name.endsWith("/"))
                 .map(name -> name.substring(name.indexOf('/') + 1))
-                .filter(name -> name.matches("(bin|lib|libexec|conf|share/bash-completion|share/monitoring)/.*"))
+                .filter(name -> name.matches("(bin|lib|libexec|conf|share/(bash-completion|monitoring|keepalived))/.*"))
                 // On Debian, systemd restarts the agent instead.
                 .filter(name -> !name.equals("libexec/restarts.sh"))
                 .toList();
