@@ -215,6 +215,48 @@ class LostWalIT {
 
     @Tag("slow")
     @Test
+    void the_loss_of_a_forced_failover_is_unknown_if_no_agent_has_seen_the_commits() throws IOException, SQLException {
+        try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
+            String primary = cluster.awaitHealthy(Incident.STREAMS).primary().orElseThrow();
+            List<String> standbys = cluster.dataNamesExcept(primary);
+            standbys.forEach(
+                    node -> cluster.succeed("clusterctl", "member", "set", node, "--no-sync", "--few-standbys"));
+            cluster.await(
+                    "commits wait for no standby",
+                    Incident.STREAMS,
+                    now -> now.established().equals(Optional.of(List.of())));
+            try (ServerProbe probe = cluster.probe(primary)) {
+                assertThat(probe.isWritable()).isTrue();
+                NodeProcesses.signal("STOP", IdleCost.of(cluster, primary).agent());
+                NodeProcesses.signal("STOP", cluster.processes(primary).postmaster());
+                RejoinFaultsIT.stopProcesses(cluster, primary, "walsender");
+                assertThat(probe.value("SELECT pg_logical_emit_message(true, 'test', 'only here')"))
+                        .isNotEmpty();
+            }
+            cluster.crash(primary, "host");
+            cluster.await(
+                    "the lease has ended",
+                    Incident.STREAMS,
+                    now -> now.isQuorum() && now.json().path("lease").isNull());
+
+            cluster.succeed("clusterctl", "failover", "--to", standbys.get(0), "--yes");
+            cluster.start(primary);
+
+            assertThat(cluster.succeed("clusterctl", "history").stdout()).contains("unknown");
+            assertThat(cluster.succeed("clusterctl", "-o", "json", "history")
+                            .json()
+                            .findValuesAsText("loss_known"))
+                    .contains("false");
+            cluster.await(
+                    "the discarded commit is a problem",
+                    Incident.STREAMS,
+                    now -> now.isStreaming(primary)
+                            && now.problemsOf(primary).toString().contains("committed"));
+        }
+    }
+
+    @Tag("slow")
+    @Test
     void a_single_node_waits_until_the_operator_accepts_the_loss() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.create(ClusterShape.ofData(1))) {
             Incident incident = Incident.in(cluster, new MeasurementTable());
