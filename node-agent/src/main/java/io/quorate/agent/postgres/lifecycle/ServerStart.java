@@ -443,13 +443,14 @@ public final class ServerStart {
         AwaitedWal awaited = new AwaitedWal(context.processes(), context.files());
         while (!deadline.hasPassed()) {
             try (ServerSession session = open(deadline)) {
-
                 Optional<WalPosition> position = replayedWithin(session, deadline);
                 if (position.isPresent()) {
                     requireClientSessions(deadline);
                     return position;
                 }
                 if (++rounds >= LONG_REPLAY_ROUNDS && !isWithoutTcp && hasOtherPrimary.getAsBoolean()) {
+                    // This start records its settings as working, so the next one would not check them.
+                    requireClientSessions(deadline);
                     WalPosition reached = position(deadline);
                     isWithoutTcp = true;
                     return Optional.of(reached);
