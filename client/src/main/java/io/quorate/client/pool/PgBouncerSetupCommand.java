@@ -85,7 +85,7 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
                 .filter(file -> !file.isFromAgent() && !file.isRenewable())
                 .ifPresent(file -> {
                     throw new UsageException(
-                            "the controller could not renew the certificate in " + file.path()
+                            "the controller would be unable to renew the certificate in " + file.path()
                                     + ": run 'quorate-agent access pool1 --renewable' on a node, and pass that file with --access");
                 });
         requireOneLine(user, "value \"" + user + "\" for --user");

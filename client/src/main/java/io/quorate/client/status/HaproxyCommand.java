@@ -71,7 +71,7 @@ public final class HaproxyCommand implements Callable<Integer> {
         HaproxyText haproxy = new HaproxyText(status);
         if (!haproxy.closedNodes().isEmpty()) {
             invocation.progress(
-                    "clusterctl: refused: HAProxy could not reach the health checks of "
+                    "clusterctl: refused: HAProxy would be unable to reach the health checks of "
                             + String.join(", ", haproxy.closedNodes())
                             + ": set listen.http to 0.0.0.0:8008 in the agent configuration file there, and restart one agent at a time");
             return ExitCode.REFUSED;
