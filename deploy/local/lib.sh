@@ -241,11 +241,11 @@ ensure() {
             xfsprogs) have xfs_io || missing+=(xfsprogs) packages+=(xfsprogs) ;;
             systemd-container) have systemd-nspawn || missing+=(systemd-container) packages+=(systemd-container) ;;
             debootstrap) have debootstrap || missing+=(debootstrap) packages+=(debootstrap) ;;
-            haproxy | keepalived | pgbouncer | prometheus | curl | docker-compose | pgbackrest | shellcheck | tini) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
+            haproxy | keepalived | pgbouncer | prometheus | curl | docker-compose | pgbackrest | patchelf | shellcheck | tini) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
             chromium) { have chromium && have chromedriver; } || missing+=(chromium) packages+=(chromium chromium-driver) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, shellcheck, tini" ;;
+            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, patchelf, shellcheck, tini" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then
@@ -258,7 +258,7 @@ ensure() {
     fi
     for tool in "${missing[@]}"; do
         case $tool in
-            maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | pgbackrest | shellcheck | tini) apt_install "$tool" ;;
+            maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | pgbackrest | patchelf | shellcheck | tini) apt_install "$tool" ;;
             *) "install_$tool" ;;
         esac
     done

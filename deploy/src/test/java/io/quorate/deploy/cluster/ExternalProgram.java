@@ -64,12 +64,12 @@ final class ExternalProgram implements AutoCloseable {
                         + " (Debian, Ubuntu: apt install " + name + "), or run deploy/local/verify as root"));
     }
 
-    /** Returns the directory of a set of programs from {@code deploy/local/fetch-debian13}, which requires root. */
+    /** Returns the directory of a set of programs from {@code deploy/local/fetch-debian}, which requires root. */
     static Path fromDebian13(String set) {
         return Path.of(ProgramRun.of(
                         System.getenv(),
                         Duration.ofMinutes(15),
-                        List.of(LocalCluster.SCRIPTS.resolve("fetch-debian13").toString(), set))
+                        List.of(LocalCluster.SCRIPTS.resolve("fetch-debian").toString(), set))
                 .checkedOutput());
     }
 
