@@ -29,6 +29,7 @@ class ArchitectureTest {
             "io.quorate.agent.decision.sync",
             "io.quorate.agent.decision",
             "io.quorate.agent.decision.operator",
+            "io.quorate.agent.postgres.format",
             "io.quorate.agent.disk",
             "io.quorate.agent.fencing",
             "io.quorate.agent.events",
