@@ -36,6 +36,7 @@ class ProtocolModelIT {
     private static final Path MODEL = Path.of("model");
     static final Path PROTOCOL = MODEL.resolve("Quorate.tla");
     private static final Path RESTART = MODEL.resolve("restart").resolve("Restart.tla");
+    private static final Path PROMOTION = MODEL.resolve("promotion").resolve("Promotion.tla");
     private static final Path ARCHIVE = MODEL.resolve("archive").resolve("Archive.tla");
     private static final Optional<String> REQUESTED_CONFIG = Optional.ofNullable(System.getProperty("model.config"));
     private static final Duration LIMIT = Duration.ofMinutes(Integer.getInteger("model.minutes", 10));
@@ -160,6 +161,8 @@ class ProtocolModelIT {
                         + 1
                         + BROKEN_RESTARTS.size()
                         + 1
+                        + promotionVariants().count()
+                        + 1
                         + BROKEN_CATCH_UPS.size();
         if (REWRITES_VERDICT) {
             assertThat(isComplete)
@@ -193,6 +196,10 @@ class ProtocolModelIT {
         return BROKEN_RESTARTS.keySet().stream().sorted();
     }
 
+    static Stream<String> promotionVariants() {
+        return Stream.of("no-lock", "lock-not-synced", "earlier-start", "fence-not-synced", "guard-unlocks");
+    }
+
     static Stream<String> catchUpVariants() {
         return BROKEN_CATCH_UPS.keySet().stream().sorted();
     }
@@ -224,6 +231,22 @@ class ProtocolModelIT {
     void a_clean_restart_that_lacks_one_part_is_detected(String variant) throws IOException, InterruptedException {
         String invariant = requireNonNull(BROKEN_RESTARTS.get(variant));
         asExpected.put("restart/" + variant, requireViolates(RESTART, variant, invariant));
+    }
+
+    @Test
+    void a_promotion_keeps_other_starts_read_only_at_every_step() throws IOException, InterruptedException {
+        Set<String> situations = Set.of(
+                "only the lock stops a start by hand",
+                "a promotion removes both signal files",
+                "the host boots without signal files");
+        asExpected.put("promotion/Steps.cfg", requireHolds(PROMOTION, "Steps.cfg", 1, situations));
+    }
+
+    @ParameterizedTest
+    @MethodSource("promotionVariants")
+    void a_promotion_that_lacks_one_part_is_detected(String variant) throws IOException, InterruptedException {
+        assertThat(constants("promotion/broken/" + variant + ".cfg").values()).containsOnlyOnce("FALSE");
+        asExpected.put("promotion/" + variant, requireViolates(PROMOTION, variant, "StartedByHandIsReadOnly"));
     }
 
     @Test
