@@ -45,8 +45,10 @@
     <excluded.integration-tests>${excludedGroups}</excluded.integration-tests>
 
     <ratis.version>3.3.0</ratis.version>
-    <!-- Matches the minor version of the relocated gRPC in Ratis. grpc-okhttp is not available for every later version. -->
-    <grpc.version>1.82.2</grpc.version>
+    <!-- Matches the minor version of the relocated gRPC in Ratis. -->
+    <grpc.version>1.82.4</grpc.version>
+    <!-- grpc-okhttp and the code generator are not available for every patch release. -->
+    <grpc.tools.version>1.82.2</grpc.tools.version>
     <!-- Must be the version that grpc-okhttp depends on. -->
     <okio.version>3.4.0</okio.version>
     <netty.version>4.1.140.Final</netty.version>
@@ -140,6 +142,11 @@
         <version>${grpc.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-okhttp</artifactId>
+        <version>${grpc.tools.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.protobuf</groupId>
