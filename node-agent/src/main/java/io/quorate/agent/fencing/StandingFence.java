@@ -16,19 +16,20 @@ import java.nio.file.attribute.BasicFileAttributes;
  * {@code recovery.signal}.
  *
  * <p>PostgreSQL checks only whether {@code standby.signal} exists, so the server always starts in recovery, however it
- * is started. A promotion must unlink that name but cannot unlink a directory, so it fails with FATAL. The lease holder
- * replaces the directory with a file for the few milliseconds of its own promotion ({@link #lower}, {@link #raise}).
- * {@code recovery.signal} is never lowered: while the other name is missing, it makes every start fail with FATAL
- * instead of producing a writable server.
+ * is started. A promotion must unlink that name but cannot unlink a directory, so it fails with FATAL. While that name
+ * is missing, {@code recovery.signal} makes every start fail with FATAL instead of producing a writable server.
  *
- * <p>Both directories are missing only while the {@link StartLock} stands in for them, during the restart of a primary.
+ * <p>The directories are taken away only behind a lock that makes other starts fail: the {@link StartLock} during the restart of a
+ * primary, and the promotion lock during a promotion. The latter is a directory named {@code recovery.conf}, a name that PostgreSQL refuses
+ * at its start. Unlike the start lock, it lets the running server reload its configuration.
  *
- * <p>Every change is durable when the method returns. This class is thread-safe. The fence may be restored during a
+ * <p>The fence and the locks are durable when the method that creates them returns. This class is thread-safe. The fence may be restored during a
  * promotion, which then fails.
  */
 public final class StandingFence {
     private static final String STANDBY = "standby.signal";
     private static final String RECOVERY = "recovery.signal";
+    private static final String PROMOTION_LOCK = "recovery.conf";
     private static final String PROMOTE = "promote";
 
     private final Path data;
@@ -54,8 +55,12 @@ public final class StandingFence {
      * @throws IOException if this cannot be determined
      */
     public boolean isMarked() throws IOException {
-        // The last check covers a restart that restores the directories and removes the lock between the others.
-        return isMarkedBy(RECOVERY) || isMarkedBy(STANDBY) || lock.isSet() || isMarkedBy(RECOVERY);
+        // The last check covers an operation that restores the directories and removes the lock between the others.
+        return isMarkedBy(RECOVERY)
+                || isMarkedBy(STANDBY)
+                || isMarkedBy(PROMOTION_LOCK)
+                || lock.isSet()
+                || isMarkedBy(RECOVERY);
     }
 
     private boolean isMarkedBy(String name) throws IOException {
@@ -73,14 +78,6 @@ public final class StandingFence {
     public boolean hasNoSignalFiles() {
         return Files.notExists(data.resolve(STANDBY), LinkOption.NOFOLLOW_LINKS)
                 && Files.notExists(data.resolve(RECOVERY), LinkOption.NOFOLLOW_LINKS);
-    }
-
-    /**
-     * Returns true if {@code standby.signal} is missing, normally because a promotion has removed the file of a lowered
-     * fence.
-     */
-    public boolean isStandbySignalRemoved() {
-        return Files.notExists(data.resolve(STANDBY), LinkOption.NOFOLLOW_LINKS);
     }
 
     /** Creates both fence directories and removes any leftover promote request. This method is idempotent. */
@@ -101,24 +98,35 @@ public final class StandingFence {
         }
     }
 
-    /** Allows exactly one promotion, by replacing the {@code standby.signal} directory with a file. */
-    public synchronized void lower() throws IOException {
-        makeDirectory(RECOVERY);
-        Files.deleteIfExists(data.resolve(PROMOTE));
-        Path signal = data.resolve(STANDBY);
-        Files.deleteIfExists(signal);
-        Files.createFile(signal);
-        owner.assignTo(signal);
+    /** Sets the promotion lock, which stays until {@link #unlockStarts}. A user's file of that name has the same effect, and is kept. */
+    public synchronized void lockForPromotion() throws IOException {
+        if (!Files.exists(data.resolve(PROMOTION_LOCK))) {
+            makeDirectory(PROMOTION_LOCK);
+        }
         sync();
     }
 
     /**
-     * Recreates the {@code standby.signal} directory after a promotion or an abandoned attempt, whether or not the file
-     * has been removed.
+     * Allows exactly one promotion, by replacing the directories that PostgreSQL removes with files.
+     *
+     * @param isRecoverySignalRemoved whether this version of PostgreSQL removes {@code recovery.signal} too
      */
-    public synchronized void raise() throws IOException {
-        makeDirectory(STANDBY);
-        sync();
+    public synchronized void lower(boolean isRecoverySignalRemoved) throws IOException {
+        if (!Files.exists(data.resolve(PROMOTION_LOCK))) {
+            throw new IOException("the promotion lock is missing from " + data);
+        }
+        Files.deleteIfExists(data.resolve(PROMOTE));
+        if (isRecoverySignalRemoved) {
+            makeFile(RECOVERY);
+        } else {
+            makeDirectory(RECOVERY);
+        }
+        makeFile(STANDBY);
+    }
+
+    private void makeFile(String name) throws IOException {
+        Files.deleteIfExists(data.resolve(name));
+        owner.assignTo(Files.createFile(data.resolve(name)));
     }
 
     /** Sets the start lock, and leaves the directories in place. This method is idempotent. */
@@ -134,8 +142,12 @@ public final class StandingFence {
         removeDirectories();
     }
 
-    /** Restores both directories durably and then removes the start lock. Does nothing if there is no start lock. */
+    /** Restores both directories durably and then removes any lock. Only the thread that sets the locks may call this. */
     public synchronized void unlockStarts() throws IOException {
+        if (isDirectory(PROMOTION_LOCK)) {
+            restore();
+            Files.deleteIfExists(data.resolve(PROMOTION_LOCK));
+        }
         if (lock.isPartlySet()) {
             restore();
             lock.remove();

@@ -51,7 +51,8 @@ class KillAndFenceTest {
         long postmaster = server.startPostmaster();
         long backend = server.startBackend();
         fence.restore();
-        fence.lower();
+        fence.lockForPromotion();
+        fence.lower(true);
         Files.createFile(server.dataDirectory().resolve("promote"));
         FakeBootClock clock = new FakeBootClock();
         LeaseClock lease = new LeaseClock(clock);
@@ -72,7 +73,8 @@ class KillAndFenceTest {
     @Test
     void does_not_wait_for_a_promotion_that_hangs_with_the_fence_lowered() throws IOException {
         StandingFence promotions = fence;
-        promotions.lower();
+        promotions.lockForPromotion();
+        promotions.lower(true);
         // This simulates a promotion thread that is stuck inside one of the fence's methods.
         synchronized (promotions) {
             CompletableFuture<Boolean> ended = CompletableFuture.supplyAsync(end::getAsBoolean);

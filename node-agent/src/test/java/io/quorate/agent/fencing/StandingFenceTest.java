@@ -1,6 +1,7 @@
 package io.quorate.agent.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,6 +10,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class StandingFenceTest {
     @TempDir
@@ -59,31 +62,34 @@ class StandingFenceTest {
         assertThat(data.resolve("promote")).doesNotExist();
     }
 
-    @Test
-    void lowered_fence_allows_one_promotion_and_keeps_the_second_barrier() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void only_the_signals_that_the_version_removes_are_lowered(boolean isRecoverySignalKept) throws IOException {
         fence.restore();
+        assertThatThrownBy(() -> fence.lower(!isRecoverySignalKept)).hasMessageContaining("promotion lock is missing");
+        assertThat(fence.isRaised()).isTrue();
 
-        fence.lower();
+        fence.lockForPromotion();
+        fence.lower(!isRecoverySignalKept);
 
         assertThat(fence.isRaised()).isFalse();
-        assertThat(fence.isStandbySignalRemoved()).isFalse();
         assertThat(data.resolve("standby.signal")).isRegularFile();
-        assertThat(data.resolve("recovery.signal")).isDirectory();
-
-        Files.delete(data.resolve("standby.signal"));
-        assertThat(fence.isStandbySignalRemoved()).isTrue();
+        assertThat(data.resolve("recovery.signal")).exists();
+        assertThat(Files.isDirectory(data.resolve("recovery.signal"))).isEqualTo(isRecoverySignalKept);
     }
 
     @Test
-    void fence_is_raised_again_whether_or_not_the_signal_file_was_removed() throws IOException {
-        fence.lower();
-        fence.raise();
-        assertThat(fence.isRaised()).isTrue();
-
-        fence.lower();
+    void the_promotion_lock_outlasts_a_concurrent_fence_and_ends_with_both_directories_in_place() throws IOException {
+        fence.lockForPromotion();
+        new StandingFence(data).restore();
+        fence.lower(true);
         Files.delete(data.resolve("standby.signal"));
-        fence.raise();
+        assertThat(data.resolve("recovery.conf")).isDirectory();
+
+        fence.unlockStarts();
+
         assertThat(fence.isRaised()).isTrue();
+        assertThat(data.resolve("recovery.conf")).doesNotExist();
     }
 
     @Test
@@ -102,7 +108,8 @@ class StandingFenceTest {
         assertThat(fence.isMarked()).isFalse();
         assertThat(fence.hasNoSignalFiles()).isFalse();
 
-        fence.lower();
+        fence.lockForPromotion();
+        fence.lower(true);
 
         assertThat(fence.isMarked()).isTrue();
         fence.removePermanently();

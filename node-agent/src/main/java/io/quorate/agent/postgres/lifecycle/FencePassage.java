@@ -2,8 +2,10 @@ package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -37,6 +39,9 @@ final class FencePassage {
 
     /** A server that is being promoted. */
     interface PromotionTarget {
+        /** Fails if this server has exited, even if another one runs in its place. */
+        void requireRunning() throws SQLException, OperationFailed;
+
         void requestPromotion() throws SQLException, OperationFailed, InterruptedException;
 
         boolean isInRecovery() throws SQLException, OperationFailed;
@@ -76,7 +81,7 @@ final class FencePassage {
         boolean isRequested = false;
         boolean isDone = false;
         try {
-            context.fence().lower();
+            lowerFence(server);
             if (!isLeaseSafe.getAsBoolean()) {
                 throw new OperationFailed("not promoted: the lease is no longer safe");
             }
@@ -84,13 +89,22 @@ final class FencePassage {
             server.requestPromotion();
             awaitEndOfRecovery(server, deadline);
             requireTimeline(server.observe(), timeline);
-            context.fence().restore();
+            new StartLocking(context).unlock();
             isDone = true;
         } finally {
             if (!isDone) {
                 giveUp(isRequested, placeholders);
             }
         }
+    }
+
+    /** Lowers the fence only if the server has outlived the setting of the lock, so that no other server can have passed that lock. */
+    private void lowerFence(PromotionTarget server) throws IOException, SQLException, OperationFailed {
+        int version = DataDirectoryProbe.majorVersion(context.files().data())
+                .orElseThrow(() -> new OperationFailed("not promoted: could not read PG_VERSION"));
+        context.fence().lockForPromotion();
+        server.requireRunning();
+        context.fence().lower(MajorVersions.promotionRemovesRecoverySignal(version));
     }
 
     /**
@@ -107,18 +121,19 @@ final class FencePassage {
                 context.history().remove(placeholders);
             }
         }
+        new StartLocking(context).unlock();
     }
 
     /**
-     * Waits for the end of recovery, and raises the fence as soon as the promotion has passed it. The wait continues
+     * Waits for the end of recovery. The wait continues
      * while replay advances, for example through delayed WAL, because a killed server would have to replay it again.
      */
     private void awaitEndOfRecovery(PromotionTarget server, Deadline deadline)
-            throws IOException, SQLException, OperationFailed, InterruptedException {
+            throws SQLException, OperationFailed, InterruptedException {
         Deadline nudge = Deadline.in(NUDGE_INTERVAL);
         Deadline end = deadline;
         Optional<Lsn> replayed = server.replayed();
-        boolean isRaised = false;
+
         while (server.isInRecovery()) {
             if (end.hasPassed()) {
                 Optional<Lsn> now = server.replayed();
@@ -127,10 +142,6 @@ final class FencePassage {
                 }
                 replayed = now;
                 end = Deadline.in(PromotableStandby.REPLAY_STALL_TIMEOUT);
-            }
-            if (!isRaised && context.fence().isStandbySignalRemoved()) {
-                context.fence().raise();
-                isRaised = true;
             }
             if (nudge.hasPassed()) {
                 server.nudge();

@@ -137,11 +137,21 @@ final class LoweredPromotion {
 
         private final ServerContext context;
         private final Deadline deadline;
+        private final Optional<Long> postmaster;
         private Optional<ServerSession> session = Optional.empty();
 
         PgCtlTarget(ServerContext context, Deadline deadline) {
             this.context = context;
             this.deadline = deadline;
+            this.postmaster = context.processes().postmaster();
+        }
+
+        @Override
+        public void requireRunning() throws OperationFailed {
+            if (!StartPhase.isStandbyWithoutHotStandby(context.files())
+                    || !context.processes().postmaster().equals(postmaster)) {
+                throw new OperationFailed("not promoted: PostgreSQL has exited");
+            }
         }
 
         @Override

@@ -113,6 +113,11 @@ public final class PromotionRun {
 
     private record SqlTarget(ServerSession session) implements FencePassage.PromotionTarget {
         @Override
+        public void requireRunning() throws SQLException {
+            session.execute("SELECT 1");
+        }
+
+        @Override
         public void requestPromotion() throws SQLException {
             session.execute("SELECT pg_promote(false)");
         }

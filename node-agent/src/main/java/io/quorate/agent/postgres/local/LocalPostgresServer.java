@@ -484,7 +484,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
             LOG.atWarn()
                     .addKeyValue("node", context.settings().node())
                     .addKeyValue("reason", e.toString())
-                    .log("could not remove a leftover start lock from postgresql.auto.conf");
+                    .log("could not remove a leftover start lock from the data directory");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.agent.upgrade.check;
 
+import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.ServerProcesses;
@@ -10,6 +11,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.rejoin.RetainedRejoinData;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.ServerSessions;
@@ -68,7 +70,7 @@ final class UpgradeCheckServer {
     }
 
     /**
-     * Starts the server with these values of shared_preload_libraries and dynamic_library_path. Returns the server's
+     * Starts the server behind the fence, with these values of shared_preload_libraries and dynamic_library_path. Returns the server's
      * error if it does not start.
      */
     Optional<String> start(String libraries, String libraryPath, Deadline deadline)
@@ -92,6 +94,7 @@ final class UpgradeCheckServer {
                                 + ConfigText.setting("shared_preload_libraries", libraries));
         Path log = files.data().resolve("trial.log");
         Files.deleteIfExists(log);
+        new StandingFence(files.data()).restore();
         ProgramRun run = programs.run(
                 "pg_ctl",
                 List.of("start", "-D", files.data().toString(), "-w", "-t", "600", "-l", log.toString()),
@@ -106,6 +109,22 @@ final class UpgradeCheckServer {
                         line.substring(line.indexOf(FATAL) + FATAL.length()).strip())
                 .findFirst()
                 .or(() -> Optional.of("pg_ctl " + run.summary()));
+    }
+
+    /** Promotes the started server through the fence, as the upgraded primary will be. */
+    void promote(int majorVersion, Deadline deadline) throws IOException, OperationFailed {
+        StandingFence fence = new StandingFence(files.data());
+        fence.lockForPromotion();
+        fence.lower(MajorVersions.promotionRemovesRecoverySignal(majorVersion));
+        String failure = "could not promote a temporary PostgreSQL " + majorVersion + " server through the fence";
+        try (ServerSession session = open(deadline)) {
+            if (!session.isTrue("SELECT pg_promote()")) {
+                throw new OperationFailed(failure + " within a minute");
+            }
+        } catch (SQLException e) {
+            throw new OperationFailed(failure, e);
+        }
+        fence.unlockStarts();
     }
 
     ServerSession open(Deadline deadline) throws SQLException {

@@ -118,6 +118,7 @@ final class UpgradeReadiness {
             throws IOException, SQLException, OperationFailed, InterruptedException {
         try (ServerSession session = context.sessions().openNew(deadline.atMost(STATEMENT))) {
             start(server, session, deadline);
+            server.promote(target, deadline.atMost(STATEMENT));
             try (ServerSession newServer = server.open(deadline.atMost(STATEMENT))) {
                 checkData(session, newServer, isStandby, deadline);
                 ifAny(

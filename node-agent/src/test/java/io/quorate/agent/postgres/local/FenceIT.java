@@ -16,6 +16,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -23,6 +27,7 @@ import org.junit.jupiter.api.Test;
 /** Tests that manual actions on a server, bypassing the agent, do not create a second primary. */
 class FenceIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
+    private static final int PROMOTIONS = Integer.getInteger("fence.promotions", 6);
 
     private TestServers servers;
     private TestServer a;
@@ -90,19 +95,7 @@ class FenceIT {
     void a_former_primary_that_is_started_by_hand_is_read_only() {
         a.done(a.server().stopFast(LIMIT));
 
-        ProgramRun start = a.runManually(
-                "pg_ctl",
-                "start",
-                "-w",
-                "-D",
-                a.settings().data().toString(),
-                "-l",
-                a.settings().state().resolve("log/by-hand.log").toString(),
-                "-o",
-                "-p " + a.settings().port() + " -c hba_file="
-                        + a.settings().state().resolve("pg_hba.conf") + " -c ident_file="
-                        + a.settings().state().resolve("pg_ident.conf") + " -c unix_socket_directories="
-                        + a.settings().state().resolve("socket"));
+        ProgramRun start = startByHand();
 
         assertThat(start.isSuccess()).as(start.summary()).isTrue();
         assertThat(a.query("SELECT pg_is_in_recovery()::text")).isEqualTo(List.of("true"));
@@ -183,5 +176,64 @@ class FenceIT {
 
         assertThat(a.observe().isFenceRaised()).isTrue();
         assertThat(Files.exists(a.dataFile("promote"))).isFalse();
+    }
+
+    /** The test holds the monitor of the fence, so that the agent cleans up as little as one that was killed with its server. */
+    @Test
+    void a_start_by_hand_after_an_interrupted_promotion_is_never_writable() throws Exception {
+        Random random = new Random(19);
+        StandingFence fence = a.server().context().fence();
+        List<BooleanSupplier> steps = List.of(
+                () -> Files.exists(a.dataFile("recovery.conf")),
+                () -> Files.isRegularFile(a.dataFile("standby.signal")),
+                () -> Files.notExists(a.dataFile("standby.signal")));
+        int interrupted = 0;
+        assertThat(a.server().kill(LIMIT)).isTrue();
+        for (int round = 0; round < PROMOTIONS; round++) {
+            a.done(a.server().startFenced(LIMIT));
+            int timeline = round + 3;
+            CompletableFuture<?> promotion = CompletableFuture.supplyAsync(() -> a.server()
+                    .promote(new Timeline(timeline), new Epoch(timeline), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
+            for (BooleanSupplier step : steps.subList(0, round % steps.size() + 1)) {
+                while (!step.getAsBoolean() && !promotion.isDone()) {
+                    LockSupport.parkNanos(50_000);
+                }
+            }
+            LockSupport.parkNanos(random.nextInt(2_000_000));
+            synchronized (fence) {
+                assertThat(a.processes().killAll(LIMIT)).isTrue();
+                interrupted += fence.isRaised() ? 0 : 1;
+                if (startByHand().isSuccess()) {
+                    ProgramRun unused = a.runManually(
+                            "pg_ctl", "promote", "-W", "-D", a.settings().data().toString());
+                    servers.await(() -> a.processes().all().isEmpty(), () -> "the promotion by hand fails");
+                }
+            }
+            promotion.get();
+        }
+
+        assertThat(interrupted).isPositive();
+        assertThat(a.settings().state().resolve("log/by-hand.log"))
+                .content()
+                .contains("recovery.conf")
+                .doesNotContain("ready to accept connections");
+        a.done(a.server().startFenced(LIMIT));
+        servers.promote(a, PROMOTIONS + 3L);
+        assertThat(a.dataFile("recovery.conf")).doesNotExist();
+    }
+
+    private ProgramRun startByHand() {
+        Path state = a.settings().state();
+        return a.runManually(
+                "pg_ctl",
+                "start",
+                "-w",
+                "-D",
+                a.settings().data().toString(),
+                "-l",
+                state.resolve("log/by-hand.log").toString(),
+                "-o",
+                "-p " + a.settings().port() + " -c hba_file=" + state.resolve("pg_hba.conf") + " -c ident_file="
+                        + state.resolve("pg_ident.conf") + " -c unix_socket_directories=" + state.resolve("socket"));
     }
 }

@@ -88,7 +88,7 @@ class PausedPromotionIT {
 
     @Test
     void if_the_agent_pauses_after_the_promotion_call_the_server_is_killed_and_fenced() throws IOException {
-        new StandingFence(a.settings().data()).lower();
+        a.lowerFence();
         guard.arm(clock.now().plusSeconds(2));
         a.query("SELECT pg_promote(false)::text");
         servers.await(

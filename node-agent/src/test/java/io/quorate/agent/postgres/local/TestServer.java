@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.backup.ServerBackups;
 import io.quorate.agent.backup.engine.BackupChoice;
+import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.LeftOverPrograms;
@@ -18,10 +19,12 @@ import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.monitor.DataDirectoryOwnership;
 import io.quorate.agent.postgres.rejoin.CloneSettings;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -358,5 +361,13 @@ public final class TestServer {
 
     void close() {
         server.close();
+    }
+
+    /** Lowers the fence as the agent does before a promotion. */
+    public void lowerFence() throws IOException {
+        StandingFence fence = new StandingFence(settings().data());
+        fence.lockForPromotion();
+        fence.lower(MajorVersions.promotionRemovesRecoverySignal(
+                DataDirectoryProbe.majorVersion(settings().data()).orElseThrow()));
     }
 }

@@ -119,9 +119,9 @@ class TimelineIT {
     /** Promotes the node as plain PostgreSQL does, without an agreed timeline number. */
     private static void promoteWithoutReservation(TestServer node) throws IOException {
         StandingFence fence = new StandingFence(node.settings().data());
-        fence.lower();
+        node.lowerFence();
         node.query("SELECT pg_promote(true, 60)::text");
-        fence.raise();
+        fence.unlockStarts();
         node.execute("CHECKPOINT");
     }
 
