@@ -2,6 +2,8 @@ package io.quorate.agent.adoption;
 
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.format.Catalog;
+import io.quorate.agent.postgres.format.StoredCatalog;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import java.io.IOException;

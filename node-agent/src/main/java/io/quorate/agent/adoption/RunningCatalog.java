@@ -1,6 +1,7 @@
 package io.quorate.agent.adoption;
 
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.format.Catalog;
 import io.quorate.agent.postgres.session.ExternalSocket;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;

@@ -2,6 +2,8 @@ package io.quorate.agent.adoption;
 
 import io.quorate.agent.os.NameList;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.format.Catalog;
+import io.quorate.agent.postgres.format.StoredCatalog;
 import java.io.IOException;
 
 /** Finds the unlogged tables that have rows, in all databases and within a time limit. An instance is used once. */

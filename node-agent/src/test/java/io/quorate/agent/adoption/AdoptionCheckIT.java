@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.os.NameList;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.SmallHeap;
+import io.quorate.agent.postgres.format.StoredCatalog;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.session.ServerSession;

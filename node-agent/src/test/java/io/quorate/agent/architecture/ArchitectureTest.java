@@ -16,6 +16,7 @@ import io.quorate.agent.os.BootId;
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.consensus.architecture.Purity;
+import java.nio.ByteOrder;
 import java.util.List;
 
 @AnalyzeClasses(packages = "io.quorate.agent", importOptions = DoNotIncludeTests.class)
@@ -106,6 +107,13 @@ class ArchitectureTest {
                     "io.quorate.consensus.model..",
                     "io.quorate.consensus.command..",
                     "io.quorate.consensus.statemachine.."));
+
+    @ArchTest
+    static final ArchRule only_one_package_decodes_binary_files = noClasses()
+            .that(not(resideInAnyPackage("io.quorate.agent.postgres.format")))
+            .should()
+            .dependOnClassesThat(belongToAnyOf(ByteOrder.class))
+            .because("a new major version of PostgreSQL should need new offsets in one package only");
 
     @ArchTest
     static final ArchRule no_class_uses_ratis = noClasses()

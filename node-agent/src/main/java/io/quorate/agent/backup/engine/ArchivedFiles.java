@@ -7,11 +7,9 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.format.WalPage;
 import io.quorate.agent.postgres.wal.WalSegments;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -119,16 +117,11 @@ final class ArchivedFiles implements AutoCloseable {
      * written.
      */
     static Optional<Long> segmentBytes(Path file, String name) throws IOException {
-        try (InputStream content = Files.newInputStream(file)) {
-            ByteBuffer header =
-                    ByteBuffer.wrap(content.readNBytes(WalReader.LONG_HEADER)).order(ByteOrder.nativeOrder());
-            if (header.limit() < WalReader.LONG_HEADER) {
-                return Optional.empty();
-            }
-            long bytes = header.getInt(32);
-            return bytes > 0 && WalSegments.start(name, bytes).value() == header.getLong(8)
-                    ? Optional.of(bytes)
-                    : Optional.empty();
+        try {
+            return WalPage.first(file)
+                    .filter(page -> page.segmentBytes() > 0
+                            && WalSegments.start(name, page.segmentBytes()).value() == page.address())
+                    .map(WalPage::segmentBytes);
         } catch (NoSuchFileException recycled) {
             return Optional.empty();
         }

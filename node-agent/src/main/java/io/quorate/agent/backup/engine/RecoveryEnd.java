@@ -5,6 +5,9 @@ import io.quorate.agent.backup.model.RecoveryPlan;
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.format.WalPage;
+import io.quorate.agent.postgres.format.WalReader;
+import io.quorate.agent.postgres.format.WalRecord;
 import io.quorate.agent.postgres.wal.HistoryFiles;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
@@ -40,7 +43,7 @@ record RecoveryEnd(WalPosition position, String reason, Timeline started) {
                 histories.text(history.timeline()).orElse("").strip().lines().toList();
         String[] fields = lines.get(lines.size() - 1).split("\t", 3);
         // The history file names the target timeline as the parent, whether or not recovery has reached it.
-        WalReader reader = new WalReader(
+        WalReader<IOException> reader = new WalReader<>(
                 (address, page) -> {
                     Path segment =
                             files.wal().resolve(WalSegments.name(history.timeline(), new Lsn(address), segmentBytes));
@@ -48,7 +51,7 @@ record RecoveryEnd(WalPosition position, String reason, Timeline started) {
                         return false;
                     }
                     try (FileChannel file = FileChannel.open(segment)) {
-                        return file.read(page, address % segmentBytes) == WalReader.PAGE;
+                        return file.read(page, address % segmentBytes) == WalPage.DEFAULT_BYTES;
                     }
                 },
                 segmentBytes,
@@ -85,7 +88,7 @@ record RecoveryEnd(WalPosition position, String reason, Timeline started) {
         if (plan.stop().isPresent()) {
             RecoveryPlan.Stop stop = plan.stop().get();
             // Only a page header can lie between the end of one record and the start of the next.
-            long tolerance = stop.isInclusive() ? 0 : WalReader.LONG_HEADER;
+            long tolerance = stop.isInclusive() ? 0 : WalPage.LONG_HEADER;
             return !position.lsn().isAfter(stop.boundary()) && stop.boundary().bytesSince(position.lsn()) <= tolerance;
         }
         if (point.isLatest()) {

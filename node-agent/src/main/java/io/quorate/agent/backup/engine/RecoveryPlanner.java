@@ -8,6 +8,7 @@ import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
+import io.quorate.agent.postgres.format.WalRecord;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;

@@ -4,6 +4,7 @@ import io.quorate.agent.backup.model.Lineage;
 import io.quorate.agent.backup.model.RecoveryResult.Loss;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.format.WalRecord;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;

@@ -2,6 +2,9 @@ package io.quorate.agent.backup.engine;
 
 import io.quorate.agent.backup.model.Lineage;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.format.WalPage;
+import io.quorate.agent.postgres.format.WalReader;
+import io.quorate.agent.postgres.format.WalRecord;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Lsn;
@@ -183,8 +186,8 @@ final class SystemWal implements AutoCloseable {
         boolean isComplete = true;
         Long start = available.ceiling(segmentStart(from));
         while (start != null && start < until.value()) {
-            WalReader reader =
-                    new WalReader((address, page) -> read(lineage, address, page), segmentBytes(), new Lsn(start));
+            WalReader<OperationFailed> reader =
+                    new WalReader<>((address, page) -> read(lineage, address, page), segmentBytes(), new Lsn(start));
             for (Optional<WalRecord> next = reader.next(); next.isPresent(); next = reader.next()) {
                 WalRecord record = next.get();
                 if (!until.isAfter(record.start())
@@ -292,7 +295,7 @@ final class SystemWal implements AutoCloseable {
             open = file;
             openName = name;
         }
-        return file.read(page, address % segmentBytes()) == WalReader.PAGE;
+        return file.read(page, address % segmentBytes()) == WalPage.DEFAULT_BYTES;
     }
 
     private void closeSegment() throws IOException {

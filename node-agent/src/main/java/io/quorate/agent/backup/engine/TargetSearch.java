@@ -5,6 +5,8 @@ import io.quorate.agent.backup.model.RecoveryPlan.Stop;
 import io.quorate.agent.backup.model.RecoveryTarget;
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.format.WalPage;
+import io.quorate.agent.postgres.format.WalRecord;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
@@ -83,9 +85,9 @@ final class TargetSearch {
         Lsn from = new Lsn(Math.max(0, limit - 2 * wal.segmentBytes()));
         Optional<WalRecord> before = wal.last(lineage, from, new Lsn(limit), record -> true);
         // The WAL of a running server has a page header after a record that fills its page.
-        long slack = before.filter(record -> record.end().value() % WalReader.PAGE == 0)
+        long slack = before.filter(record -> record.end().value() % WalPage.DEFAULT_BYTES == 0)
                         .isPresent()
-                ? WalReader.LONG_HEADER
+                ? WalPage.LONG_HEADER
                 : 0;
         return before.filter(record -> lsn.value() <= record.end().value() + slack)
                 .map(record -> new Match(

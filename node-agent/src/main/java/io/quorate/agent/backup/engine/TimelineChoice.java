@@ -3,6 +3,7 @@ package io.quorate.agent.backup.engine;
 import io.quorate.agent.backup.model.Lineage;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
+import io.quorate.agent.postgres.format.WalRecord;
 import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
 import java.time.Instant;

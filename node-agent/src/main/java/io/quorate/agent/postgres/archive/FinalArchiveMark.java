@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.archive;
 
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.format.ControlFile;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.WalPosition;
@@ -51,7 +51,7 @@ public final class FinalArchiveMark {
         return !context.rejoin().isUnderWay()
                 && Files.notExists(context.files().data().resolve("backup_label"))
                 && Files.exists(context.files().control())
-                && DataDirectoryProbe.lastRanAsPrimary(
+                && ControlFile.lastRanAsPrimary(
                         Files.readAllBytes(context.files().control()))
                 && context.history().newest().map(TimelineHistory::timeline).equals(Optional.of(position.timeline()));
     }

@@ -3,12 +3,10 @@ package io.quorate.agent.postgres.archive;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.format.WalPage;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,9 +27,6 @@ public final class RescuedWal {
 
     /** The time limit for copying segments. The node is unavailable to the cluster during that time. */
     private static final Duration COPY_TIMEOUT = Duration.ofMinutes(1);
-
-    /** The offset of the segment size in the header of a segment's first page. */
-    private static final int SIZE_IN_HEADER = 32;
 
     private final ServerContext context;
     private final WalSegments wal;
@@ -121,12 +116,8 @@ public final class RescuedWal {
      * which also truncates the hard link.
      */
     static boolean isComplete(Path segment) throws IOException {
-        try (InputStream content = Files.newInputStream(segment)) {
-            ByteBuffer header = ByteBuffer.wrap(content.readNBytes(SIZE_IN_HEADER + Integer.BYTES))
-                    .order(ByteOrder.nativeOrder());
-            return header.limit() == SIZE_IN_HEADER + Integer.BYTES
-                    && header.getInt(SIZE_IN_HEADER) == Files.size(segment);
-        }
+        Optional<WalPage> header = WalPage.first(segment);
+        return header.isPresent() && header.get().segmentBytes() == Files.size(segment);
     }
 
     /**

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.postgres.datadir.ConfigText;
-import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.common.ProblemCode;
 import java.io.IOException;

@@ -1,10 +1,9 @@
 package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.observation.DataDirectory;
-import java.io.DataInputStream;
+import io.quorate.agent.postgres.format.ControlFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
+import java.io.InputStream;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -14,11 +13,6 @@ import java.util.Optional;
 
 /** Inspects the data directory using only its files. */
 public final class DataDirectoryProbe {
-    private static final int STATE_OFFSET = 16;
-    private static final int SHUT_DOWN = 1;
-    private static final int SHUTTING_DOWN = 3;
-    private static final int IN_PRODUCTION = 6;
-
     private DataDirectoryProbe() {}
 
     /**
@@ -83,44 +77,10 @@ public final class DataDirectoryProbe {
         }
     }
 
-    /**
-     * Returns false only if the state in pg_control is certainly not that of a clean shutdown. This avoids running
-     * pg_controldata, which is authoritative. In every PostgreSQL version, the state follows the system identifier and
-     * two version fields (pg_control.h, DBState).
-     */
-    public static boolean mayBeShutDown(byte[] control) {
-        if (control.length < STATE_OFFSET + Integer.BYTES) {
-            return true;
-        }
-        int state = ByteBuffer.wrap(control).order(ByteOrder.nativeOrder()).getInt(STATE_OFFSET);
-        return state < SHUTTING_DOWN || state > IN_PRODUCTION;
-    }
-
-    /** Returns true if the state in pg_control shows that a primary has begun its shutdown checkpoint. */
-    public static boolean isWritingShutdownCheckpoint(byte[] control) {
-        return control.length >= STATE_OFFSET + Integer.BYTES
-                && ByteBuffer.wrap(control).order(ByteOrder.nativeOrder()).getInt(STATE_OFFSET) == SHUTTING_DOWN;
-    }
-
-    /** Returns whether the state in pg_control is that of a primary that runs, has crashed or has been shut down. */
-    public static boolean lastRanAsPrimary(byte[] control) {
-        if (control.length < STATE_OFFSET + Integer.BYTES) {
-            return false;
-        }
-        int state = ByteBuffer.wrap(control).order(ByteOrder.nativeOrder()).getInt(STATE_OFFSET);
-        return state == SHUT_DOWN || state == SHUTTING_DOWN || state == IN_PRODUCTION;
-    }
-
-    /**
-     * Returns the unsigned system identifier. In every version it is the first eight bytes of pg_control, in native
-     * byte order.
-     */
+    /** Returns the unsigned system identifier, or empty if pg_control cannot be read. */
     public static Optional<Long> systemIdentifier(ServerFiles files) {
-        byte[] bytes = new byte[Long.BYTES];
-        try (DataInputStream control = new DataInputStream(Files.newInputStream(files.control()))) {
-            control.readFully(bytes);
-            return Optional.of(
-                    ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder()).getLong());
+        try (InputStream control = Files.newInputStream(files.control())) {
+            return ControlFile.systemIdentifier(control.readNBytes(Long.BYTES));
         } catch (IOException e) {
             return Optional.empty();
         }

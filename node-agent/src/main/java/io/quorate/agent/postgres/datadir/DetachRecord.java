@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.StateFile;
+import io.quorate.agent.postgres.format.ControlData;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

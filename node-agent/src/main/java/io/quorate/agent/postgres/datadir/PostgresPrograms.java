@@ -5,6 +5,7 @@ import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.format.ControlData;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,13 +1,11 @@
 package io.quorate.agent.postgres.fetch;
 
+import io.quorate.agent.postgres.format.WalPage;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -18,11 +16,6 @@ import java.util.Optional;
  * WAL of earlier database systems, and incomplete copies.
  */
 record SegmentCheck(ClusterState state, long segmentBytes) {
-    /** The offsets are those of the long WAL page header, which is the same in all supported versions. */
-    private static final int PAGE_ADDRESS_OFFSET = 8;
-
-    private static final int SYSTEM_OFFSET = 24;
-
     /**
      * Returns true if the whole segment is part of the recorded primary's history. That excludes an old timeline's copy
      * of the segment with the fork. For timelines that are older than all recorded promotions, the primary's history
@@ -48,17 +41,13 @@ record SegmentCheck(ClusterState state, long segmentBytes) {
         if (Files.size(file) != segmentBytes) {
             return Optional.of("the archived file has " + Files.size(file) + " bytes instead of " + segmentBytes);
         }
-        ByteBuffer header;
-        try (InputStream content = Files.newInputStream(file)) {
-            header = ByteBuffer.wrap(content.readNBytes(SYSTEM_OFFSET + Long.BYTES))
-                    .order(ByteOrder.nativeOrder());
-        }
-        long system = header.getLong(SYSTEM_OFFSET);
+        WalPage header = WalPage.first(file).orElseThrow(() -> new IOException(file + " is truncated"));
+        long system = header.systemIdentifier();
         if (!state.systemIdentifier().equals(Optional.of(system))) {
             return Optional.of("the archived file belongs to another database system (system identifier "
                     + Long.toUnsignedString(system) + ")");
         }
-        Lsn address = new Lsn(header.getLong(PAGE_ADDRESS_OFFSET));
+        Lsn address = new Lsn(header.address());
         return address.equals(WalSegments.start(name, segmentBytes))
                 ? Optional.empty()
                 : Optional.of("the archived file contains the WAL of another segment, which begins at " + address);

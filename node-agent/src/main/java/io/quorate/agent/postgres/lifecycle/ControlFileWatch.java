@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.ControlData;
-import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.format.ControlData;
+import io.quorate.agent.postgres.format.ControlFile;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,8 +31,7 @@ public final class ControlFileWatch {
      */
     public Optional<WalPosition> endOfWal(Deadline deadline) throws InterruptedException {
         try {
-            if (!DataDirectoryProbe.mayBeShutDown(
-                    Files.readAllBytes(context.files().control()))) {
+            if (!ControlFile.mayBeShutDown(Files.readAllBytes(context.files().control()))) {
                 return Optional.empty();
             }
         } catch (IOException unreadable) {

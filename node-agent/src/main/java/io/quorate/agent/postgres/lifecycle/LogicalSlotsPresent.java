@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.config.RequiredMinimums;
-import io.quorate.agent.postgres.datadir.ControlData;
+import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;

@@ -2,11 +2,11 @@ package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.StartKeys;
+import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.slots.SlotTakeover;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;

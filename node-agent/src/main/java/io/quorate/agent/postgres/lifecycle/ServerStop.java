@@ -3,10 +3,10 @@ package io.quorate.agent.postgres.lifecycle;
 import io.quorate.agent.os.LockFile;
 import io.quorate.agent.postgres.archive.FinalArchiveMark;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.ControlData;
-import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.format.ControlData;
+import io.quorate.agent.postgres.format.ControlFile;
 import io.quorate.agent.postgres.progress.ServerWork;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
@@ -112,7 +112,7 @@ public final class ServerStop {
                 if (sessions.areStuck() || stall.hasPassed() || !mayContinue.getAsBoolean()) {
                     throw new OperationFailed("PostgreSQL did not stop" + sessions.describeRemaining());
                 }
-                if (sessions.haveExited() && !DataDirectoryProbe.isWritingShutdownCheckpoint(lastControl)) {
+                if (sessions.haveExited() && !ControlFile.isWritingShutdownCheckpoint(lastControl)) {
                     consumers.terminateIfOverdue();
                 }
                 Thread.sleep(POLL.toMillis());
@@ -124,7 +124,7 @@ public final class ServerStop {
     private boolean isExitingCleanly() {
         try {
             return LockFile.read(context.files().data()).isEmpty()
-                    && DataDirectoryProbe.mayBeShutDown(
+                    && ControlFile.mayBeShutDown(
                             Files.readAllBytes(context.files().control()));
         } catch (IOException unreadable) {
             return false;
@@ -146,7 +146,7 @@ public final class ServerStop {
         if (!Arrays.equals(control, lastControl)) {
             lastControl = control;
             shutDownData = Optional.empty();
-            if (DataDirectoryProbe.mayBeShutDown(control)) {
+            if (ControlFile.mayBeShutDown(control)) {
                 shutDownData = Optional.of(
                                 context.programs().controlData(context.files().data(), deadline))
                         .filter(ControlData::isCleanlyShutDown);

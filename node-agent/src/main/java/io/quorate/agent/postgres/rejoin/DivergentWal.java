@@ -2,9 +2,9 @@ package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
 import io.quorate.agent.postgres.rewind.CloneRequired;
 import io.quorate.agent.postgres.rewind.SourceWal;

@@ -12,8 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Counts the records in the output of pg_waldump, which prints one line per record in the same format from PostgreSQL
- * 13 to 18. This class is thread-safe.
+ * Counts the records in the output of pg_waldump, which prints one line per record in the same format in all
+ * supported versions. This class is thread-safe.
  */
 final class WalDumpParser {
     private static final String DESCRIPTION = ", desc: ";

@@ -1,13 +1,14 @@
 package io.quorate.agent.postgres.rewind;
 
-import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.format.ControlData;
+import io.quorate.agent.postgres.format.WalPage;
+import io.quorate.agent.postgres.format.WalRecord;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
@@ -15,21 +16,9 @@ import java.util.Optional;
 
 /** Finds the last checkpoint before the fork by reading the WAL backwards, as pg_rewind does. Fetches the segments that it lacks on the way. */
 public final class CommonCheckpoint {
-    /** The offsets are those of the record header, followed by a short data header and {@code CheckPoint}. */
-    private static final int PREVIOUS_OFFSET = 8;
-
-    private static final int INFO_OFFSET = 16;
-    private static final int RESOURCE_MANAGER_OFFSET = 17;
-    private static final int RECORD_HEADER = 24;
-    private static final int REDO_OFFSET = 26;
-
-    /** None of these bits is set in the records of shutdown checkpoints and online checkpoints. */
-    private static final int OTHER_RECORD_TYPES = 0xE0;
-
     private static final Lsn UNKNOWN = new Lsn(0);
 
     private final Path wal;
-    private final WalFiles files;
     private final SourceWal source;
     private final TimelineHistory ours;
     private final Lsn fork;
@@ -38,7 +27,6 @@ public final class CommonCheckpoint {
 
     public CommonCheckpoint(Path wal, SourceWal source, TimelineHistory ours, Lsn fork) {
         this.wal = wal;
-        this.files = new WalFiles(wal, source.segmentBytes());
         this.source = source;
         this.ours = ours;
         this.fork = fork;
@@ -53,16 +41,16 @@ public final class CommonCheckpoint {
         }
         long position = fork.value();
         while (true) {
-            Optional<ByteBuffer> header = read(position, RECORD_HEADER);
+            Optional<WalRecord.Header> header = read(position, WalRecord.Header.BYTES);
             if (header.isEmpty()) {
                 return UNKNOWN;
             }
-            if (position < fork.value() && isCheckpoint(header.get())) {
-                return read(position, REDO_OFFSET + Long.BYTES)
-                        .map(record -> new Lsn(record.getLong(REDO_OFFSET)))
+            if (position < fork.value() && header.get().isCheckpoint()) {
+                return read(position, WalRecord.Header.BYTES_WITH_REDO)
+                        .map(WalRecord.Header::redo)
                         .orElse(UNKNOWN);
             }
-            long previous = header.get().getLong(PREVIOUS_OFFSET);
+            long previous = header.get().previous();
             if (previous <= 0 || previous >= position) {
                 return UNKNOWN;
             }
@@ -80,24 +68,20 @@ public final class CommonCheckpoint {
         return false;
     }
 
-    private static boolean isCheckpoint(ByteBuffer header) {
-        return header.get(RESOURCE_MANAGER_OFFSET) == 0 && (header.get(INFO_OFFSET) & OTHER_RECORD_TYPES) == 0;
-    }
-
     /** Reads the beginning of a record, without the page headers in between. */
-    private Optional<ByteBuffer> read(long start, int length)
+    private Optional<WalRecord.Header> read(long start, int length)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.nativeOrder());
+        ByteBuffer bytes = ByteBuffer.allocate(length);
         for (long position = start; bytes.hasRemaining(); position++) {
             if ((position < pageStart || position >= pageStart + page.capacity()) && !loadPage(position)) {
                 return Optional.empty();
             }
             if (position == pageStart) {
-                position = files.skipHeader(position, page.capacity());
+                position = WalPage.skipHeader(position, page.capacity(), source.segmentBytes());
             }
             bytes.put(page.get((int) (position - pageStart)));
         }
-        return Optional.of(bytes);
+        return Optional.of(new WalRecord.Header(bytes));
     }
 
     private boolean loadPage(long position) throws IOException, SQLException, OperationFailed, InterruptedException {

@@ -1,19 +1,17 @@
 package io.quorate.agent.postgres.rewind;
 
-import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.format.ControlData;
+import io.quorate.agent.postgres.format.ControlFile;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 
 /**
  * Makes pg_rewind of PostgreSQL 13 to 15 see a timeline on which the target has not completed a checkpoint, as after a crash during a promotion.
@@ -26,12 +24,6 @@ import java.util.zip.CRC32C;
  */
 public final class TargetTimeline {
     private static final int FIRST_CORRECT_VERSION = 16;
-
-    /** The offset of {@code checkPointCopy.ThisTimeLineID} in {@code ControlFileData}. */
-    private static final int TIMELINE_OFFSET = 48;
-
-    /** {@code ControlFileData} ends with its CRC, and fits into one sector so that it is written atomically. */
-    private static final int SECTOR = 512;
 
     private final Path file;
     private final byte[] original;
@@ -54,33 +46,11 @@ public final class TargetTimeline {
                         >= FIRST_CORRECT_VERSION) {
             return new TargetTimeline(files.control(), original, original);
         }
-        byte[] changed = withTimeline(original, ofCheckpoint, later.get())
+        byte[] changed = ControlFile.withTimeline(original, ofCheckpoint, later.get())
                 .orElseThrow(() -> new CloneRequired("pg_rewind cannot rewind timeline " + later.get()
                         + ", which has no checkpoint, and pg_control has an unknown layout. This node will be cloned"));
         write(files.control(), changed);
         return new TargetTimeline(files.control(), original, changed);
-    }
-
-    /** Returns nothing unless the expected timeline and a valid CRC are found, which confirms the layout. */
-    static Optional<byte[]> withTimeline(byte[] control, Timeline expected, Timeline timeline) {
-        ByteBuffer copy = ByteBuffer.wrap(control.clone()).order(ByteOrder.nativeOrder());
-        if (control.length < SECTOR || Integer.toUnsignedLong(copy.getInt(TIMELINE_OFFSET)) != expected.number()) {
-            return Optional.empty();
-        }
-        for (int offset = TIMELINE_OFFSET + Integer.BYTES; offset < SECTOR; offset += Integer.BYTES) {
-            if (copy.getInt(offset) == crc(control, offset)) {
-                copy.putInt(TIMELINE_OFFSET, (int) timeline.number());
-                copy.putInt(offset, crc(copy.array(), offset));
-                return Optional.of(copy.array());
-            }
-        }
-        return Optional.empty();
-    }
-
-    private static int crc(byte[] bytes, int length) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, length);
-        return (int) crc.getValue();
     }
 
     /** Writes in place, because the file's inode is part of the data directory's identity. */

@@ -1,13 +1,14 @@
 package io.quorate.agent.postgres.rewind;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.postgres.format.WalPage;
+import io.quorate.agent.postgres.format.WalRecord;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,17 +16,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
 
-/**
- * Reads and truncates the WAL segments in {@code pg_wal}. The offsets are those of PostgreSQL's WAL page header, which
- * is the same in all supported versions.
- */
+/** Reads and truncates the WAL segments in {@code pg_wal}. */
 public final class WalFiles {
-    private static final int PAGE_ADDRESS_OFFSET = 8;
-    private static final int REMAINING_LENGTH_OFFSET = 16;
-    private static final int PAGE_SIZE_OFFSET = 36;
-    private static final int PAGE_HEADER = 24;
-    private static final int FIRST_PAGE_HEADER = 40;
-    private static final int RECORD_HEADER = 24;
     private static final int SMALLEST_PAGE = 1024;
     private static final int ZEROS = 1 << 16;
 
@@ -46,7 +38,7 @@ public final class WalFiles {
         if (pageBytes < SMALLEST_PAGE) {
             return false;
         }
-        long position = skipHeader(start.lsn().value(), pageBytes);
+        long position = WalPage.skipHeader(start.lsn().value(), pageBytes, segmentBytes);
         if (position + Integer.BYTES > received.value()) {
             return true;
         }
@@ -64,18 +56,15 @@ public final class WalFiles {
         if (pageBytes < SMALLEST_PAGE || flushed.value() % pageBytes != 0) {
             return false;
         }
-        long position = skipHeader(start.lsn().value(), pageBytes);
-        long remaining = read(first, position % segmentBytes, Integer.BYTES).getInt(0);
+        long position = WalPage.skipHeader(start.lsn().value(), pageBytes, segmentBytes);
+        long remaining = recordLength(first, position);
         for (long page = position / pageBytes * pageBytes; page < flushed.value(); page += pageBytes) {
             Path file = fileOf(new WalPosition(start.timeline(), new Lsn(page)));
             if (!hasPage(file, page)
-                    || (page > position
-                            && read(file, page % segmentBytes + REMAINING_LENGTH_OFFSET, Integer.BYTES)
-                                            .getInt(0)
-                                    != remaining)) {
+                    || (page > position && header(file, page % segmentBytes).remainingLength() != remaining)) {
                 return false;
             }
-            remaining -= page + pageBytes - Math.max(position, skipHeader(page, pageBytes));
+            remaining -= page + pageBytes - Math.max(position, WalPage.skipHeader(page, pageBytes, segmentBytes));
         }
         return remaining > 0;
     }
@@ -111,7 +100,7 @@ public final class WalFiles {
         long pageBytes = pageBytes(file);
         long lastPage = segmentBytes - pageBytes;
         return start.value() >= WalSegments.start(name, segmentBytes).value() + lastPage
-                || read(file, lastPage + REMAINING_LENGTH_OFFSET, Integer.BYTES).getInt(0) > pageBytes - PAGE_HEADER;
+                || header(file, lastPage).remainingLength() > pageBytes - WalPage.SHORT_HEADER;
     }
 
     /** Returns whether the record at the given position has been written up to the last page of its segment, and continues in the next one. */
@@ -135,27 +124,24 @@ public final class WalFiles {
     }
 
     static long pageBytes(Path file) throws IOException {
-        return Files.exists(file) ? read(file, PAGE_SIZE_OFFSET, Integer.BYTES).getInt(0) : 0;
+        return Files.exists(file) ? header(file, 0).pageBytes() : 0;
     }
 
     private boolean hasPage(Path file, long address) throws IOException {
         return Files.exists(file)
                 && Files.size(file) == segmentBytes
-                && read(file, address % segmentBytes + PAGE_ADDRESS_OFFSET, Long.BYTES)
-                                .getLong(0)
-                        == address;
+                && header(file, address % segmentBytes).address() == address;
     }
 
     /** Returns where the record ends according to its length, or its start if there is no valid length. */
     private long endOfRecord(WalPosition start, long pageBytes) throws IOException {
-        long position = skipHeader(start.lsn().value(), pageBytes);
-        long remaining =
-                read(fileOf(start), position % segmentBytes, Integer.BYTES).getInt(0);
-        if (remaining < RECORD_HEADER) {
+        long position = WalPage.skipHeader(start.lsn().value(), pageBytes, segmentBytes);
+        long remaining = recordLength(fileOf(start), position);
+        if (remaining < WalRecord.Header.BYTES) {
             return start.lsn().value();
         }
         while (remaining > 0) {
-            position = skipHeader(position, pageBytes);
+            position = WalPage.skipHeader(position, pageBytes, segmentBytes);
             long onPage = Math.min(remaining, pageBytes - position % pageBytes);
             position += onPage;
             remaining -= onPage;
@@ -163,11 +149,12 @@ public final class WalFiles {
         return position;
     }
 
-    long skipHeader(long position, long pageBytes) {
-        if (position % segmentBytes == 0) {
-            return position + FIRST_PAGE_HEADER;
-        }
-        return position % pageBytes == 0 ? position + PAGE_HEADER : position;
+    private int recordLength(Path file, long position) throws IOException {
+        return new WalRecord.Header(read(file, position % segmentBytes, Integer.BYTES)).totalLength();
+    }
+
+    private static WalPage header(Path file, long offset) throws IOException {
+        return new WalPage(read(file, offset, WalPage.LONG_HEADER));
     }
 
     /** Returns whether the segment has been written up to its last page. A recycled or partly received one has another address there. */
@@ -220,7 +207,7 @@ public final class WalFiles {
     }
 
     static ByteBuffer read(Path file, long offset, int length) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.nativeOrder());
+        ByteBuffer bytes = ByteBuffer.allocate(length);
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             if (channel.read(bytes, offset) != length) {
                 throw new EOFException("could not read " + length + " bytes at offset " + offset + " of " + file);

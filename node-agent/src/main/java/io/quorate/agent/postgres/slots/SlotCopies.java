@@ -6,14 +6,13 @@ import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.format.SlotState;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.PermanentSlot;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -35,8 +34,6 @@ public final class SlotCopies {
     private static final Logger LOG = LoggerFactory.getLogger(SlotCopies.class);
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final String STATE = "state";
-    /** The offset of {@code restart_lsn} in a slot's state file, which is the same in all PostgreSQL versions. */
-    private static final int RESTART_LSN = 96;
 
     private static final String SNAPSHOTS = "pg_logical/snapshots";
     private static final String SNAPSHOT_LSN = "replace(split_part(f, '.', 1), '-', '/')::pg_lsn";
@@ -212,9 +209,7 @@ public final class SlotCopies {
 
     /** Extracts {@code restart_lsn}, the position at which decoding starts, from a hex-encoded state file. */
     private static Lsn restartLsn(String state) {
-        return new Lsn(ByteBuffer.wrap(HexFormat.of().parseHex(state))
-                .order(ByteOrder.nativeOrder())
-                .getLong(RESTART_LSN));
+        return SlotState.restartLsn(HexFormat.of().parseHex(state));
     }
 
     /**

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.slots;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.postgres.format.SlotState;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,12 +14,6 @@ import java.util.stream.Stream;
 public final class SlotFiles {
     /** PostgreSQL removes slot directories with this suffix at startup (slot.c, StartupReplicationSlots). */
     private static final String TEMPORARY_SUFFIX = ".tmp";
-
-    /**
-     * The offset of the database OID in a slot's state file. In all versions it follows four integers and the slot
-     * name. The OID is 0 for a physical slot.
-     */
-    private static final int DATABASE_OFFSET = 80;
 
     private final Path directory;
     private final DurableFiles writer;
@@ -57,8 +51,6 @@ public final class SlotFiles {
      */
     public boolean isPhysical(String name) throws IOException {
         Path file = directory.resolve(name).resolve("state");
-        byte[] state = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
-        return state.length >= DATABASE_OFFSET + Integer.BYTES
-                && ByteBuffer.wrap(state).getInt(DATABASE_OFFSET) == 0;
+        return Files.exists(file) && SlotState.isPhysical(Files.readAllBytes(file));
     }
 }

@@ -1,10 +1,9 @@
 package io.quorate.agent.postgres.wal;
 
+import io.quorate.agent.postgres.format.WalPage;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,22 +16,20 @@ import java.util.Optional;
  * @param start the address of the page
  */
 public record LastWalPage(WalPosition start) {
-    private static final int PAGE = 8192;
-    private static final int ADDRESS_OFFSET = 8;
+    private static final int PAGE = WalPage.DEFAULT_BYTES;
 
     /** Searches the newest timeline first. The pages of a recycled segment are recognized by their old addresses. */
     public static Optional<LastWalPage> in(Path wal, long segmentBytes) throws IOException {
         if (Files.notExists(wal)) {
             return Optional.empty();
         }
-        ByteBuffer address = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder());
         for (String name : new WalSegments(wal)
                 .names().stream().sorted(Comparator.reverseOrder()).toList()) {
             long first = WalSegments.start(name, segmentBytes).value();
             try (FileChannel file = FileChannel.open(wal.resolve(name))) {
                 for (long offset = segmentBytes - PAGE; offset >= 0; offset -= PAGE) {
-                    if (file.read(address.clear(), offset + ADDRESS_OFFSET) == Long.BYTES
-                            && address.getLong(0) == first + offset) {
+                    Optional<WalPage> page = WalPage.read(file, offset);
+                    if (page.isPresent() && page.get().address() == first + offset) {
                         return Optional.of(
                                 new LastWalPage(new WalPosition(WalSegments.timeline(name), new Lsn(first + offset))));
                     }

@@ -1,11 +1,10 @@
 package io.quorate.agent.postgres.wal;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.postgres.format.WalPage;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,15 +26,8 @@ import java.util.Optional;
  * beginning. The page headers determine how far a file extends, and a partially written page counts as complete.
  */
 public final class PartialSegment {
-    /**
-     * The offset of the page address in a WAL page header. It follows the magic number, the flags and the timeline, in
-     * native byte order.
-     */
-    private static final int ADDRESS_AT = 8;
-
-    private static final int HEADER = 16;
     /** The default WAL page size. With any other size no pages would be found, and no file would be removed. */
-    private static final int PAGE = 8192;
+    private static final int PAGE = WalPage.DEFAULT_BYTES;
 
     private static final long LOG_FILE = 1L << 32;
 
@@ -122,12 +114,10 @@ public final class PartialSegment {
 
     /** Returns the number of consecutive valid pages at the start of the file, up to {@code needed}. */
     private static long pages(Path file, long start, long needed) throws IOException {
-        ByteBuffer header = ByteBuffer.allocate(HEADER).order(ByteOrder.nativeOrder());
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             for (long page = 0; page < needed; page++) {
-                header.clear();
-                boolean isComplete = channel.read(header, page * PAGE) == HEADER;
-                if (!isComplete || header.getShort(0) == 0 || header.getLong(ADDRESS_AT) != start + page * PAGE) {
+                Optional<WalPage> header = WalPage.read(channel, page * PAGE).filter(found -> found.magic() != 0);
+                if (header.isEmpty() || header.get().address() != start + page * PAGE) {
                     return page;
                 }
             }

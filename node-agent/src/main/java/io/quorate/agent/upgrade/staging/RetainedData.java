@@ -4,13 +4,12 @@ import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.format.ControlFile;
 import io.quorate.agent.postgres.rejoin.LinkedDirectories;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -23,9 +22,6 @@ import java.util.stream.Stream;
 
 /** One retained data directory. It is verified before the cluster returns to it, because PostgreSQL starts without complaint when tables are missing. */
 public final class RetainedData {
-    /** The offset of {@code checkPointCopy.time} in pg_control, from PostgreSQL 13 to 18 (pg_control.h). */
-    private static final int CHECKPOINT_TIME = 104;
-
     private static final Pattern MAIN_FORK = Pattern.compile("[0-9]+(\\.[0-9]+)?");
     private static final String STOPPED = "stopped";
 
@@ -39,12 +35,8 @@ public final class RetainedData {
 
     /** Returns the time of the last checkpoint, which the shutdown wrote. */
     public Instant stoppedAt() throws IOException {
-        byte[] control = Files.readAllBytes(files.control());
-        if (control.length < CHECKPOINT_TIME + Long.BYTES) {
-            throw new IOException(files.control() + " is truncated");
-        }
-        return Instant.ofEpochSecond(
-                ByteBuffer.wrap(control).order(ByteOrder.nativeOrder()).getLong(CHECKPOINT_TIME));
+        return ControlFile.checkpointTime(Files.readAllBytes(files.control()))
+                .orElseThrow(() -> new IOException(files.control() + " is truncated"));
     }
 
     /** Records how many relation files each tablespace has, so that {@link #defects} notices deleted files. */

@@ -1,17 +1,14 @@
 package io.quorate.agent.upgrade.standby;
 
-import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.format.HeapFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -23,8 +20,6 @@ import java.util.regex.Pattern;
  */
 record RelationFiles(Path first) {
     private static final Pattern NAME = Pattern.compile("([0-9]+)(_fsm|_vm)?(\\.[0-9]+)?");
-    private static final int PAGE_HEADER_BYTES = 24;
-    private static final int PD_LOWER_OFFSET = 12;
 
     /** Returns the relation to which a file belongs by its name. An initialization fork is treated as a plain file. */
     static Optional<RelationFiles> containing(Path file) {
@@ -72,15 +67,14 @@ record RelationFiles(Path first) {
     long usedBytes(int pageBytes) throws IOException {
         long used = bytes();
         List<String> segments = segments("");
-        ByteBuffer header = ByteBuffer.allocate(PAGE_HEADER_BYTES).order(ByteOrder.nativeOrder());
+        byte[] header = new byte[HeapFiles.PAGE_HEADER_BYTES];
         for (int i = segments.size() - 1; i >= 0; i--) {
             try (RandomAccessFile segment =
                     new RandomAccessFile(file(segments.get(i)).toFile(), "r")) {
                 for (long page = segment.length() - pageBytes; page >= 0; page -= pageBytes) {
                     segment.seek(page);
-                    segment.readFully(header.array());
-                    boolean hasLsn = header.getLong(0) != 0;
-                    if (hasLsn || Short.toUnsignedInt(header.getShort(PD_LOWER_OFFSET)) > PAGE_HEADER_BYTES) {
+                    segment.readFully(header);
+                    if (HeapFiles.isUsedPage(header)) {
                         return used;
                     }
                     used -= pageBytes;
@@ -97,9 +91,5 @@ record RelationFiles(Path first) {
             }
         }
         return false;
-    }
-
-    static int pageBytes(ControlData control) {
-        return Integer.parseInt(Objects.requireNonNull(control.fields().get("Database block size")));
     }
 }

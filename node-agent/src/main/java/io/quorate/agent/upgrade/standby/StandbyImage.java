@@ -2,8 +2,8 @@ package io.quorate.agent.upgrade.standby;
 
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.rejoin.LinkedDirectories;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -56,7 +56,7 @@ public final class StandbyImage {
                             partial,
                             new LinkOrigins(old, directory.resolve("inodes")),
                             stoppedAt,
-                            RelationFiles.pageBytes(before),
+                            before.pageBytes(),
                             new SpaceLimit(context.settings().reserved()))
                     .write(new ImageHeader(
                             before.systemIdentifier(),

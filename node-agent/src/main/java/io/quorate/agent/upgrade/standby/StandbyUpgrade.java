@@ -4,13 +4,13 @@ import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.ControlData;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.rejoin.CloneLayout;
 import io.quorate.agent.postgres.rejoin.CloneRun;
 import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
@@ -134,7 +134,7 @@ public final class StandbyUpgrade {
             new DataDirectorySwap(context).requireRenamable();
             ControlData control = FinalReplay.stopAt(context, header.checkpoint());
             createDirectories(header, fresh);
-            long linked = image.unpack(RelationFiles.pageBytes(control));
+            long linked = image.unpack(control.pageBytes());
             new WalSegments(fresh.resolve(ServerFiles.WAL)).markArchived(context.writer());
             new ManagedFiles(context).cleanAutoConfig(fresh);
             String unused = later.output(

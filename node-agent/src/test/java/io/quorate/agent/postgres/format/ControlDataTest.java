@@ -1,4 +1,4 @@
-package io.quorate.agent.postgres.datadir;
+package io.quorate.agent.postgres.format;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

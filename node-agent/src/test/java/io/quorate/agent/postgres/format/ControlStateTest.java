@@ -1,4 +1,4 @@
-package io.quorate.agent.postgres.datadir;
+package io.quorate.agent.postgres.format;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,11 +16,11 @@ class ControlStateTest {
         ByteBuffer control = ByteBuffer.allocate(8192).order(ByteOrder.nativeOrder());
         control.putLong(42).putInt(1300).putInt(202209061).putInt(state);
 
-        assertThat(DataDirectoryProbe.mayBeShutDown(control.array())).isEqualTo(mayBe);
+        assertThat(ControlFile.mayBeShutDown(control.array())).isEqualTo(mayBe);
     }
 
     @Test
     void a_truncated_control_file_does_not_rule_out_a_clean_shutdown() {
-        assertThat(DataDirectoryProbe.mayBeShutDown(new byte[19])).isTrue();
+        assertThat(ControlFile.mayBeShutDown(new byte[19])).isTrue();
     }
 }

@@ -1,11 +1,11 @@
-package io.quorate.agent.adoption;
+package io.quorate.agent.postgres.format;
 
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
 /** Reads the system catalogs of a server that has not been adopted yet. No method changes the server or its files. */
-interface Catalog {
+public interface Catalog {
     /** The attributes of a role that matter for an adoption. */
     record Role(boolean isSuperuser, boolean canLogIn) {}
 

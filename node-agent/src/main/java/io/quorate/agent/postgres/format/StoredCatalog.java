@@ -1,6 +1,5 @@
-package io.quorate.agent.adoption;
+package io.quorate.agent.postgres.format;
 
-import io.quorate.agent.postgres.datadir.ControlData;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -23,7 +22,7 @@ import java.util.stream.Stream;
  * Reads the system catalogs from their files. Only leading columns of fixed width are used. Their offsets follow from
  * src/include/catalog, and each catalog starts with an OID and a name.
  */
-final class StoredCatalog implements Catalog {
+public final class StoredCatalog implements Catalog {
     private static final long PG_CLASS = 1259;
     private static final long PG_AUTHID = 1260;
     private static final long PG_DATABASE = 1262;
@@ -43,7 +42,7 @@ final class StoredCatalog implements Catalog {
     private static final int RELPERSISTENCE = 114;
     private static final int FIRST_WITH_RELALLFROZEN = 18;
 
-    static final int BATCH_TABLES = 10_000;
+    public static final int BATCH_TABLES = 10_000;
     private static final Comparator<Table> BY_NAME =
             Comparator.comparing(Table::schema).thenComparing(Table::name).thenComparing(Table::oid);
 
@@ -57,9 +56,9 @@ final class StoredCatalog implements Catalog {
 
     private record Table(long oid, long schema, String name, Path file, boolean isHeap) {}
 
-    StoredCatalog(Path data, int majorVersion, ControlData control) {
+    public StoredCatalog(Path data, int majorVersion, ControlData control) {
         this.data = data;
-        this.heap = new HeapFiles(data, Integer.parseInt(control.fields().getOrDefault("Database block size", "8192")));
+        this.heap = new HeapFiles(data, control.pageBytes());
         this.versionDirectory = "PG_" + majorVersion + "_" + control.fields().get("Catalog version number");
         this.persistenceOffset = RELPERSISTENCE + (majorVersion >= FIRST_WITH_RELALLFROZEN ? Integer.BYTES : 0);
         this.areRowsOnDisk = control.isCleanlyShutDown();
@@ -155,7 +154,7 @@ final class StoredCatalog implements Catalog {
      * Returns true if the database has unlogged relations. Their initialization forks are created on disk at once, so
      * the result is current even while a server is running.
      */
-    boolean hasUnloggedRelations(Database database) throws IOException {
+    public boolean hasUnloggedRelations(Database database) throws IOException {
         for (Path directory : directories(database)) {
             try (Stream<Path> files = Files.list(directory)) {
                 if (files.anyMatch(file -> file.toString().endsWith("_init"))) {

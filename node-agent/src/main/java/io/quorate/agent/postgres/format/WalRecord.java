@@ -1,4 +1,4 @@
-package io.quorate.agent.backup.engine;
+package io.quorate.agent.postgres.format;
 
 import io.quorate.consensus.model.Lsn;
 import java.nio.ByteBuffer;
@@ -10,16 +10,15 @@ import java.util.stream.IntStream;
 
 /**
  * A WAL record, decoded as far as recovery targets need it. The layouts are those of the transaction and WAL resource managers in
- * PostgreSQL 13 to 18.
+ * PostgreSQL 13 to 19.
  *
  * @param end where the next record can start
  * @param headerXid the transaction that wrote it
  * @param data the main data; empty for {@link Kind#OTHER}
  * @param pageMagic identifies the version of the WAL format
  */
-record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, ByteBuffer data, int pageMagic) {
+public record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, ByteBuffer data, int pageMagic) {
     private static final Instant POSTGRES_EPOCH = Instant.parse("2000-01-01T00:00:00Z");
-    private static final int MAGIC_OF_17 = 0xD116;
 
     private static final int HAS_INFO = 0x80;
     private static final int HAS_DATABASE = 1;
@@ -29,7 +28,7 @@ record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, ByteBuf
     private static final int HAS_TWO_PHASE = 1 << 4;
     private static final int HAS_DROPPED_STATISTICS = 1 << 8;
 
-    enum Kind {
+    public enum Kind {
         COMMIT,
         ABORT,
         RESTORE_POINT,
@@ -59,6 +58,42 @@ record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, ByteBuf
         }
     }
 
+    /** Decodes the beginning of a record (xlogrecord.h). The buffer needs to reach only to the field that is read. */
+    public record Header(ByteBuffer bytes) {
+        public static final int BYTES = 24;
+
+        /** In a checkpoint record, a short data header and the redo position follow. */
+        public static final int BYTES_WITH_REDO = BYTES + 2 + Long.BYTES;
+
+        public Header {
+            bytes.order(ByteOrder.nativeOrder());
+        }
+
+        public int totalLength() {
+            return bytes.getInt(0);
+        }
+
+        public long previous() {
+            return bytes.getLong(8);
+        }
+
+        int info() {
+            return Byte.toUnsignedInt(bytes.get(16));
+        }
+
+        Kind kind() {
+            return Kind.of(Byte.toUnsignedInt(bytes.get(17)), info());
+        }
+
+        public boolean isCheckpoint() {
+            return kind() == Kind.SHUTDOWN_CHECKPOINT || kind() == Kind.ONLINE_CHECKPOINT;
+        }
+
+        public Lsn redo() {
+            return new Lsn(bytes.getLong(BYTES_WITH_REDO - Long.BYTES));
+        }
+    }
+
     /** Skips the headers in front of the main data. The decoded kinds of record have no block references. */
     static ByteBuffer mainData(byte[] body) {
         int at = 0;
@@ -77,51 +112,51 @@ record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, ByteBuf
         return ByteBuffer.wrap(body, start, body.length - start).slice().order(ByteOrder.nativeOrder());
     }
 
-    boolean isCommit() {
+    public boolean isCommit() {
         return kind == Kind.COMMIT;
     }
 
     /** Checks whether recovery can stop here for a target time. */
-    boolean endsTransaction() {
+    public boolean endsTransaction() {
         return kind == Kind.COMMIT || kind == Kind.ABORT;
     }
 
-    boolean isCheckpoint() {
+    public boolean isCheckpoint() {
         return kind == Kind.SHUTDOWN_CHECKPOINT || kind == Kind.ONLINE_CHECKPOINT;
     }
 
-    boolean hasTime() {
+    public boolean hasTime() {
         return kind != Kind.SWITCH && kind != Kind.OTHER;
     }
 
     /** Returns the time at which the record was written. The time of a checkpoint is truncated to seconds. */
-    Instant time() {
+    public Instant time() {
         return isCheckpoint()
-                ? Instant.ofEpochSecond(data.getLong(64))
+                ? Instant.ofEpochSecond(data.getLong(pageMagic > WalPage.MAGIC_OF_18 ? 72 : 64))
                 : POSTGRES_EPOCH.plus(data.getLong(0), ChronoUnit.MICROS);
     }
 
     /** Checks whether this is the checkpoint with which a recovery from a backup has started a timeline. */
-    boolean endsRestore() {
+    public boolean endsRestore() {
         return kind == Kind.SHUTDOWN_CHECKPOINT && data.getInt(8) != data.getInt(12);
     }
 
-    boolean startsTimeline() {
+    public boolean startsTimeline() {
         return kind == Kind.END_OF_RECOVERY || endsRestore();
     }
 
     /** Returns the timeline that was replayed last, if the record {@link #startsTimeline}. */
-    long previousTimeline() {
+    public long previousTimeline() {
         return Integer.toUnsignedLong(data.getInt(12));
     }
 
     /** Returns the next transaction ID of a checkpoint, with its epoch. */
-    long nextTransaction() {
-        return data.getLong(24);
+    public long nextTransaction() {
+        return data.getLong(pageMagic > WalPage.MAGIC_OF_18 ? 32 : 24);
     }
 
     /** Returns the name of a restore point. */
-    String name() {
+    public String name() {
         byte[] name = new byte[64];
         data.get(8, name);
         int length = 0;
@@ -132,18 +167,18 @@ record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, ByteBuf
     }
 
     /** Returns the transaction that ends here. For a prepared transaction, that is not the one that wrote the record. */
-    int transaction() {
+    public int transaction() {
         if (!has(HAS_TWO_PHASE)) {
             return headerXid;
         }
         int at = subtransactionsAt();
         at = skip(at, HAS_SUBTRANSACTIONS, 4);
         at = skip(at, HAS_RELATIONS, 12);
-        at = skip(at, HAS_DROPPED_STATISTICS, pageMagic > MAGIC_OF_17 ? 16 : 12);
+        at = skip(at, HAS_DROPPED_STATISTICS, pageMagic > WalPage.MAGIC_OF_17 ? 16 : 12);
         return data.getInt(skip(at, HAS_INVALIDATIONS, 16));
     }
 
-    boolean hasSubtransaction(int xid) {
+    public boolean hasSubtransaction(int xid) {
         int at = subtransactionsAt();
         return has(HAS_SUBTRANSACTIONS)
                 && IntStream.rangeClosed(1, data.getInt(at)).anyMatch(index -> data.getInt(at + 4 * index) == xid);

@@ -1,4 +1,4 @@
-package io.quorate.agent.adoption;
+package io.quorate.agent.postgres.format;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,9 +15,10 @@ import java.util.Map;
  * Starting a server instead, even in single-user mode, would change the data directory. The result is current after a
  * clean shutdown, and otherwise may lack the changes since the last checkpoint. Not thread-safe.
  */
-final class HeapFiles {
+public final class HeapFiles {
+    public static final int PAGE_HEADER_BYTES = 24;
+
     private static final int PAGE_LOWER = 12;
-    private static final int PAGE_HEADER_BYTES = 24;
     private static final int ITEM_IS_NORMAL = 1;
     private static final int FIFTEEN_BITS = 0x7FFF;
 
@@ -47,6 +48,12 @@ final class HeapFiles {
     HeapFiles(Path data, int pageBytes) {
         this.data = data;
         this.pageBytes = pageBytes;
+    }
+
+    /** Returns whether the page with this header, of a table or an index, has an LSN or any items. */
+    public static boolean isUsedPage(byte[] header) {
+        ByteBuffer page = ByteBuffer.wrap(header).order(ByteOrder.nativeOrder());
+        return page.getLong(0) != 0 || Short.toUnsignedInt(page.getShort(PAGE_LOWER)) > PAGE_HEADER_BYTES;
     }
 
     /** Receives the columns of one row, and returns true to end the scan. */

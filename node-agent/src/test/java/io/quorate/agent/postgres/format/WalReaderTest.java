@@ -1,8 +1,9 @@
-package io.quorate.agent.backup.engine;
+package io.quorate.agent.postgres.format;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.consensus.model.Lsn;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -11,10 +12,12 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Covers page and segment boundaries and damaged WAL. FreshRestoreIT reads the WAL of real servers. */
+/** Covers page and segment boundaries and damaged WAL. FileFormatsIT reads the WAL of real servers. */
 class WalReaderTest {
-    private static final int SEGMENT = 4 * WalReader.PAGE;
+    private static final int SEGMENT = 4 * WalPage.DEFAULT_BYTES;
 
     private final ByteBuffer wal = ByteBuffer.allocate(16 * SEGMENT).order(ByteOrder.nativeOrder());
     private final List<Long> starts = new ArrayList<>();
@@ -33,7 +36,7 @@ class WalReaderTest {
         checksum.update(record.array(), 0, 20);
         record.putInt(20, (int) checksum.getValue());
         for (int i = 0; i < length; i++) {
-            if (wal.position() % WalReader.PAGE == 0) {
+            if (wal.position() % WalPage.DEFAULT_BYTES == 0) {
                 pageHeader(i == 0 ? 0 : 1, length - i);
             }
             if (i == 0) {
@@ -51,9 +54,9 @@ class WalReaderTest {
     }
 
     private List<Long> read(long from) throws Exception {
-        WalReader reader = new WalReader(
+        WalReader<IOException> reader = new WalReader<>(
                 (address, page) -> {
-                    page.put(wal.array(), (int) address, WalReader.PAGE);
+                    page.put(wal.array(), (int) address, WalPage.DEFAULT_BYTES);
                     return true;
                 },
                 SEGMENT,
@@ -75,13 +78,15 @@ class WalReaderTest {
         }
     }
 
-    @Test
-    void a_record_that_a_crash_has_left_incomplete_is_skipped() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"0xD118, 8", "0xD122, 4"})
+    void a_record_that_a_crash_has_left_incomplete_is_skipped(int magic, int flag) throws Exception {
         append(100);
-        append(WalReader.PAGE);
+        append(WalPage.DEFAULT_BYTES);
         starts.remove(1);
-        wal.position(WalReader.PAGE);
-        pageHeader(8, 0);
+        wal.position(WalPage.DEFAULT_BYTES);
+        wal.putShort(wal.position(), (short) magic);
+        pageHeader(flag, 0);
         append(1000);
 
         assertThat(read(0)).isEqualTo(starts);

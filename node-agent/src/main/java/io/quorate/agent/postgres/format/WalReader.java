@@ -1,6 +1,5 @@
-package io.quorate.agent.backup.engine;
+package io.quorate.agent.postgres.format;
 
-import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.consensus.model.Lsn;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -12,45 +11,43 @@ import java.util.zip.CRC32C;
 /**
  * Reads consecutive WAL records up to the first one that is missing or invalid, as recovery does. pg_waldump cannot be
  * used instead: it needs all segments on disk at once, and does not print the time of a checkpoint.
+ *
+ * @param <E> the exception with which the source of the pages fails
  */
-final class WalReader {
-    static final int PAGE = 8192;
-    static final int LONG_HEADER = 40;
-
-    private static final int SHORT_HEADER = 24;
-    private static final int RECORD_HEADER = 24;
+public final class WalReader<E extends Exception> {
+    private static final int PAGE = WalPage.DEFAULT_BYTES;
+    private static final int RECORD_HEADER = WalRecord.Header.BYTES;
     private static final int CHECKSUM_AT = 20;
-    private static final int CONTINUES = 1;
-    private static final int OVERWRITES_CONTINUATION = 8;
 
     /** Supplies the pages of one lineage. */
     @FunctionalInterface
-    interface Pages {
+    public interface Pages<E extends Exception> {
         /** Fills the buffer with the page at this address. Returns false if it is not available. */
-        boolean read(long address, ByteBuffer page) throws IOException, OperationFailed, InterruptedException;
+        boolean read(long address, ByteBuffer page) throws IOException, E, InterruptedException;
     }
 
-    private final Pages pages;
+    private final Pages<E> pages;
     private final long segmentBytes;
     private final ByteBuffer page = ByteBuffer.allocate(PAGE).order(ByteOrder.nativeOrder());
+    private final WalPage pageHeader = new WalPage(page);
     private long loaded = -1;
     private long position;
     private boolean isAtRecord;
 
     /** Starts with the first record that begins in the segment of this location. */
-    WalReader(Pages pages, long segmentBytes, Lsn from) {
+    public WalReader(Pages<E> pages, long segmentBytes, Lsn from) {
         this.pages = pages;
         this.segmentBytes = segmentBytes;
         this.position = from.value() - from.value() % segmentBytes;
     }
 
     /** Returns how far the WAL was read. */
-    Lsn position() {
+    public Lsn position() {
         return new Lsn(position);
     }
 
     /** Returns the next record, or empty at the end of the valid WAL. The reader must not be used after that. */
-    Optional<WalRecord> next() throws IOException, OperationFailed, InterruptedException {
+    public Optional<WalRecord> next() throws IOException, E, InterruptedException {
         if (!isAtRecord && !skipContinuation()) {
             return Optional.empty();
         }
@@ -62,7 +59,7 @@ final class WalReader {
             long before = loaded;
             Optional<WalRecord> record = read();
             // After a crash in the middle of a record, the server continues on the next page and marks that page.
-            boolean isOverwritten = position == loaded && loaded != before && hasFlag(OVERWRITES_CONTINUATION);
+            boolean isOverwritten = position == loaded && loaded != before && pageHeader.overwritesContinuation();
             if (record.isPresent() || !isOverwritten) {
                 return record;
             }
@@ -70,9 +67,10 @@ final class WalReader {
         return Optional.empty();
     }
 
-    private boolean skipContinuation() throws IOException, OperationFailed, InterruptedException {
+    private boolean skipContinuation() throws IOException, E, InterruptedException {
         while (load()) {
-            long rest = hasFlag(CONTINUES) ? aligned(Integer.toUnsignedLong(page.getInt(16))) : 0;
+            long rest =
+                    pageHeader.continuesRecord() ? aligned(Integer.toUnsignedLong(pageHeader.remainingLength())) : 0;
             if (rest < PAGE - headerBytes()) {
                 position += headerBytes() + rest;
                 return true;
@@ -82,15 +80,15 @@ final class WalReader {
         return false;
     }
 
-    private Optional<WalRecord> read() throws IOException, OperationFailed, InterruptedException {
+    private Optional<WalRecord> read() throws IOException, E, InterruptedException {
         long start = position;
         int length = page.getInt((int) (position - loaded));
         ByteBuffer header = ByteBuffer.allocate(RECORD_HEADER).order(ByteOrder.nativeOrder());
         if (length < RECORD_HEADER || !consume(RECORD_HEADER, header::put)) {
             return Optional.empty();
         }
-        int info = Byte.toUnsignedInt(header.get(16));
-        WalRecord.Kind kind = WalRecord.Kind.of(Byte.toUnsignedInt(header.get(17)), info);
+        WalRecord.Header fields = new WalRecord.Header(header);
+        WalRecord.Kind kind = fields.kind();
         CRC32C checksum = new CRC32C();
         ByteArrayOutputStream body = new ByteArrayOutputStream(0);
         boolean isComplete = consume(length - RECORD_HEADER, (bytes, offset, count) -> {
@@ -110,10 +108,10 @@ final class WalReader {
                 new Lsn(start),
                 new Lsn(position),
                 kind,
-                info,
+                fields.info(),
                 header.getInt(4),
                 WalRecord.mainData(body.toByteArray()),
-                Short.toUnsignedInt(page.getShort(0))));
+                pageHeader.magic()));
     }
 
     @FunctionalInterface
@@ -121,10 +119,10 @@ final class WalReader {
         void accept(byte[] bytes, int offset, int count);
     }
 
-    private boolean consume(int bytes, Sink sink) throws IOException, OperationFailed, InterruptedException {
+    private boolean consume(int bytes, Sink sink) throws IOException, E, InterruptedException {
         for (int rest = bytes; rest > 0; ) {
             if (position % PAGE == 0) {
-                if (!load() || !hasFlag(CONTINUES)) {
+                if (!load() || !pageHeader.continuesRecord()) {
                     return false;
                 }
                 position += headerBytes();
@@ -138,24 +136,17 @@ final class WalReader {
         return true;
     }
 
-    /**
-     * Loads the page at the current position, and returns false if it is unavailable. The page address is checked
-     * because the pages of a recycled segment still carry their previous address.
-     */
-    private boolean load() throws IOException, OperationFailed, InterruptedException {
+    /** Loads the page at the current position. Returns false if it is unavailable or has another address. */
+    private boolean load() throws IOException, E, InterruptedException {
         long address = position - position % PAGE;
         if (address != loaded) {
-            loaded = pages.read(address, page.clear()) && page.getLong(8) == address ? address : -1;
+            loaded = pages.read(address, page.clear()) && pageHeader.address() == address ? address : -1;
         }
         return address == loaded;
     }
 
-    private boolean hasFlag(int flag) {
-        return (page.getShort(2) & flag) != 0;
-    }
-
     private int headerBytes() {
-        return loaded % segmentBytes == 0 ? LONG_HEADER : SHORT_HEADER;
+        return loaded % segmentBytes == 0 ? WalPage.LONG_HEADER : WalPage.SHORT_HEADER;
     }
 
     private static long aligned(long bytes) {

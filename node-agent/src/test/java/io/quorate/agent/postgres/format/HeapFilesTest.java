@@ -1,4 +1,4 @@
-package io.quorate.agent.adoption;
+package io.quorate.agent.postgres.format;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,7 +11,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests damaged files. {@link AdoptionCheckIT} reads the files of a real server. */
+/** Tests damaged files. {@link FileFormatsIT} reads the files of a real server. */
 class HeapFilesTest {
     private static final int PAGE_BYTES = 8192;
     private static final int PAGES = 500;

@@ -1,4 +1,4 @@
-package io.quorate.agent.postgres.datadir;
+package io.quorate.agent.postgres.format;
 
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
@@ -36,7 +36,7 @@ public record ControlData(
      *
      * @throws IllegalArgumentException if a line is missing or malformed
      */
-    static ControlData parse(String output) {
+    public static ControlData parse(String output) {
         Map<String, String> fields = new HashMap<>();
         output.lines().forEach(line -> {
             int colon = line.indexOf(':');
@@ -80,6 +80,10 @@ public record ControlData(
     /** Returns the position at which the next start begins to replay. */
     public Lsn redo() {
         return Lsn.parse(field(fields, "Latest checkpoint's REDO location"));
+    }
+
+    public int pageBytes() {
+        return Integer.parseInt(field(fields, "Database block size"));
     }
 
     public long walSegmentBytes() {
