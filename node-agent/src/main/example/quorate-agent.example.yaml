@@ -136,7 +136,7 @@ postgres:
   data: /var/lib/quorate/data
 
   # The directory with postgres, pg_ctl, initdb, pg_basebackup, pg_rewind and pg_controldata. pg_waldump is optional.
-  # Unit: absolute path. Default: found in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin (the version of the data directory, else the newest).
+  # Unit: absolute path. Default: found in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin (the version of the data directory, else the newest supported one).
   #binaries: /usr/lib/postgresql/15/bin
 
   # The address on which PostgreSQL listens for the other nodes. Use the host 0.0.0.0 to listen on all IPv4 addresses.

@@ -11,6 +11,7 @@ import io.quorate.agent.postgres.datadir.FormerServerLog;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.format.ControlData;
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.format.StoredCatalog;
 import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
 import io.quorate.agent.postgres.session.ExternalSocket;
@@ -75,7 +76,7 @@ public final class AdoptionPreflight {
 
     private AdoptionReport check(AdoptionReport.Draft draft, boolean withConsequences, Deadline limit) {
         try {
-            if (isComplete(draft)) {
+            if (isComplete(draft) && isSupported(draft)) {
                 boolean isRunning = checkServer(draft, limit);
                 checkOwner(draft, limit);
                 checkRecovery(draft);
@@ -172,6 +173,15 @@ public final class AdoptionPreflight {
             return false;
         }
         return true;
+    }
+
+    /** Refuses an unknown major version, whose catalogs and replication slots could be misread. */
+    private boolean isSupported(AdoptionReport.Draft draft) {
+        Optional<String> refusal = DataDirectoryProbe.majorVersion(
+                        context.files().data())
+                .flatMap(major -> MajorVersions.refusal(major.toString()));
+        refusal.ifPresent(draft::refuse);
+        return refusal.isEmpty();
     }
 
     /** Checks the version and that no server is running. Returns true if a server is running in the data directory. */

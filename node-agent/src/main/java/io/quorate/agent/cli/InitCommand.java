@@ -8,6 +8,7 @@ import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.NodeFile;
 import io.quorate.agent.config.SecretFiles;
+import io.quorate.agent.config.StartChecks;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.pki.JoinToken;
@@ -148,7 +149,8 @@ final class InitCommand implements Callable<Integer> {
     }
 
     private AgentExit checkAndInitialize(Path file, List<Member> named)
-            throws ConfigException, JoinRefusal, NewSecrets.RefusedException, IdentityException, IOException {
+            throws ConfigException, JoinRefusal, NewSecrets.RefusedException, IdentityException, IOException,
+                    InterruptedException {
         PrintWriter err = spec.commandLine().getErr();
         Map<String, String> own = new TreeMap<>(HttpOptions.defaults(named.get(0)));
         own.putAll(http.settings());
@@ -172,6 +174,9 @@ final class InitCommand implements Callable<Integer> {
         // Skip the checks if the configuration file exists. The agent may then be running and waiting for the other
         // nodes, and the operator only wants new join commands.
         List<String> obstacles = plan.isNew() ? context.newNodeChecks().apply(plan.config(), file) : List.of();
+        if (plan.isNew() && obstacles.isEmpty()) {
+            obstacles = StartChecks.unsupportedVersion(plan.config()).stream().toList();
+        }
         if (!obstacles.isEmpty()) {
             obstacles.forEach(err::println);
             return AgentExit.PRECONDITION;

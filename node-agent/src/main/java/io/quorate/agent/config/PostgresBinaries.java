@@ -1,5 +1,6 @@
 package io.quorate.agent.config;
 
+import io.quorate.agent.postgres.format.MajorVersions;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -51,7 +52,7 @@ final class PostgresBinaries {
 
     /**
      * Returns the directory of the programs for this data directory. It prefers the data directory's major version,
-     * then the first match in PATH, and then the newest installed version.
+     * then the first match in PATH, and then the newest installed version that is supported.
      */
     Optional<Path> find(Path data) {
         List<Path> versioned = versioned();
@@ -81,7 +82,9 @@ final class PostgresBinaries {
                 .flatMap(root -> entries(root).stream())
                 .map(entry -> entry.resolve("bin"))
                 .filter(directory -> major(directory) > 0 && missing(directory).isEmpty())
-                .sorted(Comparator.comparingInt(PostgresBinaries::major).reversed())
+                .sorted(Comparator.comparing((Path directory) -> MajorVersions.isSupported(major(directory)))
+                        .thenComparingInt(PostgresBinaries::major)
+                        .reversed())
                 .toList();
     }
 
@@ -105,7 +108,7 @@ final class PostgresBinaries {
      * Returns the data directory's major version from PG_VERSION. Returns empty if the file is missing or unreadable;
      * the start checks report problems with the directory.
      */
-    private static Optional<String> versionOf(Path data) {
+    static Optional<String> versionOf(Path data) {
         try {
             return Optional.of(Files.readString(data.resolve("PG_VERSION")).strip());
         } catch (IOException e) {

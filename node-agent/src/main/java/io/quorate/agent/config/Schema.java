@@ -59,7 +59,7 @@ final class Schema {
             "postgres.binaries",
             Scope.PROGRAM,
             Format.PATH,
-            "found in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin (the version of the data directory, else the newest)");
+            "found in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin (the version of the data directory, else the newest supported one)");
     static final Setting<Address> POSTGRES_LISTEN = Setting.derived(
             "postgres.listen", Scope.LISTENER, Format.ADDRESS, "postgres of this node's entry in peers");
     static final Setting<Boolean> POSTGRES_LOCAL_CLIENTS =

@@ -3,11 +3,16 @@ package io.quorate.agent.config;
 import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
 import io.quorate.agent.os.LockFile;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.Programs;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.HttpsCertificate;
 import io.quorate.agent.pki.IdentityException;
+import io.quorate.agent.postgres.datadir.PostgresPrograms;
+import io.quorate.agent.postgres.format.MajorVersions;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,6 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class StartChecks {
     private static final Logger LOG = LoggerFactory.getLogger(StartChecks.class);
+    private static final Duration VERSION_TIMEOUT = Duration.ofSeconds(30);
 
     private final AgentConfig config;
     private final Machine machine;
@@ -82,6 +88,26 @@ public final class StartChecks {
         config.postgres().ifPresent(checks::server);
         checks.addresses();
         return List.copyOf(checks.failures);
+    }
+
+    /**
+     * Returns why no cluster can be created with the version of this node's data or, without data, of its programs. This is
+     * not checked at a start, because an existing cluster must keep running.
+     */
+    public static Optional<String> unsupportedVersion(AgentConfig config) throws IOException, InterruptedException {
+        Optional<String> ofData = config.postgres().map(PostgresConfig::data).flatMap(PostgresBinaries::versionOf);
+        Optional<Path> program =
+                config.postgres().flatMap(PostgresConfig::binaries).map(bin -> bin.resolve("postgres"));
+        if (ofData.isPresent() || program.isEmpty()) {
+            return ofData.flatMap(MajorVersions::refusal).map(reason -> "postgres.data: " + reason);
+        }
+        ProgramRun run = new Programs().run(List.of(program.get().toString(), "--version"), Map.of(), VERSION_TIMEOUT);
+        if (!run.isSuccess()) {
+            throw new IOException(program.get() + " --version " + run.summary());
+        }
+        return MajorVersions.refusal(PostgresPrograms.versionIn(run.output()))
+                .map(reason ->
+                        program.get() + ": " + reason + ". Install one of these, and put its programs first in PATH");
     }
 
     List<String> run() {

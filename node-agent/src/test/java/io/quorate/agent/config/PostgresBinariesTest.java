@@ -24,6 +24,19 @@ class PostgresBinariesTest {
     }
 
     @Test
+    void an_unsupported_version_is_taken_only_for_its_own_data_or_if_there_is_no_other() throws IOException {
+        Path unknown = install(root.resolve("99/bin"));
+        Path data = Files.createDirectory(root.resolve("data"));
+        assertThat(binaries(List.of()).find(data)).contains(unknown);
+
+        Path supported = install(root.resolve("17/bin"));
+        assertThat(binaries(List.of()).find(data)).contains(supported);
+
+        Files.writeString(data.resolve("PG_VERSION"), "99\n");
+        assertThat(binaries(List.of()).find(data)).contains(unknown);
+    }
+
+    @Test
     void prefers_the_path_and_skips_incomplete_installations() throws IOException {
         install(root.resolve("15/bin"));
         Path client = Files.createDirectories(root.resolve("client/bin"));

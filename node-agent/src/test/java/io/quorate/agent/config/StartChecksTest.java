@@ -2,6 +2,7 @@ package io.quorate.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.postgres.format.MajorVersions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -41,6 +42,23 @@ class StartChecksTest {
     @Test
     void healthy_node_passes_all_checks() throws ConfigException {
         assertThat(failures()).isEmpty();
+    }
+
+    @Test
+    void an_unsupported_version_prevents_a_new_cluster_but_not_a_start() throws Exception {
+        Files.writeString(data.resolve("PG_VERSION"), "12\n");
+        assertThat(failures()).isEmpty();
+        assertThat(StartChecks.unsupportedVersion(text().load()))
+                .contains(
+                        "postgres.data: PostgreSQL 12 is not supported: this version of Quorate supports PostgreSQL 13 to "
+                                + MajorVersions.NEWEST);
+
+        Files.delete(data.resolve("PG_VERSION"));
+        Files.writeString(root.resolve("bin/postgres"), "#!/bin/sh\necho 'postgres (PostgreSQL) 99beta1'");
+        assertThat(StartChecks.unsupportedVersion(text().load()).orElseThrow()).contains("99beta1 is not supported");
+
+        Files.writeString(root.resolve("bin/postgres"), "#!/bin/sh\necho 'postgres (PostgreSQL) 19rc1 (Debian)'");
+        assertThat(StartChecks.unsupportedVersion(text().load())).isEmpty();
     }
 
     @Test

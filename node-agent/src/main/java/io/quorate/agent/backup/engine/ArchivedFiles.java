@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.format.WalPage;
 import io.quorate.agent.postgres.wal.WalSegments;
 import java.io.IOException;
@@ -137,6 +138,10 @@ final class ArchivedFiles implements AutoCloseable {
             }
         };
         new PgBackRest(context, plan).list("archive/" + plan.stanza(), visitor, deadline);
+        if (version > MajorVersions.NEWEST) {
+            throw new OperationFailed("could not search the archived WAL: "
+                    + MajorVersions.refusal(String.valueOf(version)).orElseThrow());
+        }
     }
 
     WalFileNames names() {

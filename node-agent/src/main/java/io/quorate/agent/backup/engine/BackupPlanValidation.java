@@ -6,15 +6,14 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.format.MajorVersions;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -22,11 +21,7 @@ import java.util.regex.Pattern;
 public final class BackupPlanValidation {
     private static final Pattern VERSION = Pattern.compile("pgBackRest ([0-9]{1,4}(\\.[0-9]{1,4}){1,2})");
     private static final String ARCHIVE_COMMAND = "archive_command";
-    private static final String OLDEST = "2.45";
     private static final String WITH_SFTP = "2.46";
-    /** The minimum pgBackRest version for each PostgreSQL major version, according to pgBackRest's release notes. */
-    private static final NavigableMap<Integer, String> NEEDED =
-            new TreeMap<>(Map.of(0, OLDEST, 16, "2.46", 17, "2.53.1", 18, "2.55"));
 
     private final ServerContext context;
     private final BackupPlan plan;
@@ -121,11 +116,12 @@ public final class BackupPlanValidation {
     }
 
     static Optional<String> tooOld(String installed, int majorVersion) {
-        String needed = Objects.requireNonNull(NEEDED.floorEntry(majorVersion)).getValue();
+        String needed = MajorVersions.minimumPgBackRest(majorVersion);
         return Arrays.compare(numbers(installed), numbers(needed)) >= 0
                 ? Optional.empty()
                 : Optional.of("pgBackRest " + installed + " is installed, but "
-                        + (needed.equals(OLDEST) ? "Quorate" : "PostgreSQL " + majorVersion) + " needs " + needed
+                        + (needed.equals(MajorVersions.OLDEST_PGBACKREST) ? "Quorate" : "PostgreSQL " + majorVersion)
+                        + " needs " + needed
                         + " or later");
     }
 

@@ -223,7 +223,12 @@ public final class PostgresPrograms {
 
     /** Returns the PostgreSQL version of the programs, such as {@code 15.18}. */
     public String version(Deadline deadline) throws OperationFailed, InterruptedException {
-        Matcher matcher = VERSION.matcher(output("postgres", List.of("--version"), deadline.atMost(SHORT)));
+        return versionIn(output("postgres", List.of("--version"), deadline.atMost(SHORT)));
+    }
+
+    /** Returns the version in the output of {@code postgres --version}, or an empty string. */
+    public static String versionIn(String output) {
+        Matcher matcher = VERSION.matcher(output);
         return matcher.find() ? matcher.group(1) : "";
     }
 

@@ -1,9 +1,12 @@
 package io.quorate.agent.postgres.format;
 
+import java.util.Optional;
+
 /** Defines the supported major versions of PostgreSQL and the differences between them. */
 public final class MajorVersions {
     public static final int OLDEST = 13;
     public static final int NEWEST = 19;
+    public static final String OLDEST_PGBACKREST = "2.45";
 
     private MajorVersions() {}
 
@@ -17,5 +20,30 @@ public final class MajorVersions {
      */
     public static boolean promotionRemovesRecoverySignal(int major) {
         return major >= 19;
+    }
+
+    /** Returns why a version such as {@code 17}, {@code 17.2} or {@code 19rc1} is refused, or empty if it is supported. */
+    public static Optional<String> refusal(String version) {
+        String major = version.split("\\D", 2)[0];
+        return major.matches("[0-9]{1,9}") && isSupported(Integer.parseInt(major))
+                ? Optional.empty()
+                : Optional.of("PostgreSQL " + version
+                        + " is not supported: this version of Quorate supports PostgreSQL " + OLDEST + " to " + NEWEST);
+    }
+
+    /** Returns the oldest pgBackRest version that supports both Quorate and this major version. */
+    public static String minimumPgBackRest(int major) {
+        return switch (Math.min(major, NEWEST)) {
+            case 19 -> "2.59.2";
+            case 18 -> "2.55";
+            case 17 -> "2.53.1";
+            case 16 -> "2.46";
+            default -> OLDEST_PGBACKREST;
+        };
+    }
+
+    /** Returns whether multixact members have 32-bit offsets, and so can run out. */
+    public static boolean limitsMultixactMembers(int major) {
+        return major < 19;
     }
 }

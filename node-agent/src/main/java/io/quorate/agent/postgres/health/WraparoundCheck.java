@@ -4,6 +4,7 @@ import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.postgres.datadir.ConfigFileBytes;
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -125,7 +126,7 @@ final class WraparoundCheck {
     private Optional<HealthIssue> multixactMembers(long segments) throws SQLException {
         long perSegment = ages.number(8);
         long used = segments * perSegment;
-        if (used < MEMBERS / 4 * 3) {
+        if (used < MEMBERS / 4 * 3 || !MajorVersions.limitsMultixactMembers((int) (ages.number(0) / 10_000))) {
             return Optional.empty();
         }
         return issue(

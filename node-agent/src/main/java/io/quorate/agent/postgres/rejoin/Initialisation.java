@@ -7,8 +7,10 @@ import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
+import io.quorate.agent.postgres.format.MajorVersions;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
 /** Creates the first data directory of a cluster with initdb. */
 public final class Initialisation {
@@ -22,6 +24,11 @@ public final class Initialisation {
     }
 
     public void run(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        Optional<String> unsupported = MajorVersions.refusal(context.programs().version(deadline));
+        if (unsupported.isPresent()) {
+            throw new OperationFailed(
+                    unsupported.get() + ". Set postgres.binaries to one of these, and restart the agent");
+        }
         moveAwayInterrupted();
         if (DataDirectoryProbe.state(context.files(), context.rejoin()) != DataDirectory.EMPTY) {
             throw new OperationFailed(

@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.rejoin.DiskSpaceCheck;
 import io.quorate.agent.postgres.rejoin.LinkedDirectories;
 import io.quorate.agent.postgres.rejoin.SourceSize;
@@ -31,9 +32,6 @@ final class UpgradeReadiness {
 
     /** The disk space needed for an empty database system and its first WAL. */
     private static final long EMPTY_SYSTEM = 100L << 20;
-
-    /** The newest version that Quorate is tested with. */
-    private static final int NEWEST = 18;
 
     private static final String DATABASES =
             "SELECT datname, quote_ident(datname) FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1";
@@ -65,11 +63,11 @@ final class UpgradeReadiness {
             return Findings.of(
                     List.of("the cluster already runs PostgreSQL " + present + ": expected a later major version"));
         }
-        PostgresPrograms later = context.programs().forMajorVersion(target, deadline);
-        if (target > NEWEST) {
-            found.severe("this version of Quorate is tested with PostgreSQL up to " + NEWEST
-                    + ": first install a Quorate version that supports PostgreSQL " + target);
+        Optional<String> unsupported = MajorVersions.refusal(String.valueOf(target));
+        if (unsupported.isPresent()) {
+            return Findings.of(List.of(unsupported.get() + ". Choose one of these, or upgrade Quorate first"));
         }
+        PostgresPrograms later = context.programs().forMajorVersion(target, deadline);
         UpgradeCheck.versionObstacles(context, target, context.files().data(), deadline)
                 .forEach(found::obstacle);
         checkLinks();

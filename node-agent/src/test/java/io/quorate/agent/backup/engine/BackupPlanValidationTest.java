@@ -2,6 +2,7 @@ package io.quorate.agent.backup.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.postgres.format.MajorVersions;
 import org.junit.jupiter.api.Test;
 
 class BackupPlanValidationTest {
@@ -13,6 +14,8 @@ class BackupPlanValidationTest {
         assertThat(BackupPlanValidation.tooOld("2.53", 17))
                 .hasValueSatisfying(why -> assertThat(why).contains("2.53.1"));
         assertThat(BackupPlanValidation.tooOld("2.55.0", 18)).isEmpty();
+        assertThat(BackupPlanValidation.tooOld("2.59.1", MajorVersions.NEWEST)).isPresent();
+        assertThat(BackupPlanValidation.tooOld("2.60.0", 19)).isEmpty();
         assertThat(BackupPlanValidation.tooOld("2.9", 13))
                 .contains("pgBackRest 2.9 is installed, but Quorate needs 2.45 or later");
     }
