@@ -3,6 +3,7 @@ package io.quorate.agent.upgrade.check;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.ifAny;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.rows;
 
+import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -12,8 +13,12 @@ import io.quorate.agent.postgres.rejoin.DiskSpaceCheck;
 import io.quorate.agent.postgres.rejoin.LinkedDirectories;
 import io.quorate.agent.postgres.rejoin.SourceSize;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.standby.StandbyUpgrade;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +34,7 @@ import java.util.Optional;
  */
 final class UpgradeReadiness {
     private static final Duration STATEMENT = Duration.ofMinutes(2);
+    private static final Duration CONNECT = Duration.ofSeconds(5);
 
     /** The disk space needed for an empty database system and its first WAL. */
     private static final long EMPTY_SYSTEM = 100L << 20;
@@ -42,6 +48,12 @@ final class UpgradeReadiness {
      */
     private static final String PRELOADED = "SELECT COALESCE((SELECT setting FROM pg_file_settings"
             + " WHERE lower(name) = 'shared_preload_libraries' ORDER BY seqno DESC LIMIT 1), '')";
+
+    private static final String HAS_CHECKSUMS = "SELECT current_setting('data_checksums') = 'on'";
+    private static final String SENDER =
+            "SELECT current_setting('" + UpstreamConfig.UPSTREAM_SETTING + "'), sender_host,"
+                    + " sender_port, current_setting('primary_conninfo') FROM pg_stat_wal_receiver WHERE status = 'streaming'"
+                    + " AND current_setting('" + UpstreamConfig.UPSTREAM_SETTING + "') <> ''";
 
     private final ServerContext context;
     private final boolean isLinked;
@@ -84,6 +96,7 @@ final class UpgradeReadiness {
             hasSpace = shortage.isEmpty();
             if (isStandby && keepsStandbys) {
                 checkKeptStandby(session);
+                checkChecksums(session, deadline);
             }
         }
         if (isInstalled && hasSpace) {
@@ -110,6 +123,30 @@ final class UpgradeReadiness {
         }
         shortage(session, true)
                 .ifPresent(text -> found.warning("if this standby cannot be kept, its clone will fail: " + text));
+    }
+
+    /** Compares this standby with the server that it streams from. One that does not stream has its own warning. */
+    private void checkChecksums(ServerSession session, Deadline deadline) throws SQLException, OperationFailed {
+        boolean hasChecksums = session.isTrue(HAS_CHECKSUMS);
+        for (List<String> sender : rows(session, SENDER)) {
+            Upstream upstream = new Upstream(
+                    new NodeId(sender.get(0)),
+                    sender.get(1),
+                    Integer.parseInt(sender.get(2)),
+                    Epoch.NONE,
+                    UpstreamConfig.requiresTls(sender.get(3)));
+            try (ServerSession primary = context.sessions()
+                    .openUpstream(upstream, context.secrets().replicationPassword(), deadline.atMost(CONNECT))) {
+                if (primary.isTrue(HAS_CHECKSUMS) != hasChecksums) {
+                    found.warning(StandbyUpgrade.checksumDifference(hasChecksums)
+                            + ", so it will be cloned: to keep it, first stop this node and run pg_checksums "
+                            + (hasChecksums ? "--disable" : "--enable"));
+                }
+            } catch (SQLException e) {
+                found.warning("could not compare data_checksums with the primary: " + e.getMessage()
+                        + ". This standby will be cloned if the values differ");
+            }
+        }
     }
 
     private void withTemporaryServer(UpgradeCheckServer server, boolean isStandby, Deadline deadline)

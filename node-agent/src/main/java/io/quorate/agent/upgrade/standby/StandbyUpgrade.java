@@ -11,6 +11,7 @@ import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.format.ControlData;
+import io.quorate.agent.postgres.format.ControlFile;
 import io.quorate.agent.postgres.rejoin.CloneLayout;
 import io.quorate.agent.postgres.rejoin.CloneRun;
 import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
@@ -135,6 +136,7 @@ public final class StandbyUpgrade {
             ControlData control = FinalReplay.stopAt(context, header.checkpoint());
             createDirectories(header, fresh);
             long linked = image.unpack(control.pageBytes());
+            requireSameChecksums(control, fresh.resolve(ImageUnpacker.PENDING_CONTROL));
             new WalSegments(fresh.resolve(ServerFiles.WAL)).markArchived(context.writer());
             new ManagedFiles(context).cleanAutoConfig(fresh);
             String unused = later.output(
@@ -148,6 +150,20 @@ public final class StandbyUpgrade {
                             linked);
             return true;
         }
+    }
+
+    /** The primary's control file will apply to this standby's own pages, and pg_checksums changes only one node. */
+    private static void requireSameChecksums(ControlData own, Path primaryControl) throws IOException, OperationFailed {
+        boolean ofPrimary = ControlFile.hasChecksums(Files.readAllBytes(primaryControl))
+                .orElseThrow(() -> new IOException("pg_control in the standby image is truncated"));
+        if (own.hasChecksums() != ofPrimary) {
+            throw new OperationFailed(checksumDifference(own.hasChecksums()));
+        }
+    }
+
+    public static String checksumDifference(boolean hasChecksums) {
+        return "data checksums are " + (hasChecksums ? "enabled" : "disabled")
+                + " on this standby, but not on the primary";
     }
 
     /** Creates the layout of a clone in this node's own tablespace locations, because a hard link cannot leave its volume. */

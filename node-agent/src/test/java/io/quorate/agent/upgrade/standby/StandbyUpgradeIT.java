@@ -9,6 +9,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.PostgresBinaries;
@@ -33,7 +34,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -156,6 +156,28 @@ class StandbyUpgradeIT {
     }
 
     @Test
+    void a_standby_without_the_data_checksums_of_the_primary_is_reported_and_cloned() throws Exception {
+        startPrimary(17, 18);
+        servers.makeStandby(b, a);
+        b.done(b.server().stopFast(LIMIT));
+        String unused = b.server()
+                .context()
+                .programs()
+                .output("pg_checksums", List.of("--disable", b.settings().data().toString()), Deadline.in(LIMIT));
+        servers.startStandby(b, a);
+        a.execute("CREATE TABLE unread AS SELECT 1 AS i");
+        a.execute("VACUUM FREEZE unread");
+        String warnings = standbyWarnings();
+
+        rejoin(upgradePrimary());
+
+        assertThat(b.query("SELECT i FROM unread")).containsExactly("1");
+        assertThat(b.server().problems())
+                .anyMatch(text -> text.contains("data checksums are disabled on this standby"));
+        assertThat(warnings).contains("data checksums are disabled on this standby, but not on the primary");
+    }
+
+    @Test
     void a_standby_whose_replay_waits_for_a_query_is_kept() throws IOException, SQLException {
         startPrimary(17, 18);
         servers.makeStandby(b, a);
@@ -176,15 +198,11 @@ class StandbyUpgradeIT {
     void the_check_warns_of_a_standby_that_does_not_stream() throws IOException {
         startPrimary(17, 18);
         servers.makeStandby(b, a);
-        Supplier<String> warnings =
-                () -> b.done(b.upgrade().prepare(UpgradeOrder.keepingStandbys(target, true), true, phase -> {}, LIMIT))
-                        .warnings()
-                        .toString();
-        assertThat(warnings.get()).doesNotContain("is not streaming");
+        assertThat(standbyWarnings()).doesNotContain("is not streaming", "checksums");
 
         b.done(b.server().stopReceiver(new Epoch(3), LIMIT));
 
-        assertThat(warnings.get()).contains("is not streaming");
+        assertThat(standbyWarnings()).contains("is not streaming");
     }
 
     @Test
@@ -216,6 +234,12 @@ class StandbyUpgradeIT {
 
         servers.startStandby(b, a);
         assertThat(b.query(SUM)).isEqualTo(a.query(SUM));
+    }
+
+    private String standbyWarnings() {
+        return b.done(b.upgrade().prepare(UpgradeOrder.keepingStandbys(target, true), true, phase -> {}, LIMIT))
+                .warnings()
+                .toString();
     }
 
     private ActionResult<Void> reinit(CloneOptions options, Runnable onStart) {
