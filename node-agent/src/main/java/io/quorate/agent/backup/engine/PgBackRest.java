@@ -424,6 +424,10 @@ public final class PgBackRest {
                 new ArrayList<>(List.of("--pg1-path=" + directory, "--archive-mode=off", "--set=" + backup.label()));
         // Ignore db-include and db-exclude from pgbackrest.conf; they would restore some databases empty.
         all.addAll(List.of("--reset-db-include", "--reset-db-exclude"));
+        if (backup.isDamaged() && refusesPageErrors(deadline)) {
+            // The caller knows of the damage, and this backup may be the only copy of the remaining data.
+            all.add("--no-checksum-page-error");
+        }
         all.addAll(more);
         all.add("--log-level-console=detail");
         ProgramRun run = context.programs().runExternal(command(Optional.empty(), "restore", all), deadline, reader);
@@ -431,6 +435,14 @@ public final class PgBackRest {
             throw new CorruptBackup(failure("restore", run));
         }
         require("restore", run);
+    }
+
+    /** Returns whether a restore fails for a backup with invalid page checksums, as it does from pgBackRest 2.60 on. */
+    private boolean refusesPageErrors(Deadline deadline) throws OperationFailed, InterruptedException {
+        List<String> help = command(Optional.empty(), "help", List.of("restore", "checksum-page-error"));
+        return context.programs()
+                .runExternal(help, deadline.atMost(QUERY_TIMEOUT), line -> {})
+                .isSuccess();
     }
 
     private List<String> server(Deadline deadline) throws OperationFailed {
