@@ -12,6 +12,7 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -325,7 +326,7 @@ class FreshRestoreIT {
         String end = value("SELECT pg_switch_wal()");
         awaitArchived(origin, value("SELECT pg_walfile_name('" + end + "')"));
 
-        assertThat(assertRestores(to("lsn:" + lsn), "1")).contains("ended at LSN " + lsn);
+        assertThat(assertRestores(to("lsn:" + lsn), "1")).contains("ended at LSN " + Lsn.parse(lsn));
         assertRestores(to("lsn:" + end), "1 2 3 4 5");
         assertRestores(to("xid:" + xid), "1");
         assertRestores(including("xid:" + prepared), "1 2 3");

@@ -68,7 +68,7 @@ class StandbyUpgradeIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"13, 14", "13, 17", "16, 18"})
+    @CsvSource({"13, 14", "13, 17", "16, 18", "17, 19"})
     void a_crashed_standby_with_a_tablespace_and_linked_wal_is_kept_and_can_be_promoted(int from, int to)
             throws IOException {
         startPrimary(from, to);
