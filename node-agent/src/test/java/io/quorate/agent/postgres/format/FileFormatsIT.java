@@ -187,14 +187,14 @@ class FileFormatsIT {
                                 ? " "
                                 : "_PREPARED " + record.transaction() + ": ")
                         + RECORD_TIME.format(record.time()) + ".*";
-            case RESTORE_POINT -> "XLOG RESTORE_POINT " + record.name();
-            case SHUTDOWN_CHECKPOINT -> "XLOG CHECKPOINT_SHUTDOWN .* prev tli " + record.previousTimeline() + ";.*";
-            case ONLINE_CHECKPOINT -> "XLOG CHECKPOINT_ONLINE .*; xid 0:" + record.nextTransaction() + ";.*";
+            case RESTORE_POINT -> "\\S+ RESTORE_POINT " + record.name();
+            case SHUTDOWN_CHECKPOINT -> "\\S+ CHECKPOINT_SHUTDOWN .* prev tli " + record.previousTimeline() + ";.*";
+            case ONLINE_CHECKPOINT -> "\\S+ CHECKPOINT_ONLINE .*; xid 0:" + record.nextTransaction() + ";.*";
             case END_OF_RECOVERY ->
-                "XLOG END_OF_RECOVERY .* prev tli " + record.previousTimeline() + "; time "
+                "\\S+ END_OF_RECOVERY .* prev tli " + record.previousTimeline() + "; time "
                         + RECORD_TIME.format(record.time()) + ".*";
-            case SWITCH -> "XLOG SWITCH *";
-            case OTHER -> "(?!Transaction (COMMIT|ABORT)|XLOG (CHECKPOINT_[SO]|SWITCH|RESTORE|END_OF)).*";
+            case SWITCH -> "\\S+ SWITCH *";
+            case OTHER -> "(?!Transaction (COMMIT|ABORT)|\\S+ (CHECKPOINT_[SO]|SWITCH|RESTORE|END_OF)).*";
         };
         assertThat(description).matches(expected);
         if (record.endsTransaction()) {
