@@ -44,6 +44,7 @@ import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.os.ProcUptimeClock;
+import io.quorate.agent.peer.AgentRestarts;
 import io.quorate.agent.peer.FormatReconciler;
 import io.quorate.agent.peer.GroupWatch;
 import io.quorate.agent.peer.Participations;
@@ -130,6 +131,7 @@ public final class Agent implements AutoCloseable {
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private Optional<AgentLoop> running = Optional.empty();
     private Optional<ClientRouting> clientSide = Optional.empty();
+    private Runnable announceRestart = () -> {};
     private final RaftSpace space;
     private final Optional<ServerHealth> health;
 
@@ -230,8 +232,11 @@ public final class Agent implements AutoCloseable {
         var schedule =
                 opened(ScheduleService.start(self, log, cluster.views(), router, journal, checks, channels, loop));
         BindableService access = startAccessService(log, router, journal, channels);
+        AgentRestarts restarts = new AgentRestarts(channels, loop::extendLeaseForPeer);
+        announceRestart = () -> exchange.own()
+                .ifPresent(own -> restarts.announce(own.status(), log.applied().state()));
         bootstrap.stopBootstrapServer();
-        openApi(List.of(peers, images, cluster, schedule, access, clients.service()), channels);
+        openApi(List.of(peers, restarts, images, cluster, schedule, access, clients.service()), channels);
         openClientListeners(
                 clients,
                 () -> new NodeSnapshots(
@@ -517,13 +522,17 @@ public final class Agent implements AutoCloseable {
     /**
      * Extends the lease before this agent exits, so that the next agent on this node still holds it even on a busy
      * host. Only this agent can pass the new deadline to the guard, so it waits for the renewal for up to half of the
-     * remaining lease time. The other half is left for a clean shutdown of the server.
+     * remaining lease time. The other half is left for a clean shutdown of the server. On another node, it asks the holder
+     * to do so.
      */
     void extendLeaseForRestart() throws InterruptedException {
         AgentLoop loop = running.orElseThrow();
+        announceRestart.run();
         try {
             CompletableFuture.anyOf(loop.extendLeaseForRestart(), fatalError)
-                    .get(loop.leaseRemaining().dividedBy(2).toMillis(), TimeUnit.MILLISECONDS);
+                    .get(
+                            Math.min(loop.leaseRemaining().dividedBy(2).toMillis(), AgentRestarts.TIMEOUT.toMillis()),
+                            TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException unconfirmed) {
             LOG.atInfo().addKeyValue("reason", unconfirmed.toString()).log("could not extend the lease before exiting");
         }

@@ -22,6 +22,7 @@ import io.quorate.common.OperationCode;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.LogHealth;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -52,6 +53,7 @@ public final class AgentLoop implements AutoCloseable {
     private final ServerRequests requests;
     private final SynchronousStandbys sync;
     private final Renewals renewals;
+    private final PeerRestarts peerRestarts;
     private final OwnEpoch ownEpoch;
     private final EmergencyStop emergencyStop;
     private final ServerWatch watch;
@@ -97,6 +99,7 @@ public final class AgentLoop implements AutoCloseable {
         sync = new SynchronousStandbys(parts.self(), parts.nanoTime());
         renewals = new Renewals(
                 parts.proposals(), parts.clock(), parts.guard(), parts.margin(), this::post, parts.nanoTime());
+        peerRestarts = new PeerRestarts(parts.self(), parts.nanoTime());
         ownEpoch = new OwnEpoch(parts.self(), parts.clock());
         watch = new ServerWatch(
                 parts.server(),
@@ -229,6 +232,17 @@ public final class AgentLoop implements AutoCloseable {
         return answer;
     }
 
+    /** Works like {@link #extendLeaseForRestart} for another node's agent, which is about to exit. */
+    public CompletableFuture<Void> extendLeaseForPeer(NodeId node, String agentIncarnation) {
+        return CompletableFuture.supplyAsync(
+                        () -> {
+                            peerRestarts.announce(node, agentIncarnation);
+                            return renewals.extendForPeer(parts.log().applied().state());
+                        },
+                        this::post)
+                .thenCompose(extension -> extension);
+    }
+
     /** Returns how much longer this node may accept writes. May be called from any thread. */
     public Duration leaseRemaining() {
         return parts.clock().remaining().orElse(Duration.ZERO);
@@ -321,6 +335,7 @@ public final class AgentLoop implements AutoCloseable {
         ClusterState state = applied.state();
         parts.server().updateClusterState(state);
         memory.recordDetectorResult(suspicionMonitor.update(state, server));
+        renewals.setPeersRestarting(peerRestarts.areUnderWay(state, parts.statuses()));
         renewals.respondToSuspicion(state.suspectedAtRenewal());
         if (state.isInMaintenance(parts.self())) {
             memory.resetForMaintenance();

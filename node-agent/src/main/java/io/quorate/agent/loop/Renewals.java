@@ -41,7 +41,10 @@ final class Renewals {
      * The lease duration during an agent restart. The server keeps running meanwhile. If its host fails in this period,
      * the failover takes longer.
      */
-    private static final Duration RESTART_LEASE_DURATION = Duration.ofSeconds(30);
+    static final Duration RESTART_LEASE_DURATION = Duration.ofSeconds(30);
+
+    /** A restart with this much of the lease left needs no renewal, for which the majority may already be gone. */
+    private static final Duration RECENTLY_EXTENDED = Duration.ofSeconds(25);
 
     /** A renewal that is late by this much more than the lease duration follows an outage, and is not a slow renewal. */
     private static final Duration OUTAGE = Duration.ofSeconds(30);
@@ -67,6 +70,11 @@ final class Renewals {
      * restart.
      */
     private Optional<CompletableFuture<Void>> restartExtension = Optional.empty();
+
+    /** Completes when the lease has been extended for the restart of another agent. */
+    private CompletableFuture<Void> peerExtension = CompletableFuture.completedFuture(null);
+
+    private boolean arePeersRestarting;
 
     /** The number of the first renewal that was sent for the restart, or 0 before that. */
     private long firstRestartRenewal;
@@ -172,8 +180,36 @@ final class Renewals {
             return;
         }
         restartExtension = Optional.of(kept);
-        firstRestartRenewal = lastSent + 1;
-        sinceSent.stop();
+        requestExtension(kept);
+    }
+
+    /** Works like {@link #extendForRestart} for the restart of another agent, except that the renewals continue. */
+    CompletableFuture<Void> extendForPeer(ClusterState state) {
+        arePeersRestarting = true;
+        if (peerExtension.isDone() && clock.isSafe() && mayChooseDuration(state)) {
+            peerExtension = new CompletableFuture<>();
+            requestExtension(peerExtension);
+        }
+        return peerExtension;
+    }
+
+    private void requestExtension(CompletableFuture<Void> kept) {
+        if (clock.remaining()
+                .filter(left -> left.compareTo(RECENTLY_EXTENDED) >= 0)
+                .isPresent()) {
+            kept.complete(null);
+        } else {
+            firstRestartRenewal = lastSent + 1;
+            sinceSent.stop();
+        }
+    }
+
+    /** Sets whether an extended lease must stay extended; see {@link PeerRestarts}. */
+    void setPeersRestarting(boolean areRestarting) {
+        arePeersRestarting = areRestarting;
+        if (!areRestarting) {
+            peerExtension.complete(null);
+        }
     }
 
     /**
@@ -189,6 +225,7 @@ final class Renewals {
 
     /** Resets the state for a new lease, whose first renewal is due immediately. */
     void reset() {
+        peerExtension.complete(null);
         sinceSent.stop();
         sinceReleased.stop();
         lastFailed = false;
@@ -204,9 +241,10 @@ final class Renewals {
         ClusterSettings settings = state.settings();
         if (mayChooseDuration(state)) {
             Duration usual = settings.leaseDuration();
-            Duration base = restartExtension.isPresent() && RESTART_LEASE_DURATION.compareTo(usual) > 0
-                    ? RESTART_LEASE_DURATION
-                    : usual;
+            boolean isExtended = restartExtension.isPresent()
+                    || !peerExtension.isDone()
+                    || (arePeersRestarting && lease.duration().compareTo(RESTART_LEASE_DURATION) >= 0);
+            Duration base = isExtended && RESTART_LEASE_DURATION.compareTo(usual) > 0 ? RESTART_LEASE_DURATION : usual;
             sendFor(base.plus(margin.extension(settings)), lease, settings, position);
         } else {
             send(lease, settings, position);
@@ -405,6 +443,7 @@ final class Renewals {
             interval.confirmed(number);
             if (number >= firstRestartRenewal && duration.compareTo(RESTART_LEASE_DURATION) >= 0) {
                 restartExtension.ifPresent(answer -> answer.complete(null));
+                peerExtension.complete(null);
             }
         } else {
             LOG.atWarn()

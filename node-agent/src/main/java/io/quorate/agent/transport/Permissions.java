@@ -7,6 +7,7 @@ import static io.quorate.agent.pki.Caller.Role.VIEWER;
 
 import io.quorate.agent.pki.Caller.Role;
 import io.quorate.proto.v1.AccessServiceGrpc;
+import io.quorate.proto.v1.AgentRestartServiceGrpc;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.PoolServiceGrpc;
@@ -24,6 +25,7 @@ final class Permissions {
 
     static {
         allow(EnumSet.of(NODE), PeerServiceGrpc.SERVICE_NAME, List.of("Probe", "Propose", "Report", "StreamReports"));
+        allow(EnumSet.of(NODE), AgentRestartServiceGrpc.SERVICE_NAME, List.of("AnnounceRestart"));
         allow(EnumSet.of(NODE), StandbyImageServiceGrpc.SERVICE_NAME, List.of("ReadImage"));
         allow(EnumSet.of(OPERATOR), ScheduleServiceGrpc.SERVICE_NAME, List.of("AddScheduled", "CancelScheduled"));
         allow(

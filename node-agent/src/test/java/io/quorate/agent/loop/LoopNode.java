@@ -294,4 +294,9 @@ final class LoopNode {
                     + clock.epoch().map(String::valueOf).orElse("none") + ", " + log.pending() + " proposals pending";
         }
     }
+
+    /** Announces that the agent of another node is about to exit. */
+    CompletableFuture<Void> announceRestartOf(NodeStatus peer) {
+        return agent.orElseThrow().loop().extendLeaseForPeer(peer.node(), peer.agentIncarnation());
+    }
 }
