@@ -66,6 +66,7 @@ import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.ListenException;
 import io.quorate.agent.schedule.ScheduleService;
+import io.quorate.agent.service.AgentReload;
 import io.quorate.agent.service.NodeStopRequest;
 import io.quorate.agent.service.StopWait;
 import io.quorate.agent.service.SystemdNotifier;
@@ -131,6 +132,7 @@ public final class Agent implements AutoCloseable {
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private Optional<AgentLoop> running = Optional.empty();
     private Optional<ClientRouting> clientSide = Optional.empty();
+    private AgentReload reload = AgentReload.NOT_READY;
     private Runnable announceRestart = () -> {};
     private final RaftSpace space;
     private final Optional<ServerHealth> health;
@@ -210,6 +212,13 @@ public final class Agent implements AutoCloseable {
         leftBehind.fenceWith(loop::killServer, loop::fence);
         board.subscribe(status -> wakeOnPeerStatus(status, loop));
 
+        JoinProvisioner joins = new JoinProvisioner(
+                config, bootstrap.recovery().map(RecoveryOrder::text).orElse(""));
+        reload = () -> configWatch.reload(next -> {
+            clients.reload(next);
+            joins.reload(next);
+            loop.setCrashPolicy(next.crashPolicy());
+        });
         CheckCalls checks = new CheckCalls(config, log, local.watched());
         ClusterService cluster = opened(new ClusterService(
                 identity(),
@@ -223,8 +232,7 @@ public final class Agent implements AutoCloseable {
                         .map(server -> opened(new ServerUpgrade(self, log, board::all, router, server, loop::restart))),
                 local.backups().map(server -> opened(BackupSchedule.start(self, log, board, server))),
                 startBackgroundTasks(log, board, channels, journal),
-                new JoinProvisioner(
-                        config, bootstrap.recovery().map(RecoveryOrder::text).orElse("")),
+                joins,
                 config.statusInterval(),
                 System::nanoTime));
         PeerService peers = new PeerService(log, board, channels, answers(bootstrap, log, board), group);
@@ -239,13 +247,7 @@ public final class Agent implements AutoCloseable {
         openApi(List.of(peers, restarts, images, cluster, schedule, access, clients.service()), channels);
         openClientListeners(
                 clients,
-                () -> new NodeSnapshots(
-                        identity(),
-                        exchange,
-                        clock,
-                        log,
-                        cluster.views(),
-                        !config.notLoadBalanced().contains(self)),
+                () -> new NodeSnapshots(identity(), exchange, clock, log, cluster.views(), clients::isLoadBalanced),
                 cluster.views());
         opened(space).start(loop, () -> isServerStarting(log, exchange));
         opened(new HealthMonitor(self, health, cluster.views()::now, router, journal))
@@ -489,6 +491,10 @@ public final class Agent implements AutoCloseable {
             return AgentExit.NOT_FOUNDED;
         }
         return log.health() instanceof LogHealth.Dead ? AgentExit.LOG_DEAD : AgentExit.FENCED;
+    }
+
+    AgentReload reload() {
+        return reload;
     }
 
     /** Returns a future that completes with the exit code when the agent must exit on its own initiative. */

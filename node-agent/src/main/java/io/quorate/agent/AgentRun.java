@@ -239,6 +239,7 @@ public final class AgentRun {
         private AgentExit untilEnded(BootstrapResult.Proceed bootstrap)
                 throws LogStartException, ListenException, InterruptedException {
             try (Agent agent = Agent.start(source, bootstrap, local, transport, notices)) {
+                end.onReload(agent.reload());
                 notices.ready();
                 CompletableFuture<Boolean> unused =
                         end.stopRequested().thenApply(asked -> agent.ended().complete(AgentExit.OK));

@@ -35,8 +35,8 @@ public final class JoinProvisioner {
     private final String cluster;
     private final NodeId node;
     private final Path secrets;
-    private final Map<String, String> settings;
-    private final Set<NodeId> notLoadBalanced;
+    private volatile Map<String, String> settings;
+    private volatile Set<NodeId> notLoadBalanced;
     private final String recoveryOrder;
     private final InstantSource clock;
 
@@ -72,6 +72,12 @@ public final class JoinProvisioner {
         this.notLoadBalanced = Set.copyOf(notLoadBalanced);
         this.recoveryOrder = recoveryOrder;
         this.clock = clock;
+    }
+
+    /** Offers the settings of a reloaded configuration to the nodes that join from now on. */
+    public void reload(AgentConfig next) {
+        settings = next.specified();
+        notLoadBalanced = next.notLoadBalanced();
     }
 
     String recoveryOrder() {

@@ -29,7 +29,7 @@ public final class AgentCli {
     private static final int MAX_INPUT_BYTES = 4096;
 
     private static final List<CommandGroup> GROUPS = List.of(
-            CommandGroup.of("Running a node", "run", "stop", "check"),
+            CommandGroup.of("Running a node", "run", "stop", "reload", "check"),
             CommandGroup.of("Creating and joining a cluster", "init", "join", "secrets", "access"),
             CommandGroup.of("Migrating to and from Quorate", "import", "adopt-check", "detach-data", "detach-copy"),
             CommandGroup.of("Disaster recovery", "restore", "recover-quorum"),
@@ -78,6 +78,7 @@ public final class AgentCli {
         commands = new CommandLine(new Top())
                 .addSubcommand(new RunCommand(context))
                 .addSubcommand(new StopCommand(context))
+                .addSubcommand(new ReloadCommand(context))
                 .addSubcommand(new InitCommand(context))
                 .addSubcommand(JoinCommand.of(context))
                 .addSubcommand(new ImportCommand(context))

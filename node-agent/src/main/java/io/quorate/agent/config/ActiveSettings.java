@@ -78,10 +78,20 @@ public final class ActiveSettings {
         this.values = new TreeMap<>(values);
     }
 
-    /** Returns the values that are in effect in an agent of the given cluster, which must have been created. */
-    public static ActiveSettings of(LoadedConfig atStart, ClusterState state) {
+    /**
+     * Returns the values that are in effect in an agent of the given cluster, which must have been created.
+     *
+     * @param reloaded the configuration of the last reload, or that of the start if there was none
+     */
+    public static ActiveSettings of(LoadedConfig atStart, LoadedConfig reloaded, ClusterState state) {
         Map<String, Value> values = new TreeMap<>();
         byKey(atStart).forEach((key, value) -> values.put(key, new Value(origin(value), value.value())));
+        values.keySet().removeIf(ActiveSettings::isReloadable);
+        byKey(reloaded).forEach((key, value) -> {
+            if (isReloadable(key)) {
+                values.put(key, new Value(origin(value), value.value()));
+            }
+        });
         Set<String> members = state.members().keySet().stream()
                 .map(node -> peerKey(node.name(), PeerSettings.NAME))
                 .collect(Collectors.toSet());
@@ -93,6 +103,11 @@ public final class ActiveSettings {
                 .values()
                 .forEach(member -> addMember(member, atStart.config().node(), values));
         return new ActiveSettings(values);
+    }
+
+    /** Returns true if {@code quorate-agent reload} applies the setting with this key. */
+    public static boolean isReloadable(String key) {
+        return key.startsWith("hooks.") || key.startsWith("primary_crash.") || key.endsWith(Schema.LOAD_BALANCE.path());
     }
 
     private static void addMember(Member member, NodeId self, Map<String, Value> values) {
@@ -181,7 +196,7 @@ public final class ActiveSettings {
     private static Optional<String> reason(String key, Origin origin, boolean isSpecified) {
         String afterEdit = FIXED_AT_FIRST_START.contains(key)
                 ? "the setting cannot be changed after the node's first start"
-                : "the change takes effect at the next start of the agent";
+                : "the change takes effect at the next " + (isReloadable(key) ? "reload" : "start") + " of the agent";
         String reason = switch (origin) {
             case CREATION -> "change it with 'clusterctl policy set'";
             case CHANGED_POLICY -> "change it with 'clusterctl policy set', or remove it from the configuration";

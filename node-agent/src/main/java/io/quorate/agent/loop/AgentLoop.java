@@ -8,6 +8,7 @@ import io.quorate.agent.decision.NodeRules;
 import io.quorate.agent.decision.sync.SyncWork;
 import io.quorate.agent.fencing.OwnEpoch;
 import io.quorate.agent.loop.eager.SuspicionMonitor;
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.LeaseView;
 import io.quorate.agent.observation.NodeView;
@@ -241,6 +242,11 @@ public final class AgentLoop implements AutoCloseable {
                         },
                         this::post)
                 .thenCompose(extension -> extension);
+    }
+
+    /** Replaces the policy for a crashed primary. May be called from any thread. */
+    public void setCrashPolicy(CrashPolicy policy) {
+        post(() -> memory.setCrashPolicy(policy));
     }
 
     /** Returns how much longer this node may accept writes. May be called from any thread. */

@@ -500,4 +500,8 @@ final class LoopMemory {
                 sinceFailedEpoch.isRunning() && sinceFailedEpoch.elapsed().compareTo(FAILED_EPOCH_RETENTION) < 0;
         return isRecent ? failedEpoch : Optional.empty();
     }
+
+    void setCrashPolicy(CrashPolicy policy) {
+        crashes = crashes.withPolicy(policy);
+    }
 }

@@ -35,7 +35,10 @@ public final class ClientRouting implements StatusSink, AutoCloseable {
     private final ClusterLog log;
     private final StatusSink agents;
     private final Pools pools;
-    private final Optional<RoleHook> hook;
+    private final Journal journal;
+    private AgentConfig.Hooks hooks;
+    private volatile Optional<RoleHook> hook;
+    private volatile boolean isLoadBalanced;
     private final ClientPorts ports;
     private volatile Optional<Page> page = Optional.empty();
 
@@ -48,11 +51,31 @@ public final class ClientRouting implements StatusSink, AutoCloseable {
         this.log = log;
         this.agents = agents;
         this.pools = new Pools(() -> log.applied().state(), agents::others, journal, System::nanoTime);
-        this.hook = config.hooks()
-                .onRoleChange()
+        this.journal = journal;
+        this.hooks = config.hooks();
+        this.hook = startHook();
+        this.isLoadBalanced = !config.notLoadBalanced().contains(config.node());
+    }
+
+    private Optional<RoleHook> startHook() {
+        return hooks.onRoleChange()
                 .filter(program -> config.postgres().isPresent())
-                .map(program ->
-                        RoleHook.start(program, config.hooks().timeout(), config.cluster(), config.node(), journal));
+                .map(program -> RoleHook.start(program, hooks.timeout(), config.cluster(), config.node(), journal));
+    }
+
+    /** Applies the hooks and {@code load_balance}. A changed hook is called with the current role, as after a start. */
+    public synchronized void reload(AgentConfig next) {
+        isLoadBalanced = !next.notLoadBalanced().contains(config.node());
+        ports.changed();
+        if (!next.hooks().equals(hooks)) {
+            hook.ifPresent(RoleHook::close);
+            hooks = next.hooks();
+            hook = startHook();
+        }
+    }
+
+    public boolean isLoadBalanced() {
+        return isLoadBalanced;
     }
 
     public BindableService service() {

@@ -10,6 +10,7 @@ import io.quorate.consensus.log.Leadership;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -22,7 +23,7 @@ public final class NodeSnapshots implements Supplier<NodeSnapshot> {
     private final LeaseClock clock;
     private final ClusterLog log;
     private final ClusterViews views;
-    private final boolean isLoadBalanced;
+    private final BooleanSupplier isLoadBalanced;
     private Optional<Instant> leaderSeen = Optional.empty();
 
     public NodeSnapshots(
@@ -31,7 +32,7 @@ public final class NodeSnapshots implements Supplier<NodeSnapshot> {
             LeaseClock clock,
             ClusterLog log,
             ClusterViews views,
-            boolean isLoadBalanced) {
+            BooleanSupplier isLoadBalanced) {
         this.isLoadBalanced = isLoadBalanced;
         this.views = views;
         this.identity = identity;
@@ -60,6 +61,6 @@ public final class NodeSnapshots implements Supplier<NodeSnapshot> {
                 leaderSeen,
                 exchange.others(),
                 views.answerSource(false).switchoverPendingFor(),
-                isLoadBalanced);
+                isLoadBalanced.getAsBoolean());
     }
 }

@@ -133,4 +133,8 @@ public record CrashHistory(
     private boolean hasPassed(Duration start, Duration length) {
         return now.minus(start).compareTo(length) >= 0;
     }
+
+    public CrashHistory withPolicy(CrashPolicy next) {
+        return new CrashHistory(next, epoch, now, failoverAt, restarts, servingSince, isRestarting, wasKilled);
+    }
 }

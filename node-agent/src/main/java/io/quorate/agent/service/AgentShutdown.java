@@ -30,6 +30,7 @@ public final class AgentShutdown implements AutoCloseable {
     private final CountDownLatch isFinished = new CountDownLatch(1);
     private volatile AgentExit exit = AgentExit.OK;
     private volatile Optional<NodeStopRequest> order = Optional.empty();
+    private volatile AgentReload reload = AgentReload.NOT_READY;
     private Optional<AgentLock> lock = Optional.empty();
     private Optional<StopListener> stopListener = Optional.empty();
 
@@ -77,7 +78,8 @@ public final class AgentShutdown implements AutoCloseable {
             return false;
         }
         try {
-            stopListener = Optional.of(StopListener.open(stateDirectory, this::stop));
+            stopListener = Optional.of(StopListener.open(
+                    stateDirectory, this::stop, () -> (stopRequested.isDone() ? AgentReload.NOT_READY : reload).run()));
         } catch (IOException e) {
             LOG.atWarn()
                     .log(
@@ -85,6 +87,11 @@ public final class AgentShutdown implements AutoCloseable {
                             e.toString());
         }
         return true;
+    }
+
+    /** Sets the action for reload requests, which arrive on the same socket as stop requests. */
+    public void onReload(AgentReload action) {
+        reload = action;
     }
 
     private void stop(NodeStopRequest given) {

@@ -21,22 +21,25 @@ import org.slf4j.LoggerFactory;
 /**
  * Accepts local requests to stop the node, on the thread {@code stop-door}. It listens on a Unix socket in the state
  * directory, where the operating system identifies the caller. A request is one line with a number of seconds, and
- * {@link NodeStopRequest} defines the response.
+ * {@link NodeStopRequest} defines the response. The request {@code reload} gets a response of the same form.
  */
 public final class StopListener implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StopListener.class);
+    static final String RELOAD = "reload";
     private static final String ROOT = "root";
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
 
     private final Path path;
     private final ServerSocketChannel socket;
     private final UserPrincipal self;
+    private final AgentReload reload;
     private final Consumer<NodeStopRequest> onRequest;
     private Optional<NodeStopRequest> order = Optional.empty();
 
-    private StopListener(Path path, ServerSocketChannel socket, Consumer<NodeStopRequest> onRequest)
+    private StopListener(Path path, ServerSocketChannel socket, Consumer<NodeStopRequest> onRequest, AgentReload reload)
             throws IOException {
         this.path = path;
+        this.reload = reload;
         this.socket = socket;
         this.self = Files.getOwner(path);
         this.onRequest = onRequest;
@@ -52,13 +55,14 @@ public final class StopListener implements AutoCloseable {
      *
      * @param onRequest receives the first request; later callers wait for the same stop
      */
-    public static StopListener open(Path stateDirectory, Consumer<NodeStopRequest> onRequest) throws IOException {
+    public static StopListener open(Path stateDirectory, Consumer<NodeStopRequest> onRequest, AgentReload reload)
+            throws IOException {
         Path path = socketPath(stateDirectory);
         Files.deleteIfExists(path);
         ServerSocketChannel socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
         try {
             socket.bind(UnixDomainSocketAddress.of(path));
-            StopListener listener = new StopListener(path, socket, onRequest);
+            StopListener listener = new StopListener(path, socket, onRequest, reload);
             Thread thread = DaemonThreads.create("stop-door", listener::serve);
             thread.start();
             return listener;
@@ -91,7 +95,14 @@ public final class StopListener implements AutoCloseable {
             lines.close();
             return;
         }
-        Optional<StopLimit> limit = lines.next(REQUEST_TIMEOUT).flatMap(StopListener::parseLimit);
+        Optional<String> request = lines.next(REQUEST_TIMEOUT);
+        if (request.equals(Optional.of(RELOAD))) {
+            try (lines) {
+                reload(lines);
+            }
+            return;
+        }
+        Optional<StopLimit> limit = request.flatMap(StopListener::parseLimit);
         if (limit.isEmpty()) {
             lines.close();
             throw new IOException("the stop request does not contain a timeout in seconds");
@@ -102,6 +113,19 @@ public final class StopListener implements AutoCloseable {
         joined.join(lines);
         if (isFirst) {
             onRequest.accept(joined);
+        }
+    }
+
+    private void reload(TimedLines caller) throws IOException {
+        try {
+            for (String message : reload.run()) {
+                caller.write(NodeStopRequest.PROGRESS + message);
+            }
+            caller.write(NodeStopRequest.DONE);
+        } catch (IOException | RuntimeException e) {
+            // This thread must survive, because it also accepts the request to stop the node.
+            LOG.atWarn().setCause(e).log("could not reload the agent configuration file");
+            caller.write(NodeStopRequest.FAILED + e.getMessage());
         }
     }
 

@@ -1,8 +1,10 @@
 package io.quorate.agent.settings;
 
 import io.quorate.agent.config.ActiveSettings;
+import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigSource;
+import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
@@ -14,6 +16,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +34,10 @@ public final class ConfigWatch implements AutoCloseable {
     private final PeriodicTask task = PeriodicTask.conditional("config-watch", this::check, this::logFailure);
     private volatile List<Remark> notes = List.of();
 
+    private LoadedConfig reloaded;
+
     ConfigWatch(ConfigSource source, ClusterLog log) {
+        this.reloaded = source.atStart();
         this.self = source.atStart().config().node();
         this.source = source;
         this.log = log;
@@ -48,7 +54,36 @@ public final class ConfigWatch implements AutoCloseable {
         return notes;
     }
 
-    boolean check() throws IOException {
+    /**
+     * Reads the file again, and returns a message for each setting that differed from its active value.
+     *
+     * @param apply puts the {@linkplain ActiveSettings#isReloadable reloadable} settings into effect
+     */
+    public synchronized List<String> reload(Consumer<AgentConfig> apply) throws IOException {
+        LoadedConfig next;
+        try {
+            next = source.readAgain();
+        } catch (ConfigException invalid) {
+            throw new IOException(String.join("; ", invalid.problems()), invalid);
+        }
+        List<String> messages =
+                ActiveSettings.of(source.atStart(), reloaded, log.applied().state()).differences(next).stream()
+                        .filter(difference -> !difference.isFormerMemberPossible())
+                        .map(difference -> ActiveSettings.isReloadable(difference.key())
+                                ? "applied: " + difference.key()
+                                : "not applied: " + difference.message())
+                        .toList();
+        apply.accept(next.config());
+        reloaded = next;
+        LOG.atInfo()
+                .addKeyValue("node", self)
+                .addKeyValue("changes", messages)
+                .log("reloaded the agent configuration file");
+        task.runOnce();
+        return messages;
+    }
+
+    synchronized boolean check() throws IOException {
         ClusterState state = log.applied().state();
         // A new cluster records eager_failover after its other settings, but before the first epoch.
         boolean isEagerFailoverPending = state.lastEpoch().equals(Epoch.NONE)
@@ -58,7 +93,7 @@ public final class ConfigWatch implements AutoCloseable {
         if (!state.isBootstrapped() || isEagerFailoverPending) {
             return false;
         }
-        ActiveSettings active = ActiveSettings.of(source.atStart(), state);
+        ActiveSettings active = ActiveSettings.of(source.atStart(), reloaded, state);
         List<String> messages = new ArrayList<>(differences(active));
         if (state.primary().filter(primary -> primary.holder().equals(self)).isPresent()) {
             messages.addAll(IneffectiveParameters.notes(

@@ -80,6 +80,7 @@ class AgentCliTest {
         Files.writeString(file, Files.readString(file).replace("/srv/quorate/state", root.toString()));
         ActiveSettings.of(
                         ConfigFile.read(file, Map.of()),
+                        ConfigFile.read(file, Map.of()),
                         TestCluster.healthy().async().state())
                 .write(root);
 
@@ -165,6 +166,7 @@ class AgentCliTest {
             String text = Files.readString(file).replace("/srv/quorate/state", root.toString());
             Files.writeString(file, text + "listen: {api: \"127.0.0.1:" + own.getLocalPort() + "\"}\n");
             ActiveSettings.of(
+                            ConfigFile.read(file, Map.of()),
                             ConfigFile.read(file, Map.of()),
                             TestCluster.healthy().state())
                     .write(root);

@@ -1,6 +1,7 @@
 package io.quorate.agent.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.service.StopClient.Outcome;
@@ -36,7 +37,7 @@ class StopListenerTest {
 
     @BeforeEach
     void open() throws IOException {
-        listener = StopListener.open(state, requests::add);
+        listener = StopListener.open(state, requests::add, AgentReload.NOT_READY);
     }
 
     @AfterEach
@@ -121,7 +122,7 @@ class StopListenerTest {
         Files.createFile(StopListener.socketPath(state));
         assertThat(new StopClient(state).requestStop(StopLimit.withoutProgress(LIMIT), messages::add))
                 .isEqualTo(Outcome.NO_AGENT);
-        listener = StopListener.open(state, requests::add);
+        listener = StopListener.open(state, requests::add, AgentReload.NOT_READY);
         CompletableFuture<Outcome> answer = ask(messages);
         nextRequest().failed("heard");
         assertThat(answer.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(Outcome.FAILED);
@@ -161,5 +162,17 @@ class StopListenerTest {
                 throw new AssertionError(e);
             }
         });
+    }
+
+    @Test
+    void a_reload_returns_its_messages_or_its_failure_and_stops_nothing() throws IOException {
+        assertThatThrownBy(() -> AgentReload.request(state)).hasMessageContaining("has not joined");
+        listener.close();
+        assertThatThrownBy(() -> AgentReload.request(state)).hasMessageContaining("no agent is running");
+
+        listener = StopListener.open(state, requests::add, () -> List.of("applied: a", "two\nlines"));
+
+        assertThat(AgentReload.request(state)).containsExactly("applied: a", "two lines");
+        assertThat(requests).isEmpty();
     }
 }

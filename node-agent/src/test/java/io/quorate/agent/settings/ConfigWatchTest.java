@@ -1,8 +1,10 @@
 package io.quorate.agent.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.config.ActiveSettings;
+import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.config.ConfigSource;
@@ -12,6 +14,8 @@ import io.quorate.common.Remark;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -80,7 +84,7 @@ class ConfigWatchTest {
     }
 
     @Test
-    void edits_are_reported_until_the_agent_is_restarted() throws Exception {
+    void edits_are_reported_until_the_agent_is_reloaded_or_restarted() throws Exception {
         write("listen: {role: '127.0.0.1:9'}\n", PEERS);
         try (ConfigWatch watch = start(Map.of())) {
             assertThat(notes(watch)).isEmpty();
@@ -90,10 +94,23 @@ class ConfigWatchTest {
                     .hasSize(2)
                     .anyMatch(note -> note.startsWith("hooks.timeout is 30s in ") && note.contains("value is 10s"))
                     .anyMatch(note -> note.startsWith("listen.role is not set"))
-                    .allMatch(note -> note.endsWith("at the next start of the agent"));
+                    .anyMatch(note -> note.endsWith("at the next reload of the agent"));
+
+            List<AgentConfig> applied = new ArrayList<>();
+            assertThat(watch.reload(applied::add))
+                    .hasSize(2)
+                    .contains("applied: hooks.timeout")
+                    .anyMatch(message -> message.startsWith("not applied: listen.role"));
+            assertThat(notes(watch))
+                    .singleElement()
+                    .asString()
+                    .startsWith("listen.role")
+                    .endsWith("at the next start of the agent");
 
             write("hooks: {timeout: soon}\n", PEERS);
             assertThat(notes(watch)).singleElement().asString().contains("would not start", "\"soon\"");
+            assertThatThrownBy(() -> watch.reload(applied::add)).hasMessageContaining("soon");
+            assertThat(applied).extracting(config -> config.hooks().timeout()).containsExactly(Duration.ofSeconds(30));
         }
     }
 
