@@ -478,6 +478,7 @@ public enum ProblemCode {
             ProblemSeverity.NOTE, "copies of WAL segments that archive_command refused are retained", Hint.NONE),
     SETTING_NOT_ADOPTED(ProblemSeverity.NOTE, "a setting of the adopted server was not made cluster-wide", Hint.NONE),
     SETTING_NOT_IN_EFFECT(ProblemSeverity.NOTE, "a configured value is not in effect", Hint.NONE),
+    FORMAT_HELD(ProblemSeverity.NOTE, "an operator holds back newer storage formats", Hint.NONE),
     DATABASE_NOT_DUMPED(ProblemSeverity.NOTE, "the newest dump omits a database", Hint.NONE),
     EXTERNAL_BACKUPS(ProblemSeverity.NOTE, "backups are started on the repository host", Hint.NONE),
     ARCHIVE_GAP_ACKNOWLEDGED(ProblemSeverity.NOTE, "an acknowledged gap remains in the WAL archive", Hint.NONE),
@@ -569,6 +570,7 @@ public enum ProblemCode {
             case OPERATION_IN_PROGRESS,
                     LOAD_UNPROTECTED,
                     SETTING_NOT_IN_EFFECT,
+                    FORMAT_HELD,
                     DATABASE_NOT_DUMPED,
                     EXTERNAL_BACKUPS,
                     ARCHIVE_GAP_ACKNOWLEDGED -> true;

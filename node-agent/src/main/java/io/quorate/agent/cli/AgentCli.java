@@ -29,7 +29,7 @@ public final class AgentCli {
     private static final int MAX_INPUT_BYTES = 4096;
 
     private static final List<CommandGroup> GROUPS = List.of(
-            CommandGroup.of("Running a node", "run", "stop", "reload", "check"),
+            CommandGroup.of("Running a node", "run", "stop", "reload", "check", "hold-format"),
             CommandGroup.of("Creating and joining a cluster", "init", "join", "secrets", "access"),
             CommandGroup.of("Migrating to and from Quorate", "import", "adopt-check", "detach-data", "detach-copy"),
             CommandGroup.of("Disaster recovery", "restore", "recover-quorum"),
@@ -83,6 +83,7 @@ public final class AgentCli {
                 .addSubcommand(JoinCommand.of(context))
                 .addSubcommand(new ImportCommand(context))
                 .addSubcommand(new CheckCommand(context))
+                .addSubcommand(new HoldFormatCommand(context))
                 .addSubcommand(new SecretsCommand())
                 .addSubcommand(new AccessCommand(context))
                 .addSubcommand(new AdoptCheckCommand(context))

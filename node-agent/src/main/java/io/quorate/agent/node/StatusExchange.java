@@ -95,7 +95,8 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
 
     @Override
     public void publish(NodeStatus status, boolean atOnce) {
-        LogFormats formats = new LogFormats(ClusterState.FORMAT_VERSION, storage.format());
+        boolean isHeld = notes.get().stream().anyMatch(note -> note.code() == ProblemCode.FORMAT_HELD);
+        LogFormats formats = new LogFormats(isHeld ? storage.format() : ClusterState.FORMAT_VERSION, storage.format());
         NodeStatus complete = status.withHealth(health.get())
                 .withAgentInfo(
                         ports.httpUrl(),

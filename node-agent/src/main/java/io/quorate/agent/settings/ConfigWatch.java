@@ -6,6 +6,7 @@ import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigSource;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.peer.FormatHold;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import io.quorate.consensus.log.ClusterLog;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,7 +34,8 @@ public final class ConfigWatch implements AutoCloseable {
     private final ConfigSource source;
     private final ClusterLog log;
     private final PeriodicTask task = PeriodicTask.conditional("config-watch", this::check, this::logFailure);
-    private volatile List<Remark> notes = List.of();
+    private final FormatHold formatHold;
+    private volatile List<Remark> notes;
 
     private LoadedConfig reloaded;
 
@@ -41,6 +44,9 @@ public final class ConfigWatch implements AutoCloseable {
         this.self = source.atStart().config().node();
         this.source = source;
         this.log = log;
+        this.formatHold = new FormatHold(source.atStart().config().directories().state());
+        // Even the first status must show a hold.
+        this.notes = formatHold.notes();
     }
 
     public static ConfigWatch start(ConfigSource source, ClusterLog log) {
@@ -99,8 +105,9 @@ public final class ConfigWatch implements AutoCloseable {
             messages.addAll(IneffectiveParameters.notes(
                     state.postgresSettings().settings().parameters()));
         }
-        List<Remark> found =
-                messages.stream().map(ProblemCode.SETTING_NOT_IN_EFFECT::remark).toList();
+        List<Remark> found = Stream.concat(
+                        formatHold.notes().stream(), messages.stream().map(ProblemCode.SETTING_NOT_IN_EFFECT::remark))
+                .toList();
         found.stream()
                 .filter(note -> !notes.contains(note))
                 .forEach(note -> LOG.atWarn().addKeyValue("node", self).log(note.text()));

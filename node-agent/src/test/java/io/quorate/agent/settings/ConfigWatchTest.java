@@ -9,7 +9,9 @@ import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.config.ConfigSource;
 import io.quorate.agent.decision.operator.TestCluster;
+import io.quorate.agent.peer.FormatHold;
 import io.quorate.agent.peer.ScriptedLog;
+import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -166,5 +168,18 @@ class ConfigWatchTest {
                     : 0;
         }
         assertThat(unreadable).isPositive();
+    }
+
+    @Test
+    void a_format_hold_is_reported_before_the_first_check_and_until_it_ends() throws Exception {
+        write("", PEERS);
+        new FormatHold(state).set(true);
+        try (ConfigWatch watch = start(Map.of())) {
+            assertThat(watch.notes()).extracting(Remark::code).containsExactly(ProblemCode.FORMAT_HELD);
+            assertThat(notes(watch)).hasSize(1);
+
+            new FormatHold(state).set(false);
+            assertThat(notes(watch)).isEmpty();
+        }
     }
 }

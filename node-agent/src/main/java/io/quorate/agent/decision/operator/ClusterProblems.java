@@ -273,7 +273,11 @@ final class ClusterProblems {
 
     /** Reports agents that do not support the Raft log format that other agents support. */
     private static Stream<Finding> oldAgents(ClusterView view, AnswerSource source) {
-        List<NodeId> old = FormatPlan.blockingMembers(view.state(), view.statuses());
+        List<NodeId> old = FormatPlan.blockingMembers(view.state(), view.statuses()).stream()
+                .filter(node -> view.seen(node).stream()
+                        .flatMap(seen -> seen.status().remarks().notes().stream())
+                        .noneMatch(note -> note.code() == ProblemCode.FORMAT_HELD))
+                .toList();
         return when(
                 ProblemCode.AGENT_OUTDATED,
                 !old.isEmpty(),

@@ -1,0 +1,33 @@
+package io.quorate.agent.cli;
+
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.peer.FormatHold;
+import java.io.IOException;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Implements {@code quorate-agent hold-format}, which gives an upgrade a trial period. */
+@Command(
+        name = "hold-format",
+        description =
+                "Keep the cluster at its current storage format, so that you can downgrade after all agents have been upgraded. Run it on one node, before you restart that node's agent with the new version.",
+        mixinStandardHelpOptions = true,
+        footer = {"  quorate-agent hold-format", "  quorate-agent hold-format --end"})
+final class HoldFormatCommand extends OwnerCommand {
+    @Option(
+            names = "--end",
+            description =
+                    "End this node's hold. The cluster then switches to the newest format that all agents support.")
+    private boolean isEnding;
+
+    HoldFormatCommand(CliContext context) {
+        super(context);
+    }
+
+    @Override
+    List<String> run(AgentConfig agent) throws IOException {
+        new FormatHold(agent.directories().state()).set(!isEnding);
+        return List.of(agent.node() + (isEnding ? " no longer holds" : " holds") + " back newer storage formats");
+    }
+}
