@@ -350,6 +350,11 @@ public enum ProblemCode {
             ProblemSeverity.NODE,
             "a configuration file of PostgreSQL is invalid",
             Hint.of("correct the file, then run 'clusterctl reload'", "clusterctl reload")),
+    PROGRAMS_UNAVAILABLE(
+            ProblemSeverity.NODE,
+            "the agent cannot start PostgreSQL's programs",
+            Hint.of(
+                    "reinstall the package that the message points to; if the programs work by hand, run 'systemctl restart quorate-agent' on that node")),
     DISK_LOW(ProblemSeverity.NODE, "disk space is low", Hints.DISK),
     DISK_CRITICAL(ProblemSeverity.NODE, "disk space is almost exhausted", Hints.DISK),
     STOPPED_FOR_DISK(

@@ -229,4 +229,15 @@ public record ProcessStatus(String program, char state, long parent, long starte
     public boolean isStopped() {
         return state == 'T' || state == 't';
     }
+
+    /** Returns true if the file that the process executes has been deleted or replaced. Returns false if that is unknown. */
+    public static boolean isProgramDeleted(long pid) {
+        try {
+            return Files.readSymbolicLink(Path.of("/proc", Long.toString(pid), "exe"))
+                    .toString()
+                    .endsWith(" (deleted)");
+        } catch (IOException exitedOrHidden) {
+            return false;
+        }
+    }
 }

@@ -13,6 +13,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.monitor.ConfigFileCheck;
 import io.quorate.agent.postgres.monitor.PendingRestarts;
+import io.quorate.agent.postgres.monitor.ProgramCheck;
 import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.agent.postgres.repair.ClusterRoles;
 import io.quorate.agent.postgres.repair.ExternalPidFile;
@@ -42,6 +43,7 @@ public final class ServerRepair {
     private static final String ROLES = "roles";
     private static final String SESSIONS = "settings for sessions";
     private static final String LIBRARIES = "libraries";
+    private static final Duration PROGRAM_CHECK_INTERVAL = Duration.ofSeconds(30);
 
     private final ServerContext context;
     private final ClusterRoles roles;
@@ -53,6 +55,7 @@ public final class ServerRepair {
     private final ServerTlsReconciler tls;
     private final ServerArchive archive;
     private boolean isReloadDue;
+    private Deadline nextProgramCheck = Deadline.in(PROGRAM_CHECK_INTERVAL);
 
     public ServerRepair(ServerContext context) {
         this.context = context;
@@ -76,6 +79,7 @@ public final class ServerRepair {
      * @throws IOException if the pass cannot run now; the caller should retry
      */
     public List<String> reconcile(boolean isPromoted, Duration limit) throws IOException, InterruptedException {
+        checkPrograms();
         Deadline deadline = Deadline.in(limit);
         maintainSpareSession(deadline);
         try (ServerSession session = context.sessions().open(deadline)) {
@@ -134,6 +138,14 @@ public final class ServerRepair {
      */
     public Optional<Boolean> acceptsTls() {
         return context.tlsAcceptance().isAccepted();
+    }
+
+    private void checkPrograms() throws InterruptedException {
+        ProgramCheck programs = new ProgramCheck(context);
+        if (nextProgramCheck.hasPassed() || programs.hasFailed()) {
+            nextProgramCheck = Deadline.in(PROGRAM_CHECK_INTERVAL);
+            Optional<String> unused = programs.run();
+        }
     }
 
     private void maintainSpareSession(Deadline deadline) {

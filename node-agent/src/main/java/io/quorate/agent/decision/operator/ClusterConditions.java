@@ -2,7 +2,9 @@ package io.quorate.agent.decision.operator;
 
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.HealthCondition;
 import io.quorate.consensus.model.ClusterRelease;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
 import java.util.Optional;
 
@@ -28,7 +30,20 @@ final class ClusterConditions {
                     "no switchover or failover is pending",
                     view -> view.state().switchover().map(Wording::pending)));
 
+    static final Condition<ClusterView> PRIMARY_HAS_PROGRAMS = Condition.single(
+            "the primary's agent can start PostgreSQL's programs",
+            view -> view.primary().flatMap(node -> unavailablePrograms(view, node)));
+
     private ClusterConditions() {}
+
+    /** Returns a refusal if the node has reported that it could not start PostgreSQL again. */
+    static Optional<String> unavailablePrograms(ClusterView view, NodeId node) {
+        return view.fresh(node).flatMap(status -> status.remarks().health()).stream()
+                .flatMap(health -> health.issues().stream())
+                .filter(issue -> issue.condition() == HealthCondition.PROGRAMS_UNAVAILABLE)
+                .map(issue -> "on " + node + ", " + issue.text())
+                .findFirst();
+    }
 
     static Optional<String> when(boolean isTrue, String refusal) {
         return isTrue ? Optional.of(refusal) : Optional.empty();

@@ -8,11 +8,15 @@ import java.util.List;
 
 /** Implements rule O08, which checks whether the cluster can be detached from Quorate now. */
 public final class DetachPreflight {
-    private static final Conditions<ClusterView> PRIMARY = ClusterConditions.ANY_CHANGE.and(Condition.single(
-            "there is a primary that has every write: it is reachable, and its epoch is established",
-            view -> when(
-                    view.primary().isEmpty() || view.state().established().isEmpty(),
-                    "no primary is known to have every write, so the data directory to detach cannot be determined")));
+    private static final Conditions<ClusterView> PRIMARY = ClusterConditions.ANY_CHANGE
+            .and(ClusterConditions.PRIMARY_HAS_PROGRAMS)
+            .and(
+                    Condition.single(
+                            "there is a primary that has every write: it is reachable, and its epoch is established",
+                            view -> when(
+                                    view.primary().isEmpty()
+                                            || view.state().established().isEmpty(),
+                                    "no primary is known to have every write, so the data directory to detach cannot be determined")));
 
     private static final Conditions<Joining> MEMBERS = Conditions.of(Condition.single(
             "no member is being added",

@@ -16,8 +16,9 @@ import java.util.Optional;
 
 /** Implements rule O01, which checks whether a switchover is possible now and selects its target. */
 public final class SwitchoverPreflight {
-    private static final Conditions<ClusterView> PRIMARY = ClusterConditions.ANY_CHANGE.and(
-            Condition.single("the cluster has a primary that responds", SwitchoverPreflight::primary));
+    private static final Conditions<ClusterView> PRIMARY = ClusterConditions.ANY_CHANGE
+            .and(Condition.single("the cluster has a primary that responds", SwitchoverPreflight::primary))
+            .and(ClusterConditions.PRIMARY_HAS_PROGRAMS);
 
     /**
      * The conditions for the target. It must receive all WAL of the primary, so it must be streaming from the primary
@@ -32,6 +33,9 @@ public final class SwitchoverPreflight {
             .then(new Condition<>(
                     "the target is eligible: it runs PostgreSQL with this cluster's data, responds, has a priority above 0, replays WAL without a delay, and its agent reports no obstacle",
                     target -> target.obstacles(obstacle -> true)))
+            .and(Condition.single(
+                    "the target's agent can start PostgreSQL's programs",
+                    target -> ClusterConditions.unavailablePrograms(target.view(), target.node())))
             .and(Condition.single("the target streams from the primary", SwitchoverPreflight::streaming))
             .and(Condition.single(
                     "the target can receive the remaining WAL within 3 s at its current rate, or lacks at most 16 MB",

@@ -13,7 +13,10 @@ public record TargetServer(ClusterView view, NodeId node) {
             .<TargetServer>within(TargetServer::view)
             .and(Condition.single(
                     "the node is a member that runs PostgreSQL, and maintenance has not been requested for it",
-                    TargetServer::refusal));
+                    TargetServer::refusal))
+            .and(Condition.single(
+                    "the node's agent can start PostgreSQL's programs",
+                    server -> ClusterConditions.unavailablePrograms(server.view(), server.node())));
 
     /** Returns the reason why the cluster does not manage a PostgreSQL server on this node, or empty if it does. */
     public Optional<String> refusal() {

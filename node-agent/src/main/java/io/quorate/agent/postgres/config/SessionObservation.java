@@ -29,6 +29,7 @@ import java.util.Set;
  * @param replayDelay the value of that parameter; empty if there is no delay, and on a primary
  */
 public record SessionObservation(
+        String version,
         boolean isInRecovery,
         Optional<WalPosition> primaryPosition,
         Optional<Lsn> insertedLsn,
@@ -86,7 +87,8 @@ public record SessionObservation(
             + " current_setting('synchronous_standby_names'),"
             + " CASE WHEN NOT r.yes THEN (" + StandbyProgressReader.QUERY + ") END,"
             + " CASE WHEN NOT r.yes THEN pg_current_wal_insert_lsn()::text END,"
-            + " CASE WHEN r.yes THEN NULLIF(current_setting('recovery_min_apply_delay'), '0') END"
+            + " CASE WHEN r.yes THEN NULLIF(current_setting('recovery_min_apply_delay'), '0') END,"
+            + " split_part(current_setting('server_version'), ' ', 1)"
             + " FROM (SELECT pg_is_in_recovery() AS yes) r";
 
     /**
@@ -109,6 +111,7 @@ public record SessionObservation(
         Epoch epoch = EpochSetting.of(row.get(12));
         String list = row.get(13).orElse("");
         return new SessionObservation(
+                row.get(17).orElse(""),
                 isInRecovery,
                 position(row.get(2), row.get(1)),
                 row.get(15).map(Lsn::parse),

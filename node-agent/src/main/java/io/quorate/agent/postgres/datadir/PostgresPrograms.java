@@ -232,6 +232,13 @@ public final class PostgresPrograms {
         return matcher.find() ? matcher.group(1) : "";
     }
 
+    /** Runs a program with {@code --version}, through the shell that some starts of the server need. */
+    public ProgramRun tryProgram(String tool, Duration limit) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(account.commandPrefix());
+        command.addAll(List.of("/bin/sh", "-c", "exec \"$0\" --version", binary(tool)));
+        return programs.run(command, Map.of(), limit);
+    }
+
     /** Returns the value of a parameter with which the server would start. */
     public String configured(String setting, Deadline deadline) throws OperationFailed, InterruptedException {
         return configured(files.config(), setting, deadline);

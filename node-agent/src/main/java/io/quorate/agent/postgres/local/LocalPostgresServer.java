@@ -42,6 +42,7 @@ import io.quorate.agent.postgres.lifecycle.UpstreamProbe;
 import io.quorate.agent.postgres.lifecycle.UpstreamSwitch;
 import io.quorate.agent.postgres.lifecycle.WalReceiverStop;
 import io.quorate.agent.postgres.monitor.DataDirectoryOwnership;
+import io.quorate.agent.postgres.monitor.ProgramCheck;
 import io.quorate.agent.postgres.monitor.ServerObserver;
 import io.quorate.agent.postgres.monitor.ServerStatisticsQuery;
 import io.quorate.agent.postgres.progress.Checkpoints;
@@ -314,7 +315,11 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ActionResult<Void> checkpoint(Duration deadline, BooleanSupplier mayContinue) {
-        return attemptVoid("checkpoint", deadline, limit -> checkpoints.runBeforeStop(limit, mayContinue));
+        return attemptVoid("checkpoint", deadline, limit -> {
+            // Every planned stop begins with this checkpoint.
+            new ProgramCheck(context).require();
+            checkpoints.runBeforeStop(limit, mayContinue);
+        });
     }
 
     @Override
@@ -370,6 +375,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public Optional<Rebuilder> rebuilder() {
         return Optional.of((cluster, request, stallLimit, onStart) -> attemptVoid("clone", stallLimit, limit -> {
+            new ProgramCheck(context).require();
             beginChange();
             Upstream primary = Upstream.of(cluster.state(), cluster.statuses());
             if (request.isPresent()) {

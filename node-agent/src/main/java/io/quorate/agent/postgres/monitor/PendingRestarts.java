@@ -1,7 +1,10 @@
 package io.quorate.agent.postgres.monitor;
 
+import io.quorate.agent.os.LockFile;
+import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.config.RequiredMinimums;
+import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.ConfigFileBytes;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -24,7 +27,7 @@ import java.util.Set;
 
 /**
  * Lists the parameters whose running value differs from the configured one, because they take effect only at server
- * start. This includes values that were raised for this start and libraries that were omitted, although PostgreSQL does
+ * start. This includes values that were raised for this start, omitted libraries and a replaced program, although PostgreSQL does
  * not mark those as pending.
  */
 public final class PendingRestarts {
@@ -59,6 +62,7 @@ public final class PendingRestarts {
         if (!staged.isEmpty() && session.isTrue("SELECT pg_is_in_recovery()")) {
             staged.forEach(slot -> pending.add(new PendingRestart("slot " + slot, "missing", "copied", false)));
         }
+        replacedProgram(session, deadline).ifPresent(pending::add);
         Map<String, String> numbers = new HashMap<>();
         pending.stream()
                 .filter(setting -> setting.configured().matches("[0-9]{1,9}"))
@@ -92,6 +96,29 @@ public final class PendingRestarts {
             }
         }
         problems.report(TOPIC, messages);
+    }
+
+    /** Returns an entry if a package update has replaced the program that the server runs. */
+    private Optional<PendingRestart> replacedProgram(ServerSession session, Deadline deadline)
+            throws IOException, SQLException, InterruptedException {
+        if (LockFile.read(files.data())
+                .flatMap(LockFile::pid)
+                .filter(ProcessStatus::isProgramDeleted)
+                .isEmpty()) {
+            return Optional.empty();
+        }
+        String running = SessionObservation.of(session).version();
+        try {
+            String installed = programs.version(deadline);
+            return Optional.of(new PendingRestart(
+                    "server_version",
+                    running,
+                    installed.equals(running) ? installed + " (reinstalled)" : installed,
+                    false));
+        } catch (OperationFailed unusable) {
+            // ProgramCheck reports this, and a restart would leave the server down.
+            return Optional.empty();
+        }
     }
 
     private static PendingRestart read(List<Optional<String>> row) {

@@ -128,6 +128,9 @@ public final class ServerHealth implements AutoCloseable {
         Result result = latest;
         HealthReport report = result.report()
                 .and(lowSpace)
+                .and(context.problems().reported(ProgramCheck.TOPIC).stream()
+                        .map(HealthCondition.PROGRAMS_UNAVAILABLE::issue)
+                        .toList())
                 .and(context.problems().reported(ConfigFileCheck.TOPIC).stream()
                         .map(HealthCondition.CONFIGURATION_INVALID::issue)
                         .toList());

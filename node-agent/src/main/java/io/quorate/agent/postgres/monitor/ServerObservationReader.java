@@ -296,7 +296,7 @@ final class ServerObservationReader {
                 state.replayDelay(),
                 state.admitsClients(),
                 writesHang,
-                facts.version());
+                state.version());
     }
 
     private boolean doWritesHang(SessionObservation state, long postmaster) {
