@@ -47,6 +47,7 @@ import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.agent.peer.AgentRestarts;
 import io.quorate.agent.peer.FormatReconciler;
 import io.quorate.agent.peer.GroupWatch;
+import io.quorate.agent.peer.KnownAddresses;
 import io.quorate.agent.peer.Participations;
 import io.quorate.agent.peer.PeerChannels;
 import io.quorate.agent.peer.PeerService;
@@ -336,6 +337,7 @@ public final class Agent implements AutoCloseable {
             RatisClusterLog log, StatusBoard board, PeerChannels channels, Journal journal) {
         DetachFile detachFile = new DetachFile(config.directories().state());
         opened(DetachWatch.start(config.node(), log, detachFile, () -> ended.complete(AgentExit.STOPPED)));
+        opened(KnownAddresses.start(config.directories().state(), log));
         opened(FormatReconciler.start(log, log, board, journal));
         opened(SlotReconciler.start(config.node(), log, board, journal, local.settings()));
         opened(ServerReconciler.start(config.node(), log, board, journal, local.upkeep()));

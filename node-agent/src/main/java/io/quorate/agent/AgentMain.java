@@ -46,6 +46,8 @@ public final class AgentMain {
         System.setProperty("jdk.tls.namedGroups", "secp256r1");
         // By default, Java caches a failed DNS lookup for 10 s, which is longer than a lease.
         Security.setProperty("networkaddress.cache.negative.ttl", "1");
+        // A cached address would hide from HostName that the lookups of PostgreSQL fail.
+        Security.setProperty("networkaddress.cache.ttl", "1");
         useSmallBuffers();
         ShippedLibraries.use(Path.of(System.getProperty(ShippedLibraries.HOME, ".")));
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);

@@ -1,8 +1,8 @@
 package io.quorate.consensus.ratis;
 
+import io.quorate.consensus.transport.HostName;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
 import java.time.Duration;
@@ -67,20 +67,13 @@ final class LinkWatch implements AutoCloseable {
 
     private static StalledLinks.ProbeResult probe(RaftPeer voter) {
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-            socket.connect(addressOf(voter), (int) PROBE_TIMEOUT.toMillis());
+            socket.connect(HostName.socketAddress(voter.getAddress()), (int) PROBE_TIMEOUT.toMillis());
             return StalledLinks.ProbeResult.ACCEPTED;
         } catch (ConnectException refused) {
             return StalledLinks.ProbeResult.REFUSED;
         } catch (IOException lost) {
             return StalledLinks.ProbeResult.LOST;
         }
-    }
-
-    /** Parses the voter's host and port as gRPC does. An IPv6 address is enclosed in brackets. */
-    private static InetSocketAddress addressOf(RaftPeer voter) {
-        String address = voter.getAddress();
-        int colon = address.lastIndexOf(':');
-        return new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
     }
 
     /**

@@ -81,6 +81,7 @@ final class RaftNode implements AutoCloseable {
             throws LogStartException {
         settings.raftDirectory().beforeRun();
         ProcessExit.disableInRatis();
+        VoterResolver.install();
         RaftGroupId group = RaftNames.group(settings.cluster(), settings.recovery());
         RaftServer server = null;
         try {

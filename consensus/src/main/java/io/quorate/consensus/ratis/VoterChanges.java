@@ -2,8 +2,8 @@ package io.quorate.consensus.ratis;
 
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.transport.HostName;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -177,12 +177,9 @@ final class VoterChanges {
     }
 
     private static boolean listens(RaftPeer member) {
-        String address = member.getAddress();
-        int colon = address.lastIndexOf(':');
+
         try (Socket socket = new Socket()) {
-            socket.connect(
-                    new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
-                    (int) CONNECT_TIMEOUT.toMillis());
+            socket.connect(HostName.socketAddress(member.getAddress()), (int) CONNECT_TIMEOUT.toMillis());
             return true;
         } catch (IOException notYet) {
             return false;

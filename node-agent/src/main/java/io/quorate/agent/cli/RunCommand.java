@@ -5,6 +5,7 @@ import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigSource;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.detach.DetachFile;
+import io.quorate.agent.peer.KnownAddresses;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -64,6 +65,7 @@ final class RunCommand implements Callable<Integer> {
             return AgentExit.CONFIGURATION.code();
         }
         AgentConfig checked = loaded.get().config();
+        KnownAddresses.install(checked.directories().state());
         // Skip the start checks after a detach, because the detached server may now be using resources that an agent
         // would need.
         List<String> failures = new DetachFile(checked.directories().state()).exists()

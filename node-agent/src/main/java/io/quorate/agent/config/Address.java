@@ -1,5 +1,6 @@
 package io.quorate.agent.config;
 
+import io.quorate.consensus.transport.HostName;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -88,7 +89,7 @@ public record Address(String host, int port) {
 
     /** Resolves the host name. The result is an unresolved address if the host is unknown. */
     public InetSocketAddress toSocketAddress() {
-        return new InetSocketAddress(host, port);
+        return HostName.socketAddress(host, port);
     }
 
     private InetAddress literal() {

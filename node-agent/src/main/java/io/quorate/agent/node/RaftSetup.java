@@ -9,6 +9,7 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.ratis.RaftTuning;
 import io.quorate.consensus.ratis.RaftVoter;
 import io.quorate.consensus.ratis.RatisSettings;
+import io.quorate.consensus.transport.HostName;
 import java.util.List;
 import java.util.Optional;
 
@@ -41,7 +42,7 @@ public final class RaftSetup {
                         config.node(),
                         bootstrap.raftIncarnation(),
                         config.directories().raft(),
-                        listen.host(),
+                        HostName.usable(listen.host()).get(0),
                         listen.port(),
                         voters)
                 .withRecovery(recovery.map(RecoveryOrder::name).orElse(""))

@@ -6,13 +6,13 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Distinguishes IP addresses from host names without a DNS lookup. */
-final class HostAddress {
+public final class HostAddress {
     private static final Pattern IPV4 = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,3}){3}");
 
     private HostAddress() {}
 
     /** Parses an IP address literal, or returns empty for a host name. */
-    static Optional<InetAddress> parse(String host) {
+    public static Optional<InetAddress> parse(String host) {
         if (!host.contains(":") && !IPV4.matcher(host).matches()) {
             return Optional.empty();
         }

@@ -1,12 +1,12 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.consensus.transport.HostName;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
-import java.net.UnknownHostException;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -78,9 +78,9 @@ final class ListenAddresses {
                 : name.equals(ListenerSettings.LOOPBACK) && !name.equals(ownHost) ? LOOPBACKS : List.of(name);
         List<InetAddress> addresses = new ArrayList<>();
         for (String each : names) {
-            try {
-                addresses.addAll(List.of(InetAddress.getAllByName(each)));
-            } catch (UnknownHostException e) {
+            List<InetAddress> found = HostName.of(each).resolve();
+            addresses.addAll(found);
+            if (found.isEmpty()) {
                 problems.add("PostgreSQL does not listen on \"" + each + "\": could not resolve the host name");
             }
         }

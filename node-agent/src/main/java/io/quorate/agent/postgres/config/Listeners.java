@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.common.ProblemCode;
+import io.quorate.consensus.transport.HostName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -111,8 +112,10 @@ public final class Listeners {
         List<String> wanted = settings.localClients().isPortShared()
                 ? List.of()
                 : elements(ListenerSettings.ADDRESSES, requested.addresses(), problems);
-        List<String> selected =
-                new ListenAddresses(settings.host(), settings.port(), isServerRunning, problems).select(wanted);
+        List<String> selected = new ListenAddresses(settings.host(), settings.port(), isServerRunning, problems)
+                .select(wanted).stream()
+                        .flatMap(host -> HostName.usable(host).stream())
+                        .toList();
         return selected.equals(List.of(settings.host()))
                 ? ""
                 : ConfigText.setting(ListenerSettings.ADDRESSES, ListenerSettings.join(selected));

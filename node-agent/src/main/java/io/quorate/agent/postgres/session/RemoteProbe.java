@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.session;
 
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.consensus.transport.HostName;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
@@ -28,7 +29,7 @@ public final class RemoteProbe {
      * server, never that the server is down.
      */
     public static boolean responds(String host, int port, Duration limit) {
-        InetSocketAddress address = new InetSocketAddress(host, port);
+        InetSocketAddress address = HostName.socketAddress(host, port);
         Deadline deadline = Deadline.in(limit);
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
             socket.connect(address, millis(deadline));

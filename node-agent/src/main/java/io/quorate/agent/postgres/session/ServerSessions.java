@@ -295,7 +295,7 @@ public final class ServerSessions {
         properties.setProperty("user", UpstreamConfig.REPLICATION_ROLE);
         properties.setProperty("password", password);
 
-        String url = "jdbc:postgresql://" + upstream.address() + "/" + UpstreamConfig.DATABASE;
+        String url = "jdbc:postgresql://" + upstream.usableAddress() + "/" + UpstreamConfig.DATABASE;
         properties.setProperty("options", SessionOptions.FOR_UPSTREAM);
         Connection connection = DriverManager.getConnection(url, properties);
         ServerSession session = new ServerSession(connection, false);

@@ -107,7 +107,7 @@ public final class UpstreamConfig {
 
     private static String conninfo(String applicationName, Upstream upstream, Path passwords, String options) {
         String none = quoted(passwords.resolveSibling(NO_FILE).toString());
-        return "host=" + quoted(upstream.host())
+        return "host=" + quoted(upstream.hostList())
                 + " port=" + upstream.port()
                 + " user=" + REPLICATION_ROLE
                 + " application_name=" + quoted(applicationName)
