@@ -300,6 +300,10 @@ public enum ProblemCode {
             "the TLS settings of PostgreSQL are invalid",
             Hint.of("correct the file or the parameter; the agent applies the change within seconds")),
     LIBRARY_MISSING(ProblemSeverity.NODE, "a preloaded library is not installed", Hints.AGENT_LOG),
+    DEBIAN_SERVER_REGISTERED(
+            ProblemSeverity.NODE,
+            "Debian's tools can delete the node's data",
+            Hint.of("do what the message says; the agent then unregisters the server")),
     ROLES_INVALID(ProblemSeverity.NODE, "the database roles that Quorate needs could not be repaired", Hints.AGENT_LOG),
 
     // Conditions that the health checks find

@@ -27,7 +27,7 @@ class AdoptionSystemdIT {
             until [ -e /srv/shared/stop ]; do
                 echo attempt
                 if pg_ctl start -D /var/lib/postgresql/17/main -t 3 -l /tmp/by-hand/log >/dev/null 2>&1 \\
-                    -o '-c config_file=/etc/postgresql/17/main/postgresql.conf -k /tmp/by-hand'; then
+                    -o '-c config_file=/etc/postgresql/17/main/postgresql.conf.quorate -k /tmp/by-hand'; then
                     psql -XAt -h /tmp/by-hand -c "SELECT 'in recovery: ' || pg_is_in_recovery()"
                 fi
                 sleep 0.05
@@ -42,6 +42,10 @@ class AdoptionSystemdIT {
             List<String> before = workload.catalog();
 
             adopt(hosts);
+            hosts.await(HOST, "pg_lsclusters --no-header", String::isEmpty);
+            hosts.succeed(
+                    HOST,
+                    "DPKG_MAINTSCRIPT_PACKAGE=postgresql-17 DEBIAN_FRONTEND=noninteractive /var/lib/dpkg/info/postgresql-17.postrm purge");
             workload.assertClientsWrite("adopted");
             workload.awaitCronJob();
             assertAllNodesAreAlike(hosts, workload);

@@ -7,6 +7,7 @@ import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.config.DebianServer;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.ServerExitCheck;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
@@ -15,6 +16,7 @@ import io.quorate.agent.postgres.datadir.DetachRecord;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.Staging;
 import io.quorate.agent.postgres.format.ControlData;
+import io.quorate.agent.postgres.repair.DebianRegistration;
 import io.quorate.agent.postgres.slots.SlotFiles;
 import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
@@ -48,13 +50,8 @@ public final class DataDetach {
     }
 
     public DataDetach(ServerConfig settings, ServerAccount account, ServerProcesses processes, Guard guards) {
-        // Debian's tools use the same variable.
-        this(
-                settings,
-                account,
-                processes,
-                guards,
-                Path.of(System.getenv().getOrDefault("PG_CLUSTER_CONF_ROOT", "/etc/postgresql")));
+
+        this(settings, account, processes, guards, DebianServer.defaultRoot());
     }
 
     DataDetach(ServerConfig settings, ServerAccount account, ServerProcesses processes, Guard guards, Path debianRoot) {
@@ -203,6 +200,7 @@ public final class DataDetach {
         // The changes of an earlier detach must be forgotten before the record says that they belong to this data.
         changes.begin();
         recordDetach(control);
+        done.addAll(new DebianRegistration(context.files().data(), debianRoot).register());
         List<String> standalone = new StandaloneServer(context, changes, debianRoot).prepare(deadline);
         reportResult(control, done);
         done.addAll(standalone);

@@ -2,7 +2,7 @@ package io.quorate.agent.detach;
 
 import static io.quorate.agent.adoption.importer.SettingsCommands.shellQuote;
 
-import io.quorate.agent.detach.OwnConfiguration.DebianServer;
+import io.quorate.agent.postgres.config.DebianServer;
 import io.quorate.agent.postgres.config.OriginalConfiguration;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;

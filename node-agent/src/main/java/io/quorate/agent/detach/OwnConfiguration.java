@@ -1,16 +1,15 @@
 package io.quorate.agent.detach;
 
 import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.config.DebianServer;
 import io.quorate.agent.postgres.config.OriginalConfiguration;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * The configuration with which the detached server starts on this host.
@@ -23,17 +22,6 @@ import java.util.stream.Stream;
 record OwnConfiguration(Path file, boolean exists, Optional<DebianServer> debian, List<DebianServer> outdated) {
     static final String FILE_NAME = "postgresql.conf";
 
-    /** A server that postgresql-common knows, with its configuration in {@code ROOT/VERSION/NAME}. */
-    record DebianServer(Path root, String version, String name) {
-        Path directory() {
-            return root.resolve(version).resolve(name);
-        }
-
-        Path config() {
-            return directory().resolve(FILE_NAME);
-        }
-    }
-
     /**
      * Locates the configuration.
      *
@@ -41,11 +29,12 @@ record OwnConfiguration(Path file, boolean exists, Optional<DebianServer> debian
      */
     static OwnConfiguration find(ServerContext context, Path debianRoot) throws IOException {
         Path data = context.files().data();
-        String version = DataDirectoryProbe.majorVersion(data).orElseThrow().toString();
-        List<DebianServer> servers = debianServers(debianRoot, data);
-        List<DebianServer> outdated = servers.stream()
-                .filter(server -> !server.version().equals(version))
+
+        List<DebianServer> servers = DebianServer.of(debianRoot, data).stream()
+                .filter(DebianServer::isRegistered)
                 .toList();
+        List<DebianServer> outdated =
+                servers.stream().filter(server -> !server.hasVersionOf(data)).toList();
         Optional<DebianServer> debian =
                 servers.stream().filter(server -> !outdated.contains(server)).findFirst();
         Optional<Path> file = debian.map(DebianServer::config);
@@ -78,33 +67,5 @@ record OwnConfiguration(Path file, boolean exists, Optional<DebianServer> debian
                 .toList();
         return rules.equals(
                 List.of("local trust", "host reject", "host reject", "local trust", "host reject", "host reject"));
-    }
-
-    private static List<DebianServer> debianServers(Path root, Path data) throws IOException {
-        List<DebianServer> servers = new ArrayList<>();
-        for (String version : subdirectories(root)) {
-            for (String name : subdirectories(root.resolve(version))) {
-                DebianServer server = new DebianServer(root, version, name);
-                String directory = ParameterValues.read(server.config()).get("data_directory", "");
-                if (directory.startsWith("/")
-                        && Files.exists(Path.of(directory))
-                        && Files.isSameFile(Path.of(directory), data)) {
-                    servers.add(server);
-                }
-            }
-        }
-        return servers;
-    }
-
-    private static List<String> subdirectories(Path directory) throws IOException {
-        if (!Files.isDirectory(directory) || !Files.isReadable(directory)) {
-            return List.of();
-        }
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.filter(Files::isDirectory)
-                    .map(entry -> String.valueOf(entry.getFileName()))
-                    .sorted()
-                    .toList();
-        }
     }
 }

@@ -2,6 +2,7 @@ package io.quorate.agent.reconcile;
 
 import io.quorate.agent.postgres.archive.LateArchiving;
 import io.quorate.agent.postgres.archive.ServerArchive;
+import io.quorate.agent.postgres.config.DebianServer;
 import io.quorate.agent.postgres.config.ForeignSettings;
 import io.quorate.agent.postgres.config.HbaError;
 import io.quorate.agent.postgres.config.Listeners;
@@ -16,6 +17,7 @@ import io.quorate.agent.postgres.monitor.PendingRestarts;
 import io.quorate.agent.postgres.monitor.ProgramCheck;
 import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.agent.postgres.repair.ClusterRoles;
+import io.quorate.agent.postgres.repair.DebianRegistration;
 import io.quorate.agent.postgres.repair.ExternalPidFile;
 import io.quorate.agent.postgres.repair.PreloadedLibraries;
 import io.quorate.agent.postgres.repair.RepairResult;
@@ -185,6 +187,10 @@ public final class ServerRepair {
             ExternalPidFile.restore(session, context.files().data())
                     .map(this::log)
                     .ifPresent(done::add);
+            RepairResult debian = new DebianRegistration(context.files().data(), DebianServer.defaultRoot())
+                    .unregister(context.settings().userConfig());
+            context.problems().report("Debian", ProblemCode.DEBIAN_SERVER_REGISTERED, debian.problems());
+            debian.done().stream().map(this::log).forEach(done::add);
             return done;
         } catch (SQLException | OperationFailed e) {
             throw new IOException(

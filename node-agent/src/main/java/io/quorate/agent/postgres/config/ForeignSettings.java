@@ -113,7 +113,7 @@ public final class ForeignSettings {
                 List.of(context.settings().userConfig(), context.settings().userHba()));
         ConfigTree.linesOf(context.settings().userConfig())
                 .forEach(line -> inUse.add(line.file().normalize()));
-        return new UnreadFiles(context.files().data(), UnreadFiles.DEBIAN_CONFIGURATION)
+        return new UnreadFiles(context.files().data(), DebianServer.defaultRoot())
                 .editedSince(Instant.ofEpochMilli(Long.parseLong(session.text(START_QUERY))), inUse);
     }
 

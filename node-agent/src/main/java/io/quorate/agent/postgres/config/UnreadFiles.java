@@ -1,14 +1,11 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.os.RawText;
-import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -17,7 +14,6 @@ import java.util.stream.Stream;
  * of the Debian cluster that has the same data directory.
  */
 final class UnreadFiles {
-    static final Path DEBIAN_CONFIGURATION = Path.of("/etc/postgresql");
 
     private static final String CONFIG = "postgresql.conf";
     private static final List<String> NAMES = List.of(CONFIG, "pg_hba.conf", "pg_ident.conf");
@@ -38,7 +34,9 @@ final class UnreadFiles {
      */
     List<String> editedSince(Instant serverStart, Set<Path> inUse) throws IOException {
         List<Path> files = new ArrayList<>(NAMES.stream().map(data::resolve).toList());
-        for (Path directory : debianDirectories()) {
+        for (DebianServer server : DebianServer.of(debianConfiguration, data)) {
+            Path directory = server.directory();
+            files.add(server.unregisteredConfig());
             NAMES.forEach(name -> files.add(directory.resolve(name)));
             entries(directory.resolve("conf.d")).stream()
                     .filter(file -> file.toString().endsWith(".conf"))
@@ -51,28 +49,7 @@ final class UnreadFiles {
                 .toList();
     }
 
-    private List<Path> debianDirectories() throws IOException {
-        Optional<Integer> version = DataDirectoryProbe.majorVersion(data);
-        List<Path> found = new ArrayList<>();
-        if (version.isPresent()) {
-            for (Path directory :
-                    entries(debianConfiguration.resolve(version.get().toString()))) {
-                if (ConfigTree.linesOf(directory.resolve(CONFIG)).stream().anyMatch(this::namesDataDirectory)) {
-                    found.add(directory);
-                }
-            }
-        }
-        return found;
-    }
-
-    private boolean namesDataDirectory(ConfigTree.Line line) {
-        return line.content().name().equals("data_directory")
-                && RawText.readable(line.content().value())
-                        .replaceFirst("/+$", "")
-                        .equals(data.toString());
-    }
-
-    private static List<Path> entries(Path directory) throws IOException {
+    static List<Path> entries(Path directory) throws IOException {
         if (!Files.isDirectory(directory) || !Files.isReadable(directory)) {
             return List.of();
         }
