@@ -110,4 +110,12 @@ class StopUnitTest {
     void postgresql_keeps_running_on_a_restart_or_an_unknown_job(String systemctl) throws IOException {
         assertThat(run(systemctl)).isEqualTo(new CommandRun(0, ""));
     }
+
+    @Test
+    void the_node_is_stopped_as_the_user_of_the_unit() throws IOException {
+        program(folder.resolve("programs/setpriv"), "echo \"$1 $3 $5\"");
+
+        assertThat(run("[ $1 = show ] && echo nobody || echo '1234 quorate-agent.service stop running'"))
+                .isEqualTo(new CommandRun(0, "--reuid=nobody --init-groups stop\n"));
+    }
 }

@@ -3,23 +3,32 @@ package io.quorate.agent.cli;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
 import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.Programs;
 import io.quorate.agent.service.AgentLock;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
  * Runs a command again as the agent's user when root has started it. PostgreSQL's programs refuse to run as root, and
  * the agent's files must not be owned by root.
+ *
+ * <p>The user is the owner of one of the node's paths. It must be postgres, or the only user who can change those paths and the
+ * configuration. Otherwise one user could choose both the programs and the account that runs them.
  */
 final class RunAsOwner {
+    static final String DEFAULT_USER = "postgres";
     private static final String USER = "unix:uid";
     private static final Path SELF = Path.of("/proc/self");
 
@@ -68,8 +77,7 @@ final class RunAsOwner {
      */
     static Optional<Integer> runNew(Path file, List<String> arguments, PrintWriter err)
             throws IOException, InterruptedException {
-        Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory");
-        return runFor(directory, arguments, err);
+        return run(configPaths(file), arguments, err);
     }
 
     /** Works like {@link #runNew} for a command that writes the file, and then does the steps that need root. */
@@ -88,7 +96,9 @@ final class RunAsOwner {
      */
     static Optional<Integer> runFor(Path directory, List<String> arguments, PrintWriter err)
             throws IOException, InterruptedException {
-        return isRoot(SELF) && Files.exists(directory) ? run(directory, arguments, err) : Optional.empty();
+        return Files.exists(directory) && !isRoot(directory)
+                ? run(List.of(directory), arguments, err)
+                : Optional.empty();
     }
 
     /**
@@ -98,29 +108,58 @@ final class RunAsOwner {
      */
     static Optional<Integer> runForConfigured(Path path, Path file, List<String> arguments, PrintWriter err)
             throws IOException, InterruptedException {
-        Optional<Integer> exitCode = runFor(path, arguments, err);
-        return exitCode.isPresent() ? exitCode : runNew(file, arguments, err);
+        return run(Stream.concat(Stream.of(path), configPaths(file).stream()).toList(), arguments, err);
     }
 
-    private static Optional<Integer> run(Path owned, List<String> arguments, PrintWriter err)
+    private static List<Path> configPaths(Path file) {
+        return List.of(
+                Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory"), file);
+    }
+
+    /** Runs this program as the first owner of the paths who is not root, or else as a user who can change them. */
+    private static Optional<Integer> run(List<Path> paths, List<String> arguments, PrintWriter err)
             throws IOException, InterruptedException {
-        if (isRoot(owned)) {
+        if (!isRoot(SELF)) {
             return Optional.empty();
         }
-        PosixFileAttributes owner = Files.readAttributes(owned, PosixFileAttributes.class);
+        Set<String> writers = PathWriters.of(paths);
+        if (writers.isEmpty()) {
+            return Optional.empty();
+        }
+        String user = writers.contains(DEFAULT_USER)
+                ? DEFAULT_USER
+                : writers.iterator().next();
+        String group = user;
+        for (Path path : paths) {
+            PosixFileAttributes owner =
+                    Files.exists(path) ? Files.readAttributes(path, PosixFileAttributes.class) : null;
+            if (owner != null && !owner.owner().getName().equals("root")) {
+                user = owner.owner().getName();
+                group = owner.group().getName();
+                break;
+            }
+        }
+        if (!user.equals(DEFAULT_USER) && !writers.equals(Set.of(user))) {
+            err.println("root does not switch to user " + user + ", because the users " + writers + " can change "
+                    + paths + ": check these paths, and run the command as the agent's user");
+            return Optional.of(AgentExit.PRECONDITION.code());
+        }
+        // The service has the user's groups too, such as ssl-cert. A user without an account has only the group of the
+        // path.
+        ProgramRun account = new Programs().run(List.of("id", "-g", "--", user), Map.of(), Duration.ofMinutes(1));
+        boolean hasAccount = account.isSuccess();
         List<String> command = new ArrayList<>(List.of(
                 "setpriv",
-                "--reuid=" + owner.owner().getName(),
-                "--regid=" + owner.group().getName(),
-                // The service has these groups too, such as ssl-cert. A user without a name has none.
-                owner.owner().getName().matches("[0-9]+") ? "--clear-groups" : "--init-groups",
+                "--reuid=" + user,
+                "--regid=" + (hasAccount ? account.output().strip() : group),
+                hasAccount ? "--init-groups" : "--clear-groups",
                 Path.of(System.getProperty("quorate.home", "."), "bin", "quorate-agent")
                         .toString()));
         command.addAll(arguments);
         try {
             return Optional.of(new ProcessBuilder(command).inheritIO().start().waitFor());
         } catch (IOException e) {
-            err.println("run this command as user " + owner.owner().getName() + " (" + e.getMessage() + ")");
+            err.println("run this command as user " + user + " (" + e.getMessage() + ")");
             return Optional.of(AgentExit.PRECONDITION.code());
         }
     }

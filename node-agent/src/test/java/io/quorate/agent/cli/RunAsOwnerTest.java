@@ -3,12 +3,14 @@ package io.quorate.agent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.service.AgentLock;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
@@ -18,6 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** Tests commands that root runs on behalf of the owning user, with a fake launcher. */
@@ -35,7 +39,7 @@ class RunAsOwnerTest {
     void lay_out_a_distribution() throws IOException {
         assumeTrue("root".equals(System.getProperty("user.name")), "only root can switch to another user");
         homeBefore = System.getProperty(HOME, "");
-        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
+        Files.setAttribute(folder, "unix:mode", 01777);
         Path launcher = Files.createDirectories(folder.resolve("bin")).resolve("quorate-agent");
         Files.writeString(
                 launcher, "#!/bin/sh\nfor word; do echo \"$(id -u) $word\"; done >" + folder + "/heard\nexit 5\n");
@@ -118,6 +122,36 @@ class RunAsOwnerTest {
                 .contains(5);
 
         assertThat(folder.resolve("heard")).content().isEqualTo(UNPRIVILEGED_ID + " stop\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"etc", "etc/agent.yaml", "data"})
+    void a_user_who_can_change_the_configuration_or_a_link_cannot_choose_another_account(String owned)
+            throws Exception {
+        Path file = writeConfig(Files.createDirectory(folder.resolve("etc")));
+        Path other = Files.createDirectory(folder.resolve("other"));
+        Files.setAttribute(other, "unix:uid", UNPRIVILEGED_ID - 1);
+        Files.createSymbolicLink(folder.resolve("data"), other);
+        Files.setAttribute(folder.resolve(owned), "unix:uid", UNPRIVILEGED_ID, LinkOption.NOFOLLOW_LINKS);
+
+        assertThat(stop(file)).contains(AgentExit.PRECONDITION.code());
+        assertThat(err.toString()).contains("root does not switch to user");
+        assertThat(folder.resolve("heard")).doesNotExist();
+    }
+
+    @Test
+    void a_file_of_another_user_in_a_directory_of_root_is_not_used_as_root() throws Exception {
+        Files.createDirectory(folder.resolve("data"));
+        Path file = writeConfig(folder);
+        Files.setAttribute(file, "unix:uid", UNPRIVILEGED_ID);
+
+        assertThat(stop(file)).contains(5);
+        assertThat(folder.resolve("heard")).content().isEqualTo(UNPRIVILEGED_ID + " stop\n");
+    }
+
+    private Optional<Integer> stop(Path file) throws Exception {
+        return new RunAsOwner(ConfigFile.read(file, Map.of()).config())
+                .run(file, List.of("stop"), "nothing to stop", new PrintWriter(err, true));
     }
 
     private Path writeConfig(Path directory) throws IOException {
