@@ -17,6 +17,7 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Prepares a node for its first start after {@code clusterctl member move}. The node needs no join token, because it still has
@@ -47,6 +48,10 @@ record MovedJoin(CliContext context, Path file, PrintWriter out, PrintWriter err
         } catch (ConfigException e) {
             e.problems().forEach(err::println);
             return AgentExit.CONFIGURATION;
+        }
+        Optional<String> outdated = LocalTransport.outdatedCertificate(edit.config());
+        if (outdated.isPresent()) {
+            throw new JoinRefusal(outdated.get() + ", and repeat this command");
         }
         // A server that has outlived its agent would keep its old address and its old standby name.
         if (!context.dataDirectories().killServer(before)) {

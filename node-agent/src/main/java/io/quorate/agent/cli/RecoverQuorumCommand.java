@@ -153,6 +153,11 @@ final class RecoverQuorumCommand implements Callable<Integer> {
                 context.environment(),
                 agent,
                 hasMoved ? order.members() : agent.members());
+        Optional<String> outdated = LocalTransport.outdatedCertificate(edit.config());
+        if (outdated.isPresent()
+                && !edit.config().self().addresses().equals(agent.self().addresses())) {
+            throw new RecoveryRefusal(outdated.get() + ", and repeat this command");
+        }
         if (confirmed == null) {
             out.println("Nothing was changed. To proceed, run the same command with --confirm " + agent.cluster());
             return AgentExit.OK.code();

@@ -24,6 +24,7 @@ public final class TransportReconciler implements AutoCloseable {
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
     private final LocalTransport transport;
+    private final Optional<String> outdatedCertificate;
     private final Address self;
     private final PeerChannels channels;
     private final PeriodicTask task = PeriodicTask.of("transport", this::reconcile, TransportReconciler::logFailure);
@@ -33,10 +34,11 @@ public final class TransportReconciler implements AutoCloseable {
     private volatile Optional<String> problem = Optional.empty();
 
     private TransportReconciler(
-            LocalTransport transport, Address self, PeerChannels channels, BooleanSupplier knowsMembers) {
+            LocalTransport transport, AgentConfig config, PeerChannels channels, BooleanSupplier knowsMembers) {
         this.knowsMembers = knowsMembers;
         this.transport = transport;
-        this.self = self;
+        this.outdatedCertificate = LocalTransport.outdatedCertificate(config);
+        this.self = Address.parse(config.self().apiAddress());
         this.channels = channels;
     }
 
@@ -47,8 +49,8 @@ public final class TransportReconciler implements AutoCloseable {
      */
     public static TransportReconciler start(
             LocalTransport transport, AgentConfig config, PeerChannels channels, BooleanSupplier knowsMembers) {
-        Address self = Address.parse(config.self().apiAddress());
-        TransportReconciler reconciler = new TransportReconciler(transport, self, channels, knowsMembers);
+
+        TransportReconciler reconciler = new TransportReconciler(transport, config, channels, knowsMembers);
         if (!config.isPlaintext()) {
             reconciler.task.start(Duration.ZERO, INTERVAL);
         }
@@ -57,7 +59,7 @@ public final class TransportReconciler implements AutoCloseable {
 
     /** Returns the TLS problems of this agent that need an operator's attention. */
     public List<String> problems() {
-        return problem.stream().toList();
+        return Stream.concat(problem.stream(), outdatedCertificate.stream()).toList();
     }
 
     private void reconcile() throws IOException, IdentityException, InterruptedException {

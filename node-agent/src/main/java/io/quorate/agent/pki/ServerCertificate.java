@@ -4,6 +4,7 @@ import io.quorate.agent.os.RawText;
 import io.quorate.agent.pki.Caller.Role;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -11,10 +12,13 @@ import java.security.KeyPair;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
+import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Reads and creates the certificate that a node's PostgreSQL server presents to TLS clients. */
 public final class ServerCertificate {
@@ -25,6 +29,9 @@ public final class ServerCertificate {
     /** Matches the OIDs of signature algorithms without a digest: Ed25519, Ed448, ML-DSA and SLH-DSA. */
     private static final Pattern WITHOUT_DIGEST =
             Pattern.compile("1\\.3\\.101\\.11[23]|2\\.16\\.840\\.1\\.101\\.3\\.4\\.3\\.(1[789]|2[0-9]|3[01])");
+
+    private static final int DNS_NAME = 2;
+    private static final int IP_ADDRESS = 7;
 
     private ServerCertificate() {}
 
@@ -74,5 +81,34 @@ public final class ServerCertificate {
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("could not create a key on an elliptic curve that every JDK supports", e);
         }
+    }
+
+    /** Returns the hosts that the certificate in this file does not name. Returns none if the file cannot be read. */
+    public static List<String> missingHosts(Path file, List<String> hosts) {
+        return read(file)
+                .map(ServerCertificate::names)
+                .map(names -> hosts.stream()
+                        .filter(host -> !names.contains(normalized(host)))
+                        .toList())
+                .orElse(List.of());
+    }
+
+    private static List<String> names(X509Certificate certificate) {
+        try {
+            return Stream.ofNullable(certificate.getSubjectAlternativeNames())
+                    .flatMap(Collection::stream)
+                    .filter(name -> name.get(0).equals(DNS_NAME) || name.get(0).equals(IP_ADDRESS))
+                    .map(name -> normalized(String.valueOf(name.get(1))))
+                    .toList();
+        } catch (GeneralSecurityException malformed) {
+            return List.of();
+        }
+    }
+
+    private static String normalized(String host) {
+        return HostAddress.parse(host)
+                .map(InetAddress::getHostAddress)
+                .orElse(host)
+                .toLowerCase(Locale.ROOT);
     }
 }

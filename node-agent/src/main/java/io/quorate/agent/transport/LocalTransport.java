@@ -6,6 +6,7 @@ import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.pki.NodeIdentity;
+import io.quorate.agent.pki.ServerCertificate;
 import io.quorate.common.LocalApi;
 import io.quorate.consensus.model.Member;
 import io.quorate.proto.v1.TlsStage;
@@ -105,6 +106,21 @@ public final class LocalTransport {
                     .persist(TlsMigrationStage.LISTENS.next(probe.query(members).values()));
         }
         return of(config, false);
+    }
+
+    /** Returns a message if the node's certificate lacks its configured host, and the agent cannot create another one. */
+    public static Optional<String> outdatedCertificate(AgentConfig config) {
+        Path key = config.directories().secrets().resolve(CertificateAuthority.KEY);
+        if (config.isPlaintext() || Files.exists(key)) {
+            return Optional.empty();
+        }
+        List<String> missing = ServerCertificate.missingHosts(
+                NodeIdentity.fileIn(config.directories().tls()), hosts(config));
+        return missing.isEmpty()
+                ? Optional.empty()
+                : Optional.of("the certificate of " + config.node() + " does not name " + String.join(", ", missing)
+                        + ", so clients that verify the host name cannot connect: put the CA key at " + key
+                        + " for the next start of the agent");
     }
 
     /** Returns the host names for this node's certificate, for clients that verify host names. */

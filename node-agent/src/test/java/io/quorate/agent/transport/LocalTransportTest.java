@@ -164,10 +164,33 @@ class LocalTransportTest {
                 transport);
     }
 
+    @Test
+    void a_new_host_without_the_ca_key_is_reported_until_a_start_with_the_key() throws Exception {
+        Path key = root.resolve("secrets/authority.key");
+        Path offline = root.resolve("offline.key");
+        AgentConfig moved = config(false, "[::1]:2");
+        LocalTransport.of(config(false), true);
+        Files.move(key, offline);
+        assertThat(LocalTransport.outdatedCertificate(config(false))).isEmpty();
+        assertThat(LocalTransport.outdatedCertificate(moved).orElseThrow())
+                .contains("does not name ::1", key.toString());
+
+        Files.move(offline, key);
+        assertThat(LocalTransport.outdatedCertificate(moved)).isEmpty();
+        LocalTransport.of(moved, false);
+        Files.delete(key);
+
+        assertThat(LocalTransport.outdatedCertificate(moved)).isEmpty();
+    }
+
     private AgentConfig config(boolean isPlaintext) {
+        return config(isPlaintext, "127.0.0.1:2");
+    }
+
+    private AgentConfig config(boolean isPlaintext, String api) {
         Path state = root.resolve("state");
-        Member self = new Member(
-                new NodeId("n1"), MemberKind.WITNESS, "127.0.0.1:1", "127.0.0.1:2", "", 50, Member.FIRST_INCARNATION);
+        Member self =
+                new Member(new NodeId("n1"), MemberKind.WITNESS, "127.0.0.1:1", api, "", 50, Member.FIRST_INCARNATION);
         return new AgentConfig(
                 "demo",
                 self.id(),
