@@ -179,6 +179,14 @@ groups:
           summary: "A scheduled switchover or restart of {{ $labels.cluster }} failed"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratescheduledoperationfailed
 
+      - alert: QuorateClientCertificateExpires
+        expr: min by (cluster) (quorate_client_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "A client certificate of {{ $labels.cluster }} expires within 14 days"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quorateclientcertificateexpires
+
       - alert: QuoratePaused
         expr: max by (cluster) (quorate_paused) == 1
         for: 1h

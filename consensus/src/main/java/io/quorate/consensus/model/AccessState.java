@@ -2,6 +2,7 @@ package io.quorate.consensus.model;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * The client certificates of the cluster, and the rotation of its certificate authority.
@@ -30,6 +31,19 @@ public record AccessState(
 
     public Optional<Revocation> revocationOf(ClientCertificate certificate) {
         return revocations.stream().filter(each -> each.covers(certificate)).findFirst();
+    }
+
+    /** Returns the earliest expiry among the certificates that are neither revoked nor renewed. A successor has the same time of issue. */
+    public Optional<Long> firstExpiryMs() {
+        return certificates.stream()
+                .filter(each -> revocationOf(each).isEmpty())
+                .collect(Collectors.toMap(
+                        each -> each.issuedAtMs() == 0 ? each.serial() : each.name() + " " + each.issuedAtMs(),
+                        ClientCertificate::expiresAtMs,
+                        Math::max))
+                .values()
+                .stream()
+                .min(Long::compare);
     }
 
     public AccessState withCertificates(List<ClientCertificate> next) {

@@ -16,6 +16,7 @@ import io.quorate.consensus.command.UpdateRotation;
 import io.quorate.consensus.model.AccessState;
 import io.quorate.consensus.model.AuthorityRotation;
 import io.quorate.consensus.model.AuthorityRotation.Step;
+import io.quorate.consensus.model.ClientCertificate;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Revocation;
@@ -167,5 +168,20 @@ class AccessTransitionsTest {
 
     private Optional<Code> rejection(ClusterCommand command) {
         return ClusterStateMachine.apply(state, command).rejection().map(Rejection::code);
+    }
+
+    @Test
+    void the_first_expiry_ignores_revoked_and_renewed_certificates() {
+        AccessState access = AccessState.EMPTY.withCertificates(List.of(
+                new ClientCertificate("1", "pool", false, 5, 10, "ca"),
+                new ClientCertificate("2", "pool", false, 5, 90, "ca"),
+                new ClientCertificate("3", "alice", false, 0, 20, "ca"),
+                new ClientCertificate("4", "alice", false, 0, 30, "ca")));
+
+        assertThat(AccessState.EMPTY.firstExpiryMs()).isEmpty();
+        assertThat(access.firstExpiryMs()).contains(20L);
+        assertThat(access.withRevocations(List.of(new Revocation("alice", "3", 6, "root")))
+                        .firstExpiryMs())
+                .contains(30L);
     }
 }

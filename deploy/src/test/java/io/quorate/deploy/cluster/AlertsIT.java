@@ -90,7 +90,8 @@ class AlertsIT {
             QuorateStandbyLags     | quorate_lag_bytes                | 65536 | 17000000 | 5
             QuorateRenewalsSlow    | quorate_renewal_worst_seconds    | 0.2   | 1.5      | 5
             QuorateNodeHasProblems | quorate_problems                 | 0     | 2        | 15
-            QuoratePaused          | quorate_paused                   | 0     | 1        | 60
+            QuorateClientCertificateExpires | quorate_client_certificate_expiry_timestamp_seconds | 2000000 | 1000000 | 0
+                    QuoratePaused | quorate_paused                   | 0     | 1        | 60
             """)
     void the_other_alerts_fire_after_their_time(
             String alert, String metric, String normal, String abnormal, int minutes) throws IOException {

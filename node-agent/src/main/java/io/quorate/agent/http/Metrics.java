@@ -72,6 +72,10 @@ final class Metrics {
                 snapshot.state().members().keySet().stream()
                         .filter(member -> snapshot.statusOf(member).isPresent())
                         .count());
+        add(
+                "quorate_client_certificate_expiry_timestamp_seconds",
+                "Time at which the first listed client certificate expires that is neither revoked nor renewed. Absent if there is none.",
+                snapshot.state().access().firstExpiryMs().map(time -> time / MILLIS));
         add("quorate_raft_term", "Current Raft term.", snapshot.leadership().term());
         add("quorate_has_leader", "1 if this node knows the current Raft leader.", snapshot.knowsLeader());
         add(
