@@ -121,6 +121,16 @@ version_parts() {
         test_part "real nodes with PostgreSQL $version" deploy "${on_real_nodes:1}" -Dpostgres.version="$version"
     done
     for_backup_subjects new_pgbackrest_part
+    postgresql_19_parts
+}
+
+# Only root can download PostgreSQL 19 and its pgBackRest.
+postgresql_19_parts() {
+    local needs_root=yes version=-Dpostgres.version=19
+    local maven_wrapper=(env PGBACKREST_SET=postgresql-19 "$project_root/deploy/local/with-new-pgbackrest")
+    test_part "servers of PostgreSQL 19" node-agent 'io/quorate/agent/**/*IT' -Dexcluded.integration-tests=slow "$version" -Dfence.promotions=50
+    test_part "real nodes with PostgreSQL 19" deploy "${on_real_nodes:1}" "$version"
+    test_part "failover, slots and backups with PostgreSQL 19" deploy FailoverIT,LogicalReplicationIT,PermanentSlotsIT,BackupIT "$version"
 }
 
 model_and_simulation_parts() {

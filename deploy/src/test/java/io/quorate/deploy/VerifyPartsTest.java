@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests which parts {@code verify --all} runs. Maven, git and their inputs are stubs. */
 class VerifyPartsTest {
     /** The number of parts that run without being requested. */
-    private static final int PARTS = 57;
+    private static final int PARTS = 60;
 
     /** Matches the annotations that keep a test out of {@code .ci/run}. */
     private static final Pattern NOT_ON_EVERY_CHANGE =
@@ -126,10 +126,12 @@ class VerifyPartsTest {
     @Test
     void the_backup_tests_get_a_newer_pgbackrest_only_if_the_installed_one_is_too_old() throws IOException {
         runAll("pgbackrest() { echo 'pgBackRest 2.55.1'; }");
-        assertThat(folder.resolve("wrapped")).doesNotExist();
+        assertThat(Files.readAllLines(folder.resolve("wrapped")))
+                .allMatch(line -> line.contains("-Dpostgres.version=19"));
 
         runAll("again=yes; pgbackrest() { echo 'pgBackRest 2.45'; }");
         assertThat(Files.readAllLines(folder.resolve("wrapped")))
+                .filteredOn(line -> !line.contains("-Dpostgres.version=19"))
                 .hasSize(3)
                 .allMatch(line -> line.startsWith("with-new-pgbackrest ") && line.contains("-Dpostgres.version=17"))
                 .anyMatch(line -> line.contains("*Backup*IT"))

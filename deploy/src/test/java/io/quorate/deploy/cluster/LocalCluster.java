@@ -302,6 +302,15 @@ final class LocalCluster implements AutoCloseable {
         return file;
     }
 
+    /** Runs {@code quorate-agent hold-format} for the node. */
+    void holdFormat(String name, String... options) {
+        ProgramRun run = runAgent(Stream.concat(agentCommand(name, "hold-format").stream(), Stream.of(options))
+                .toList());
+        if (run.exitCode() != 0) {
+            throw new AssertionError(run.output());
+        }
+    }
+
     private List<String> agentCommand(String name, String command) {
         Path agent = directory.resolve("dist/bin/quorate-agent");
         Path config = node(name).resolve("quorate-agent.yaml");

@@ -137,6 +137,38 @@ class RollingUpgradeIT {
         }
     }
 
+    @Tag("slow")
+    @Test
+    void a_held_format_allows_a_downgrade_after_all_agents_have_been_upgraded() throws IOException {
+        Path released = ReleasedPrograms.build(RELEASE_WITH_BACKUPS, folder);
+        try (LocalCluster cluster = LocalCluster.createWith(released, 3)) {
+            cluster.install(UnpackedPrograms.ofThisRun().programs());
+            cluster.holdFormat("n1");
+            for (String node : cluster.names()) {
+                replaceAgent(cluster, node);
+            }
+            cluster.succeed("clusterctl", "switchover", "--yes");
+            assertThat(cluster.awaitHealthy(AGENT_TIMEOUT).json().toString())
+                    .contains("format_held")
+                    .doesNotContain("agent_outdated");
+            assertThat(cluster.run("clusterctl", "policy", "set", "lease.duration=20s", "--yes")
+                            .stderr())
+                    .contains("hold-format --end");
+
+            cluster.install(released);
+            replaceAgent(cluster, "n2");
+            cluster.install(UnpackedPrograms.ofThisRun().programs());
+            replaceAgent(cluster, "n2");
+            assertThat(events(cluster)).doesNotContain(NEXT_FORMAT);
+
+            cluster.holdFormat("n1", "--end");
+            cluster.awaitThat(
+                    "the next format is used",
+                    AGENT_TIMEOUT,
+                    () -> events(cluster).contains(NEXT_FORMAT));
+        }
+    }
+
     /** The released client recognizes a forced failover only by the start of its stored reason. */
     @Tag("slow")
     @Test

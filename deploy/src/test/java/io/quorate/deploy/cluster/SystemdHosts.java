@@ -99,7 +99,7 @@ final class SystemdHosts implements AutoCloseable {
     }
 
     /** Returns the end of each host's journal, for a failure message. */
-    private String describe() {
+    String describe() {
         StringBuilder text = new StringBuilder();
         for (String host : NAMES) {
             text.append("\n--- journal of ").append(host).append(": ");

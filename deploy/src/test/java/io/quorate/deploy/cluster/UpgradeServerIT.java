@@ -17,6 +17,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a major version upgrade of a cluster with real servers of both PostgreSQL versions. */
 @Tag("slow")
@@ -61,10 +63,20 @@ class UpgradeServerIT {
         }
     }
 
-    @Test
-    void with_strict_durability_one_standby_is_kept_while_a_paused_one_is_cloned() throws IOException {
-        try (LocalCluster cluster =
-                LocalCluster.up(3, Map.of("QUORATE_POSTGRES_BINARIES", binaries(), "QUORATE_DURABILITY", "strict"))) {
+    @ParameterizedTest
+    @CsvSource({"15, 18", "17, 19"})
+    void with_strict_durability_one_standby_is_kept_while_a_paused_one_is_cloned(String from, String to)
+            throws IOException {
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        link(fetch(from), folder.resolve(from + "/bin"));
+        link(fetch(to), folder.resolve(to + "/bin"));
+        try (LocalCluster cluster = LocalCluster.up(
+                3,
+                Map.of(
+                        "QUORATE_POSTGRES_BINARIES",
+                        folder.resolve(from + "/bin").toString(),
+                        "QUORATE_DURABILITY",
+                        "strict"))) {
             String primary =
                     cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
             List<String> standbys = cluster.dataNamesExcept(primary);
@@ -72,8 +84,7 @@ class UpgradeServerIT {
             cluster.succeed("psql", standbys.get(1), "-c", "SELECT pg_wal_replay_pause()");
             sql(cluster, "UPDATE " + TABLE + " SET id = 2");
 
-            assertThat(cluster.succeed(
-                                    "clusterctl", "upgrade-server", "--to", LATER, "--link", "--keep-standbys", "--yes")
+            assertThat(cluster.succeed("clusterctl", "upgrade-server", "--to", to, "--link", "--keep-standbys", "--yes")
                             .stdout())
                     .contains(standbys.get(1) + ": WAL replay is paused")
                     .doesNotContain("could not");

@@ -8,11 +8,14 @@ import io.quorate.consensus.command.ClusterCommand.ResumeCluster;
 import io.quorate.consensus.command.ClusterCommand.UseFormat;
 import io.quorate.consensus.model.ClusterState;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that an agent that is restarted cleanly keeps its lease even on a slow host, and that the primary is replaced
@@ -111,5 +114,48 @@ class AgentRestartScenarioTest {
                 .lease()
                 .filter(lease -> lease.duration().equals(LoopCluster.LEASE))
                 .isPresent();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void the_primary_serves_while_the_majority_of_the_agents_restarts(boolean isHolderRestarted) {
+        List<LoopNode> standbys = List.of(cluster.b(), cluster.c());
+        for (LoopNode standby : standbys) {
+            CompletableFuture<Void> kept = cluster.a().announceRestartOf(standby.status());
+            cluster.passUntil(SOON, "the lease is extended", kept::isDone);
+            standby.stopAgent();
+        }
+        if (isHolderRestarted) {
+            stopAgentCleanly();
+            cluster.a().restartAgent();
+        }
+
+        cluster.pass(LoopCluster.LEASE.multipliedBy(3));
+        standbys.forEach(LoopNode::restartAgent);
+        cluster.passUntil(AWAY, "the usual lease is back", this::isUsual);
+
+        assertThat(cluster.isServedIn(1)).as(cluster.toString()).isTrue();
+        assertThat(cluster.a().server().terminations()).isEmpty();
+    }
+
+    @Test
+    void an_announcement_without_a_majority_extends_nothing() {
+        cluster.isolate(cluster.a());
+        CompletableFuture<Void> kept = cluster.a().announceRestartOf(cluster.b().status());
+
+        cluster.pass(SOON);
+        assertThat(kept).isNotDone();
+        cluster.passUntil(FAILOVER, "another node serves", () -> cluster.isServedIn(2));
+    }
+
+    @Test
+    void a_standby_agent_that_stays_down_extends_the_lease_only_for_a_while() {
+        CompletableFuture<Void> kept = cluster.a().announceRestartOf(cluster.c().status());
+        cluster.passUntil(SOON, "the lease is extended", kept::isDone);
+        cluster.c().stopAgent();
+
+        cluster.pass(AWAY.minus(SOON));
+        assertThat(isUsual()).isFalse();
+        cluster.passUntil(SOON.multipliedBy(2), "the usual lease is back", this::isUsual);
     }
 }
