@@ -19,7 +19,7 @@ public final class UpgradePreflight {
                                     "the cluster uses Raft log format "
                                             + view.state().formatVersion() + ", but this operation requires format "
                                             + ClusterCommand.REPLACEMENT_FORMAT
-                                            + ": first install the current version of Quorate on the nodes that 'clusterctl status' lists")))
+                                            + ": first install the current version of Quorate on the nodes that 'clusterctl status' lists, and end any trial period with 'quorate-agent hold-format --end'")))
             .and(Condition.single(
                     "the cluster has a primary with all acknowledged writes: it responds, and its epoch is established",
                     view -> when(
