@@ -45,14 +45,15 @@ class OddPageIT {
                     NODE_A, ClusterStates.EPOCH, "O01", "refuses " + MARKUP, List.of(MARKUP), MARKUP, 0)));
             cluster.updateStatus(
                     NODE_A,
-                    it -> it.setHttpUrl("javascript:document.title='run'//").setOperation(MARKUP));
+                    it -> it.setHttpUrl("javascript:document.title='run'//").setOperation("private " + MARKUP));
             browser.open(cluster.listen());
             browser.awaitText("#list", "refuses " + MARKUP + ", requested by " + MARKUP);
             browser.click("summary");
 
             assertThat(browser.text("header")).contains(MARKUP + " · seen from node-b");
             assertThat(browser.text("#problems")).contains("paused by " + MARKUP);
-            assertThat(browser.text("#nodes")).contains(MARKUP);
+            // The page has no login, so it hides the text of an operation that it does not know.
+            assertThat(browser.text("#nodes")).contains("running an operation").doesNotContain("private");
             assertThat(browser.texts("details li")).containsExactly(MARKUP);
             assertThat(browser.texts("img, a")).isEmpty();
             assertThat(browser.run("return document.title").asText()).endsWith(MARKUP);
