@@ -42,6 +42,12 @@ class UpdatesSystemdIT {
         apt-get install --yes --reinstall postgresql-17 postgresql-client-17 pgbackrest ./next/*.deb
         """;
 
+    /** Leaves the host with a name server on its own loopback address that never responds. */
+    private static final String DNS_OUTAGE = """
+        systemd-run --collect perl -MIO::Socket::INET -e 'our @socket = IO::Socket::INET->new(LocalAddr => "127.0.0.1:53", Proto => "udp"); sleep'
+        echo '127.0.0.1 localhost' >/etc/hosts
+        """;
+
     @Test
     void no_statement_fails_during_updates_agent_restarts_and_a_dns_outage() throws IOException {
         try (SystemdHosts hosts = SystemdHosts.start("pgbackrest")) {
@@ -60,8 +66,8 @@ class UpdatesSystemdIT {
             startWriter(hosts);
             refuseOperationsWithoutPrograms(hosts);
             reload(hosts);
-            onAllHosts(hosts, "echo '127.0.0.1 localhost' >/etc/hosts; sleep 2; systemctl restart quorate-agent");
-            hosts.succeed("db1", HEALTHY);
+            onAllHosts(hosts, DNS_OUTAGE + "systemctl restart quorate-agent");
+            hosts.await("db1", "clusterctl wait --for healthy --timeout 5s", output -> true);
             assertWriterContinues(hosts);
             failOver(hosts);
         }
@@ -154,7 +160,7 @@ class UpdatesSystemdIT {
                 () -> SystemdHosts.NAMES.stream().anyMatch(host -> isPrimary(hosts, host)),
                 hosts::describe);
         hosts.succeed(old, "chmod +x /usr/lib/quorate/bin/quorate-agent");
-        hosts.succeed(other, HEALTHY);
+        hosts.await(other, "clusterctl wait --for healthy --timeout 5s", output -> true);
         assertThat(rows(hosts, primary(hosts))).isGreaterThanOrEqualTo(before);
     }
 

@@ -7,8 +7,6 @@ import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.transport.HostName;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -75,14 +73,6 @@ public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean 
     /** Returns {@link #address}, with the last IP address in place of a name that cannot be resolved now. */
     public String usableAddress() {
         return withPort(HostName.usable(host).get(0));
-    }
-
-    /** Returns the hosts for libpq, which tries them in order and resolves a name again at every reconnection. */
-    public String hostList() {
-        List<String> hosts = new ArrayList<>(
-                HostName.isLiteral(host) ? List.of() : HostName.of(host).knownAsText());
-        hosts.add(HostName.usable(host).contains(host) ? 0 : hosts.size(), host);
-        return String.join(",", hosts);
     }
 
     private String withPort(String name) {

@@ -115,15 +115,16 @@ public final class LiveSettings {
     }
 
     /**
-     * Adds {@code wal_sender_timeout} to a connection that an earlier agent has configured. Returns true if a reload is
-     * needed, at which the WAL receiver reconnects. The lock ensures that a removed upstream is never written back.
+     * Updates the addresses of the upstream, and adds {@code wal_sender_timeout} if an earlier agent has omitted it.
+     * Returns true if a reload is needed, at which the WAL receiver reconnects.
+     * The lock ensures that a removed upstream is never written back.
      */
     synchronized boolean upgradeUpstream() throws IOException {
         if (Files.notExists(files.upstream())) {
             return false;
         }
         String text = RawText.read(files.upstream());
-        String upgraded = UpstreamConfig.withSenderTimeout(text);
+        String upgraded = UpstreamConfig.updated(text);
         return !upgraded.equals(text) && writer.writeChangedForThisRun(files.upstream(), RawText.bytes(upgraded));
     }
 

@@ -5,9 +5,13 @@ import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.SessionOptions;
 import io.quorate.consensus.model.MoveCounts;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.transport.HostName;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -38,6 +42,8 @@ public final class UpstreamConfig {
 
     private static final Pattern NAMED = Pattern.compile("(?m)^" + Pattern.quote(UPSTREAM_SETTING) + " = '([^']+)'$");
 
+    private static final Pattern HOSTS = Pattern.compile("host='([^',]+)[^']*'(.* hostaddr=)'([^']*)'");
+
     private UpstreamConfig() {}
 
     public static String none() {
@@ -58,17 +64,17 @@ public final class UpstreamConfig {
     }
 
     /**
-     * Returns the configuration text with the options of {@link #conninfo} in {@code primary_conninfo}, unless that is
+     * Returns the configuration text with the current addresses and the options of {@link #conninfo} in {@code primary_conninfo}, unless that is
      * empty. libpq uses the last value of a repeated keyword.
      */
-    public static String withSenderTimeout(String text) {
+    public static String updated(String text) {
         return ConfigText.lines(text).stream()
                 .map(line -> {
                     boolean isConninfo = ConfigText.nameIn(line).equals(Optional.of("primary_conninfo"));
                     String value = isConninfo ? ConfigText.valueIn(line) : "";
-                    return value.isEmpty() || value.contains(OPTIONS)
-                            ? line
-                            : ConfigText.setting("primary_conninfo", value + OPTIONS);
+                    String updated =
+                            withKnownAddresses(value.isEmpty() || value.contains(OPTIONS) ? value : value + OPTIONS);
+                    return updated.equals(value) ? line : ConfigText.setting("primary_conninfo", updated);
                 })
                 .collect(Collectors.joining());
     }
@@ -107,7 +113,7 @@ public final class UpstreamConfig {
 
     private static String conninfo(String applicationName, Upstream upstream, Path passwords, String options) {
         String none = quoted(passwords.resolveSibling(NO_FILE).toString());
-        return "host=" + quoted(upstream.hostList())
+        return withKnownAddresses("host=" + quoted(upstream.host())
                 + " port=" + upstream.port()
                 + " user=" + REPLICATION_ROLE
                 + " application_name=" + quoted(applicationName)
@@ -116,7 +122,22 @@ public final class UpstreamConfig {
                 + " connect_timeout=3 gssencmode=disable"
                 + (upstream.acceptsTls() ? TLS_REQUIRED : " sslmode=prefer channel_binding=prefer")
                 + " sslcert=" + none + " sslrootcert=" + none
-                + " keepalives=1 keepalives_idle=2 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=5000";
+                + " keepalives=1 keepalives_idle=2 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=5000");
+    }
+
+    /** Gives libpq the addresses that the agent has resolved, because its own lookup cannot be interrupted while a name server is silent. */
+    private static String withKnownAddresses(String conninfo) {
+        Matcher hosts = HOSTS.matcher(conninfo);
+        if (!hosts.lookingAt() || HostName.isLiteral(hosts.group(1))) {
+            return conninfo;
+        }
+        List<String> known = HostName.of(hosts.group(1)).knownAsText();
+        if (known.isEmpty()
+                || Set.copyOf(known).equals(Set.copyOf(List.of(hosts.group(3).split(",", -1))))) {
+            return conninfo;
+        }
+        return "host=" + quoted(String.join(",", Collections.nCopies(known.size(), hosts.group(1)))) + hosts.group(2)
+                + quoted(String.join(",", known)) + conninfo.substring(hosts.end());
     }
 
     public static boolean requiresTls(String conninfo) {

@@ -13,6 +13,8 @@ import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.MoveCounts;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.transport.HostName;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -142,10 +144,10 @@ class ConfigTextTest {
                 .contains("primary_slot_name = 'quorate_node_a'")
                 .contains("quorate.upstream = 'node-b'")
                 .contains("options=''-c wal_sender_timeout=5s''")
-                .isEqualTo(UpstreamConfig.withSenderTimeout(text))
+                .isEqualTo(UpstreamConfig.updated(text))
                 .containsOnlyOnce("password=")
                 .contains("password=''''");
-        assertThat(UpstreamConfig.withSenderTimeout(UpstreamConfig.none())).isEqualTo(UpstreamConfig.none());
+        assertThat(UpstreamConfig.updated(UpstreamConfig.none())).isEqualTo(UpstreamConfig.none());
         assertThat(UpstreamConfig.none()).contains("primary_conninfo = ''").contains("primary_slot_name = ''");
     }
 
@@ -172,5 +174,21 @@ class ConfigTextTest {
             assertThat(line.value()).isEqualTo("extras");
             assertThat(line.isRelativeInclude()).isTrue();
         }
+    }
+
+    @Test
+    void a_standby_connects_to_the_resolved_addresses_and_is_not_reconfigured_while_they_stay_the_same()
+            throws Exception {
+        Upstream upstream = new Upstream(new NodeId("n1"), "db1.invalid", 5432, Epoch.NONE);
+        String before = UpstreamConfig.streaming("slot", "n2", upstream, Path.of("/state/passwords"));
+        HostName.of(upstream.host())
+                .remember(List.of(InetAddress.getByName("127.0.0.2"), InetAddress.getByName("127.0.0.3")));
+
+        String after = UpstreamConfig.updated(before);
+
+        assertThat(after)
+                .contains("host=''db1.invalid,db1.invalid''", "hostaddr=''127.0.0.2,127.0.0.3''")
+                .isEqualTo(UpstreamConfig.streaming("slot", "n2", upstream, Path.of("/state/passwords")))
+                .isEqualTo(UpstreamConfig.updated(after));
     }
 }
