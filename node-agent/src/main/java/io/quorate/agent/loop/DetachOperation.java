@@ -3,6 +3,7 @@ package io.quorate.agent.loop;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.FinishClusterRelease;
 import io.quorate.consensus.command.Rejection;
@@ -74,7 +75,10 @@ public final class DetachOperation {
         if (isRunning) {
             // A failed checkpoint makes the shutdown slower, but it is still clean. Clients keep writing during the
             // checkpoint.
-            ActionResult<Void> unused = server.checkpoint(CHECKPOINT, isWanted);
+            if (server.checkpoint(CHECKPOINT, isWanted) instanceof ActionResult.Failed<Void> failed
+                    && failed.reason().contains(ProblemCode.PROGRAMS_UNAVAILABLE.summary())) {
+                return ActionResult.failed(failed.reason());
+            }
         }
         if (!isWanted.getAsBoolean()) {
             return ActionResult.done(false);

@@ -375,7 +375,10 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public Optional<Rebuilder> rebuilder() {
         return Optional.of((cluster, request, stallLimit, onStart) -> attemptVoid("clone", stallLimit, limit -> {
-            new ProgramCheck(context).require();
+            // An automatic clone may replace the data of a major version that is no longer installed.
+            if (request.isPresent()) {
+                new ProgramCheck(context).require();
+            }
             beginChange();
             Upstream primary = Upstream.of(cluster.state(), cluster.statuses());
             if (request.isPresent()) {
