@@ -89,6 +89,7 @@ final class FencePassage {
             server.requestPromotion();
             awaitEndOfRecovery(server, deadline);
             requireTimeline(server.observe(), timeline);
+            context.fence().restore();
             new StartLocking(context).unlock();
             isDone = true;
         } finally {
