@@ -225,7 +225,9 @@ final class Renewals {
 
     /** Resets the state for a new lease, whose first renewal is due immediately. */
     void reset() {
-        peerExtension.complete(null);
+        if (!clock.isSafe()) {
+            peerExtension.complete(null);
+        }
         sinceSent.stop();
         sinceReleased.stop();
         lastFailed = false;

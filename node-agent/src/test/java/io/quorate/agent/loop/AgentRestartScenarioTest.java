@@ -132,6 +132,7 @@ class AgentRestartScenarioTest {
 
         cluster.pass(LoopCluster.LEASE.multipliedBy(3));
         standbys.forEach(LoopNode::restartAgent);
+        cluster.logs().elect(cluster.c().id());
         cluster.passUntil(AWAY, "the usual lease is back", this::isUsual);
 
         assertThat(cluster.isServedIn(1)).as(cluster.toString()).isTrue();
@@ -153,6 +154,7 @@ class AgentRestartScenarioTest {
         CompletableFuture<Void> kept = cluster.a().announceRestartOf(cluster.c().status());
         cluster.passUntil(SOON, "the lease is extended", kept::isDone);
         cluster.c().stopAgent();
+        cluster.logs().elect(cluster.b().id());
 
         cluster.pass(AWAY.minus(SOON));
         assertThat(isUsual()).isFalse();

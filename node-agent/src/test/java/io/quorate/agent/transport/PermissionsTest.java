@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.quorate.agent.pki.Caller.Role;
 import io.quorate.proto.v1.AccessServiceGrpc;
+import io.quorate.proto.v1.AgentRestartServiceGrpc;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.PoolServiceGrpc;
@@ -21,6 +22,7 @@ class PermissionsTest {
     private static final List<ServiceDescriptor> SERVICES = List.of(
             ClusterServiceGrpc.getServiceDescriptor(),
             ScheduleServiceGrpc.getServiceDescriptor(),
+            AgentRestartServiceGrpc.getServiceDescriptor(),
             AccessServiceGrpc.getServiceDescriptor(),
             PeerServiceGrpc.getServiceDescriptor(),
             StandbyImageServiceGrpc.getServiceDescriptor(),
