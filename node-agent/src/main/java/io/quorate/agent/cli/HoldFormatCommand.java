@@ -2,6 +2,8 @@ package io.quorate.agent.cli;
 
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.peer.FormatHold;
+import io.quorate.agent.service.AgentLock;
+import io.quorate.agent.settings.ConfigWatch;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -26,8 +28,13 @@ final class HoldFormatCommand extends OwnerCommand {
     }
 
     @Override
-    List<String> run(AgentConfig agent) throws IOException {
+    List<String> run(AgentConfig agent) throws IOException, InterruptedException {
         new FormatHold(agent.directories().state()).set(!isEnding);
+        if (!isEnding && AgentLock.isHeld(agent.directories().state())) {
+            // The agent reports the hold after its next check, and the last old agent must not be restarted before
+            // that.
+            Thread.sleep(ConfigWatch.INTERVAL.multipliedBy(2).toMillis());
+        }
         return List.of(agent.node() + (isEnding ? " no longer holds" : " holds") + " back newer storage formats");
     }
 }

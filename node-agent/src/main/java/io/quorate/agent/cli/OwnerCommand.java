@@ -28,7 +28,7 @@ abstract class OwnerCommand implements Callable<Integer> {
     }
 
     /** Does the work, and returns the messages for the operator. */
-    abstract List<String> run(AgentConfig agent) throws IOException;
+    abstract List<String> run(AgentConfig agent) throws IOException, InterruptedException;
 
     @Override
     public Integer call() throws InterruptedException {
