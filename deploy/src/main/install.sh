@@ -49,6 +49,11 @@ check() {
     # systemd runs a part of it as root.
     foreign=$(find "$home" \( ! -user 0 -o -perm /022 ! -type l \) -print -quit)
     [[ -z $foreign ]] || die "users other than root can modify $foreign. Run: chown -R root:root $home && chmod -R go-w $home"
+    file=$home
+    while file=${file%/*} && [[ $file ]]; do
+        [[ -z $(find "$file" -prune \( ! -user 0 -o -perm /022 ! -perm -1000 \) -print) ]] ||
+            die "users other than root can modify $file, and could replace the programs: unpack the archive in a directory such as /opt"
+    done
     for file in "$unit" "$places" "$slice"; do
         [[ ! -e $root$file ]] || grep -qxF "$mark" "$root$file" || die "$root$file already exists and was not created by this script: move or remove it"
     done

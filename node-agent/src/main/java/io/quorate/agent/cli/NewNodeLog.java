@@ -92,7 +92,10 @@ record NewNodeLog(Optional<Path> directory, boolean isRotated) {
                     .filter(log -> Optional.ofNullable(log.getParent()).equals(directory))
                     .filter(log -> Files.notExists(log, LinkOption.NOFOLLOW_LINKS));
             if (missing.isPresent()) {
-                create(missing.get(), Files.getOwner(configFile.toAbsolutePath().resolveSibling(".")));
+                UserPrincipal owner = Files.getOwner(configFile.toAbsolutePath().resolveSibling("."));
+                create(
+                        missing.get(),
+                        owner.getName().equals("root") ? Files.getOwner(configFile, LinkOption.NOFOLLOW_LINKS) : owner);
             }
         } catch (ConfigException | IOException e) {
             err.println("warning: could not make the server log readable by the group adm: " + e.getMessage());

@@ -54,7 +54,9 @@ final class PathWriters {
             add(path.resolveSibling(Files.readSymbolicLink(path)));
         } else if (!attributes.isDirectory() || (mode & STICKY) == 0) {
             if ((mode & GROUP_WRITE) != 0) {
-                users.add(attributes.group().getName());
+                // An ACL that lets any user write appears as the permission of the group.
+                String group = attributes.group().getName();
+                users.add(group.equals("root") ? RunAsOwner.DEFAULT_USER : group);
             }
             if ((mode & OTHERS_WRITE) != 0) {
                 users.add(RunAsOwner.DEFAULT_USER);

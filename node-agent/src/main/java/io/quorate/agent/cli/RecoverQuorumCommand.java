@@ -124,6 +124,14 @@ final class RecoverQuorumCommand implements Callable<Integer> {
                             + "\"");
         }
         try {
+            Optional<Integer> exitCodeAsOwner = new RunAsOwner(agent)
+                    .runOnAnyNode(
+                            config.path(context.environment()),
+                            spec.root().commandLine().getParseResult().expandedArgs(),
+                            err);
+            if (exitCodeAsOwner.isPresent()) {
+                return exitCodeAsOwner.get();
+            }
             RecoveryOrders work = new RecoveryOrders(agent);
             if (work.isAgentRunning()) {
                 err.println("an agent is running for node " + agent.node() + ": stop the agent first");

@@ -116,7 +116,7 @@ final class RunAsOwner {
                 Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory"), file);
     }
 
-    /** Runs this program as the first owner of the paths who is not root, or else as a user who can change them. */
+    /** Runs this program as the first owner of the paths who is not root, or else as postgres if any other user can change them. */
     private static Optional<Integer> run(List<Path> paths, List<String> arguments, PrintWriter err)
             throws IOException, InterruptedException {
         if (!isRoot(SELF)) {
@@ -126,9 +126,7 @@ final class RunAsOwner {
         if (writers.isEmpty()) {
             return Optional.empty();
         }
-        String user = writers.contains(DEFAULT_USER)
-                ? DEFAULT_USER
-                : writers.iterator().next();
+        String user = DEFAULT_USER;
         String group = user;
         for (Path path : paths) {
             PosixFileAttributes owner =
@@ -141,7 +139,7 @@ final class RunAsOwner {
         }
         if (!user.equals(DEFAULT_USER) && !writers.equals(Set.of(user))) {
             err.println("root does not switch to user " + user + ", because the users " + writers + " can change "
-                    + paths + ": check these paths, and run the command as the agent's user");
+                    + paths + ": check these paths, and run the command as " + user + " if they are right");
             return Optional.of(AgentExit.PRECONDITION.code());
         }
         // The service has the user's groups too, such as ssl-cert. A user without an account has only the group of the
@@ -180,6 +178,17 @@ final class RunAsOwner {
         try (Stream<Path> logs = Files.list(raft)) {
             return logs.findFirst();
         }
+    }
+
+    /** Returns a refusal if this process runs as root, and another user can choose its programs through the configuration file. */
+    static Optional<String> refusalOfRoot(Path file) throws IOException {
+        Set<String> writers = isRoot() && Files.exists(file.toAbsolutePath().resolveSibling("."))
+                ? PathWriters.of(List.of(file))
+                : Set.of();
+        return writers.stream()
+                .findFirst()
+                .map(user -> "the agent must not run as root, because user " + user + " can change " + file
+                        + ": run it as the user that owns its files");
     }
 
     /** Returns true if this process runs as root. */

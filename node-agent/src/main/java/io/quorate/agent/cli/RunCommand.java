@@ -6,6 +6,7 @@ import io.quorate.agent.config.ConfigSource;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.detach.DetachFile;
 import io.quorate.agent.peer.KnownAddresses;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -57,9 +58,14 @@ final class RunCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() {
+    public Integer call() throws IOException {
         Optional<Duration> bootstrapTimeout = Optional.ofNullable(timeout).map(this::seconds);
         PrintWriter err = spec.commandLine().getErr();
+        Optional<String> refusal = RunAsOwner.refusalOfRoot(config.path(context.environment()));
+        if (refusal.isPresent()) {
+            err.println(refusal.get());
+            return AgentExit.PRECONDITION.code();
+        }
         Optional<LoadedConfig> loaded = config.read(context.environment(), err);
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();

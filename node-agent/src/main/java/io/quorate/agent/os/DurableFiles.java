@@ -87,8 +87,9 @@ public final class DurableFiles {
     private void put(Path file, byte[] content, boolean isDurable) throws IOException {
         Path next = file.resolveSibling(file.getFileName() + ".next");
         Files.deleteIfExists(next);
-        Files.createFile(next, attributes(FILE));
-        try (FileChannel channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
+        // One call creates and opens the file, so that the directory's owner cannot put a link in its place.
+        try (FileChannel channel = FileChannel.open(
+                next, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), attributes(FILE))) {
             ByteBuffer bytes = ByteBuffer.wrap(content);
             while (bytes.hasRemaining()) {
                 channel.write(bytes);

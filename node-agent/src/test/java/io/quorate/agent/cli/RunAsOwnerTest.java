@@ -143,7 +143,9 @@ class RunAsOwnerTest {
     void a_file_of_another_user_in_a_directory_of_root_is_not_used_as_root() throws Exception {
         Files.createDirectory(folder.resolve("data"));
         Path file = writeConfig(folder);
+        assertThat(RunAsOwner.refusalOfRoot(file)).isEmpty();
         Files.setAttribute(file, "unix:uid", UNPRIVILEGED_ID);
+        assertThat(RunAsOwner.refusalOfRoot(file)).isPresent();
 
         assertThat(stop(file)).contains(5);
         assertThat(folder.resolve("heard")).content().isEqualTo(UNPRIVILEGED_ID + " stop\n");
