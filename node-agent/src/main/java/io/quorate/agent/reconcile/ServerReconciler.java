@@ -88,6 +88,11 @@ public final class ServerReconciler implements AutoCloseable {
             return false;
         }
         ServerRepair server = upkeep.orElseThrow();
+        // An adoption reads Debian's configuration until the cluster has its data.
+        if (state.systemIdentifier().isPresent()) {
+            server.unregisterFromDebian()
+                    .forEach(event -> journal.note(Note.of(state.lastEpoch(), EventCode.SERVER_REPAIRED, event)));
+        }
         ClusterView view = new ClusterView(state, board.all(), SeenStatus.FRESH);
         boolean hasEarlierStandby = view.earlierAgents().stream().anyMatch(Member::isData);
         // The limit is left as it is while the version of another node is unknown.

@@ -142,6 +142,21 @@ public final class ServerRepair {
         return context.tlsAcceptance().isAccepted();
     }
 
+    /** Hides the cluster's data from Debian's tools, whether or not the server runs. Returns messages about the changes. */
+    List<String> unregisterFromDebian() {
+        RepairResult result = new RepairResult(List.of(), List.of());
+        try {
+            if (context.fence().isRaised()) {
+                result = new DebianRegistration(context.files().data(), DebianServer.defaultRoot())
+                        .unregister(context.settings().userConfig());
+            }
+        } catch (IOException e) {
+            result = new RepairResult(List.of(), List.of("could not unregister the server from Debian's tools: " + e));
+        }
+        context.problems().report("Debian", ProblemCode.DEBIAN_SERVER_REGISTERED, result.problems());
+        return result.done().stream().map(this::log).toList();
+    }
+
     private void checkPrograms() throws InterruptedException {
         ProgramCheck programs = new ProgramCheck(context);
         if (nextProgramCheck.hasPassed() || programs.hasFailed()) {
@@ -187,10 +202,7 @@ public final class ServerRepair {
             ExternalPidFile.restore(session, context.files().data())
                     .map(this::log)
                     .ifPresent(done::add);
-            RepairResult debian = new DebianRegistration(context.files().data(), DebianServer.defaultRoot())
-                    .unregister(context.settings().userConfig());
-            context.problems().report("Debian", ProblemCode.DEBIAN_SERVER_REGISTERED, debian.problems());
-            debian.done().stream().map(this::log).forEach(done::add);
+
             return done;
         } catch (SQLException | OperationFailed e) {
             throw new IOException(

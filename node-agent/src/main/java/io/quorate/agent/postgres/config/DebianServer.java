@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A server of postgresql-common, with its configuration in {@code ROOT/VERSION/NAME}. Debian's tools, including the script that deletes the
@@ -22,8 +23,8 @@ public record DebianServer(Path root, String version, String name) {
     /** Returns all servers, whether or not they are registered. */
     public static List<DebianServer> all(Path root) throws IOException {
         List<DebianServer> servers = new ArrayList<>();
-        for (Path version : UnreadFiles.entries(root)) {
-            UnreadFiles.entries(version).stream()
+        for (Path version : entries(root)) {
+            entries(version).stream()
                     .filter(Files::isDirectory)
                     .forEach(directory -> servers.add(new DebianServer(
                             root, version.toFile().getName(), directory.toFile().getName())));
@@ -71,5 +72,15 @@ public record DebianServer(Path root, String version, String name) {
                 .filter(line -> line.content().name().equals(parameter))
                 .reduce((first, last) -> last)
                 .map(line -> RawText.readable(line.content().value()));
+    }
+
+    /** Lists a directory of the host, which may be missing or unreadable. */
+    public static List<Path> entries(Path directory) throws IOException {
+        if (!Files.isDirectory(directory) || !Files.isReadable(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.sorted().toList();
+        }
     }
 }

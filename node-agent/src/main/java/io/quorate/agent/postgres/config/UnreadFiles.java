@@ -1,13 +1,11 @@
 package io.quorate.agent.postgres.config;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Detects edits to the files that configure an ordinary server but not this one: those in the data directory, and those
@@ -38,7 +36,7 @@ final class UnreadFiles {
             Path directory = server.directory();
             files.add(server.unregisteredConfig());
             NAMES.forEach(name -> files.add(directory.resolve(name)));
-            entries(directory.resolve("conf.d")).stream()
+            DebianServer.entries(directory.resolve("conf.d")).stream()
                     .filter(file -> file.toString().endsWith(".conf"))
                     .forEach(files::add);
         }
@@ -47,14 +45,5 @@ final class UnreadFiles {
                 .map(file -> file + " was edited, but PostgreSQL does not read this file under Quorate;"
                         + " make the change with 'clusterctl settings'")
                 .toList();
-    }
-
-    static List<Path> entries(Path directory) throws IOException {
-        if (!Files.isDirectory(directory) || !Files.isReadable(directory)) {
-            return List.of();
-        }
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.sorted().toList();
-        }
     }
 }

@@ -8,8 +8,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Hides the node's data directory from Debian's tools, which would stop the server or delete its data, and undoes that for a detach. */
 public record DebianRegistration(Path data, Path root) {
@@ -21,14 +23,19 @@ public record DebianRegistration(Path data, Path root) {
     public RepairResult unregister(Path userConfig) throws IOException {
         List<String> done = new ArrayList<>();
         List<String> problems = new ArrayList<>();
-        for (DebianServer server : DebianServer.of(root, data)) {
-            if (!server.isRegistered()) {
+        List<DebianServer> own = DebianServer.of(root, data);
+        for (DebianServer server : DebianServer.all(root)) {
+            if (!server.isRegistered() || !(own.contains(server) || sharesTablespace(server))) {
                 continue;
             }
-            Optional<String> remedy = remedy(server, userConfig);
+            // A former standby stays registered, because it is the way back from a migration.
+            Optional<String> remedy = own.contains(server)
+                    ? remedy(server, userConfig)
+                    : Optional.of(
+                            "that server has the same tablespaces; rename the file when you no longer need the server");
             if (remedy.isPresent()) {
                 problems.add("a purge of postgresql-" + server.version() + " would delete the data, because "
-                        + server.config() + " names it: " + remedy.get());
+                        + server.config() + " leads to it: " + remedy.get());
             } else {
                 DurableFiles.ofAgent().rename(server.config(), server.unregisteredConfig());
                 done.add("renamed " + server.config() + " to "
@@ -51,6 +58,43 @@ public record DebianRegistration(Path data, Path root) {
         return done;
     }
 
+    private boolean sharesTablespace(DebianServer server) throws IOException {
+        Optional<String> directory = server.parameter("data_directory");
+        return directory.isPresent()
+                && server.hasVersionOf(data)
+                && !Collections.disjoint(tablespaces(data), tablespaces(Path.of(directory.get())));
+    }
+
+    private static List<Path> tablespaces(Path directory) throws IOException {
+        List<Path> locations = new ArrayList<>();
+        for (Path link : DebianServer.entries(directory.resolve("pg_tblspc"))) {
+            if (Files.exists(link)) {
+                locations.add(link.toRealPath());
+            }
+        }
+        return locations;
+    }
+
+    /** Returns an enabled backup unit or a mapping of pg_wrapper that names the server, and would fail without it. */
+    private Optional<Path> dependent(DebianServer server, Path mapping) throws IOException {
+        Pattern line = Pattern.compile(
+                "(?m)^[^#\\n]*\\b" + Pattern.quote(server.version()) + "\\h+" + Pattern.quote(server.name()) + "\\h");
+        for (Path file : List.of(mapping, Path.of(System.getProperty("user.home", "/"), ".postgresqlrc"))) {
+            if (Files.isReadable(file) && line.matcher(RawText.read(file)).find()) {
+                return Optional.of(file);
+            }
+        }
+        String unit = "pg_\\w+@" + Pattern.quote(server.version() + "-" + server.name()) + "\\.\\w+";
+        for (Path wants : DebianServer.entries(root.resolveSibling("systemd").resolve("system"))) {
+            for (Path link : DebianServer.entries(wants)) {
+                if (link.toFile().getName().matches(unit)) {
+                    return Optional.of(link);
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
     /** Returns what the operator must do before the server can be unregistered without harm. */
     private Optional<String> remedy(DebianServer server, Path userConfig) throws IOException {
         for (ConfigTree.Line line : ConfigTree.linesOf(userConfig)) {
@@ -66,6 +110,10 @@ public record DebianRegistration(Path data, Path root) {
         // upgrade, the purge is the greater danger.
         String port = server.parameter("port").orElse("5432");
         Path mapping = root.resolveSibling("postgresql-common").resolve("user_clusters");
+        Optional<Path> dependent = dependent(server, mapping).filter(any -> server.hasVersionOf(data));
+        if (dependent.isPresent()) {
+            return Optional.of(dependent.get() + " still names that server; disable the unit or remove the entry");
+        }
         boolean isMapped = Files.isReadable(mapping)
                 && RawText.read(mapping).lines().anyMatch(line -> !line.startsWith("#") && line.contains(":" + port));
         boolean isDefault = port.equals("5432")

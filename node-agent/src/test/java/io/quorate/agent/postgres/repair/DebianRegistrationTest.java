@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DebianRegistrationTest {
     @TempDir
@@ -78,6 +81,35 @@ class DebianRegistrationTest {
         Files.writeString(folder.resolve("user.conf"), "include '" + config + "'\n");
 
         assertThat(unregister().problems()).singleElement().asString().contains("postgres.config");
+        assertThat(config).exists();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "postgresql-common/user_clusters",
+                "systemd/system/postgresql@17-main.service.wants/pg_dump@17-main.timer"
+            })
+    void a_server_that_a_mapping_or_a_backup_timer_names_is_reported(String dependent) throws IOException {
+        Path config = server("main", data(), 5432);
+        Files.createDirectories(folder.resolve(dependent).resolveSibling(""));
+        Files.writeString(folder.resolve(dependent), "* * 17 main *\n");
+
+        assertThat(unregister().problems()).singleElement().asString().contains(dependent);
+        assertThat(config).exists();
+    }
+
+    @Test
+    void a_former_standby_with_the_same_tablespace_is_reported_and_kept() throws IOException {
+        Files.delete(server("gone", data(), 5432));
+        Path config = server("main", folder.resolve("old"), 5432);
+        assertThat(unregister().problems()).isEmpty();
+        for (Path directory : List.of(data(), folder.resolve("old"))) {
+            Files.createSymbolicLink(
+                    Files.createDirectory(directory.resolve("pg_tblspc")).resolve("16384"), folder);
+        }
+
+        assertThat(unregister().problems()).singleElement().asString().contains("same tablespaces");
         assertThat(config).exists();
     }
 }
