@@ -115,7 +115,12 @@ public final class LocalTransport {
             return Optional.empty();
         }
         List<String> missing = ServerCertificate.missingHosts(
-                NodeIdentity.fileIn(config.directories().tls()), hosts(config));
+                NodeIdentity.fileIn(config.directories().tls()),
+                Stream.of(config.self().apiAddress(), config.self().postgresAddress())
+                        .filter(address -> !address.isEmpty())
+                        .map(address -> Address.parse(address).host())
+                        .distinct()
+                        .toList());
         return missing.isEmpty()
                 ? Optional.empty()
                 : Optional.of("the certificate of " + config.node() + " does not name " + String.join(", ", missing)
