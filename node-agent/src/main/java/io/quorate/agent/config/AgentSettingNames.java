@@ -58,6 +58,7 @@ public final class AgentSettingNames {
         }
         return ActiveSettings.FIXED_AT_FIRST_START.contains(path)
                 ? "it is read from the agent configuration file, and cannot be changed after the node's first start"
-                : "set it in the agent configuration file of each node, and restart the agent";
+                : "set it in the agent configuration file of each node, and "
+                        + (ActiveSettings.isReloadable(path) ? "reload" : "restart") + " the agent";
     }
 }

@@ -85,7 +85,9 @@ class ConfigurationReferenceTest {
         if (setting.equals(PeerSettings.PRIORITY) || setting.equals(PeerSettings.SYNC)) {
             return "with `clusterctl member set`";
         } else if (setting.equals(PeerSettings.LOAD_BALANCE)) {
-            return "edit the file of that node, and restart its agent";
+            return "edit the file of that node, and reload its agent";
+        } else if (ActiveSettings.isReloadable(path)) {
+            return "reload the agent";
         } else if (path.startsWith(PEER)) {
             return "by removing and adding the member";
         } else if (CLUSTER_SETTINGS.contains(setting)) {

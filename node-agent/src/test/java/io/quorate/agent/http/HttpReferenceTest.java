@@ -10,6 +10,9 @@ import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.manual.ReferencePage;
+import io.quorate.consensus.model.AccessState;
+import io.quorate.consensus.model.ClientCertificate;
+import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -113,6 +116,11 @@ class HttpReferenceTest {
                 new BackupReport(true, age, age, age, Optional.of(1L), List.of(), Set.of()),
                 Optional.of(new HealthReport(true, List.of(), Optional.of(1L), Optional.of(1L))));
         NodeSnapshotBuilder primary = NodeSnapshotBuilder.primary()
+                .state(ClusterStates.quorum(ClusterStates.healthy())
+                        .change()
+                        .access(AccessState.EMPTY.withCertificates(
+                                List.of(new ClientCertificate("1", "alice", false, 1, 2, "ca"))))
+                        .build())
                 .reports(NodeSnapshotBuilder.primaryStatus()
                         .leaseReport(MetricsTest.report())
                         .archived(new WalPosition(new Timeline(2), new Lsn(NodeSnapshotBuilder.END)))
