@@ -135,6 +135,7 @@ public final class ArchiveTakeover {
         boolean isComplete = own.number() == 1 || markOn(own).isPresent();
         List<String> events = new ArrayList<>();
         if (!isComplete && !left.hasHistories) {
+            enqueueOwnHistory(session, own);
             events.addAll(inherit(session, left, promotions, reports));
         }
         events.addAll(left.files.poll(session, isComplete || left.hasHistories || !reports.isFormerPrimaryFinishing()));
@@ -143,6 +144,17 @@ public final class ArchiveTakeover {
             advance(own, segment.get(), left.segmentBytes);
         }
         return events;
+    }
+
+    /** PostgreSQL queues the history file only during a promotion, but a restart in place can turn archiving on later. */
+    private void enqueueOwnHistory(ServerSession session, Timeline own)
+            throws IOException, SQLException, InterruptedException {
+        String name = TimelineHistory.fileName(own);
+        // The archiver turns the first status into the second, so they are checked in this order.
+        if (!wal.isReady(name) && !wal.isArchived(name)) {
+            wal.enqueue(context.writer(), name);
+            new Archiver(context).wake(session);
+        }
     }
 
     private Optional<WalPosition> markOn(Timeline timeline) throws IOException {
