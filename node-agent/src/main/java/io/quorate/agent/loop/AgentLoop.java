@@ -235,13 +235,13 @@ public final class AgentLoop implements AutoCloseable {
 
     /** Works like {@link #extendLeaseForRestart} for another node's agent, which is about to exit. */
     public CompletableFuture<Void> extendLeaseForPeer(NodeId node, String agentIncarnation) {
-        return CompletableFuture.supplyAsync(
-                        () -> {
-                            peerRestarts.announce(node, agentIncarnation);
+        return CompletableFuture.completedFuture(node)
+                .thenComposeAsync(
+                        peer -> {
+                            peerRestarts.announce(peer, agentIncarnation);
                             return renewals.extendForPeer(parts.log().applied().state());
                         },
-                        this::post)
-                .thenCompose(extension -> extension);
+                        this::post);
     }
 
     /** Replaces the policy for a crashed primary. May be called from any thread. */
