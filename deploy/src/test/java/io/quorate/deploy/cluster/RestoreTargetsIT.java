@@ -3,6 +3,7 @@ package io.quorate.deploy.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,7 +45,8 @@ class RestoreTargetsIT {
             backups.sql("CREATE TABLE t AS SELECT 1 AS id");
             String xid = backups.sql("INSERT INTO t VALUES (2) RETURNING pg_current_xact_id()");
             backups.sql("INSERT INTO t VALUES (3)");
-            String lsn = backups.sql("SELECT pg_create_restore_point('it''s time')");
+            String lsn = Lsn.parse(backups.sql("SELECT pg_create_restore_point('it''s time')"))
+                    .toString();
 
             Instant acknowledged = Instant.EPOCH;
             int lost = 0;
@@ -73,7 +75,8 @@ class RestoreTargetsIT {
 
             cluster.awaitThat(
                     "the restored data has a backup", LONG, () -> !initialBackups.containsAll(backups.labels()));
-            String repeated = backups.sql("SELECT pg_create_restore_point('it''s time')");
+            String repeated = Lsn.parse(backups.sql("SELECT pg_create_restore_point('it''s time')"))
+                    .toString();
             assertThat(restore(cluster, "--to=name:it's time").stderr())
                     .contains("ambiguous", "--to lsn:" + lsn, "--to lsn:" + repeated);
             assertRestores(cluster, "--to=xid:" + xid, "--inclusive", "--backup=" + first);

@@ -3,7 +3,6 @@ package io.quorate.agent.postgres.local;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.os.FileOwner;
-import io.quorate.agent.os.StandInServer;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import io.quorate.consensus.model.Epoch;
@@ -69,9 +68,7 @@ class LostPromotionIT {
     }
 
     private void promoteWithoutCheckpoint() throws IOException {
-        String checkpointer = b.query("SELECT pid::text FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
-                .get(0);
-        StandInServer.signal("-STOP", Long.parseLong(checkpointer));
+        b.suspendCheckpointer();
         Path fence = b.dataFile("standby.signal");
         Files.delete(fence);
         FileOwner.of(b.settings().data()).assignTo(Files.createFile(fence));

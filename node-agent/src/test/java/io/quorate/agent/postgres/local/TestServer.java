@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.backup.ServerBackups;
 import io.quorate.agent.backup.engine.BackupChoice;
@@ -11,6 +12,7 @@ import io.quorate.agent.os.LeftOverPrograms;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.os.ServerProcesses;
+import io.quorate.agent.os.StandInServer;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerAccount;
@@ -369,5 +371,16 @@ public final class TestServer {
         fence.lockForPromotion();
         fence.lower(MajorVersions.promotionRemovesRecoverySignal(
                 DataDirectoryProbe.majorVersion(settings().data()).orElseThrow()));
+    }
+
+    /** Suspends the checkpointer for a promotion, and returns its PID. Skips the test from version 19 on, whose promotion waits for every process. */
+    public long suspendCheckpointer() throws IOException {
+        assumeTrue(
+                DataDirectoryProbe.majorVersion(settings.data()).orElseThrow() < 19,
+                "the promotion would wait for the checkpointer");
+        long pid = Long.parseLong(query("SELECT pid::text FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+                .get(0));
+        StandInServer.signal("-STOP", pid);
+        return pid;
     }
 }

@@ -111,10 +111,8 @@ class RewindWalIT {
             throws Exception {
         diverge();
         assertThat(a.server().kill(LIMIT)).isTrue();
-        String checkpointer = b.query("SELECT pid::text FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
-                .get(0);
         CompletableFuture<ActionResult<Void>> rewind;
-        StandInServer.signal("-STOP", Long.parseLong(checkpointer));
+        long checkpointer = b.suspendCheckpointer();
         try {
             servers.promote(b, 3);
             rewind = CompletableFuture.supplyAsync(() -> a.server().rewindTo(b.asUpstream(), LIMIT));
@@ -127,7 +125,7 @@ class RewindWalIT {
             assertThat(a.settings().state()).isDirectoryRecursivelyContaining("glob:**/" + DivergenceSummary.FILE);
             assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
         } finally {
-            StandInServer.signal("-CONT", Long.parseLong(checkpointer));
+            StandInServer.signal("-CONT", checkpointer);
         }
 
         a.done(rewind.get());

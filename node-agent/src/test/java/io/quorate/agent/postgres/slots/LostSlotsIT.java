@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
@@ -110,7 +111,7 @@ class LostSlotsIT {
                 .asString()
                 .startsWith(
                         "slot changes was re-created in epoch 2 because PostgreSQL had invalidated it, and lacks the WAL written from "
-                                + before + " to ")
+                                + Lsn.parse(before) + " to ")
                 .endsWith(": its consumer has missed changes and needs a new copy of the data");
         assertThat(a.server().problems()).isEqualTo(events);
         assertThat(a.queryIn("appdb", "SELECT data FROM pg_logical_slot_get_changes('changes', NULL, NULL)"))

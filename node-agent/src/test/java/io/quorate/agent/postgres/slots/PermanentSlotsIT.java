@@ -250,7 +250,10 @@ class PermanentSlotsIT {
             stream.setFlushedLSN(position);
             stream.forceUpdateStatus();
             servers.await(
-                    () -> b.query(CONFIRMED).equals(List.of(position.asString())),
+                    () -> b.query(CONFIRMED).stream()
+                            .map(LogSequenceNumber::valueOf)
+                            .toList()
+                            .equals(List.of(position)),
                     () -> "the slot is at " + position + ": " + b.query(CONFIRMED));
         }
     }
