@@ -136,10 +136,7 @@ class ServerBackupsIT {
     void a_backup_waits_for_the_first_checkpoint_after_a_promotion() throws Exception {
         a.done(a.server().stopFast(LIMIT));
         a.done(a.server().startFenced(LIMIT));
-        long checkpointer =
-                Long.parseLong(a.query("SELECT pid::text FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
-                        .get(0));
-        StandInServer.signal("-STOP", checkpointer);
+        long checkpointer = a.suspendCheckpointer();
         List<String> phases = new ArrayList<>();
         try {
             for (String name : List.of("standby.signal", "recovery.signal")) {

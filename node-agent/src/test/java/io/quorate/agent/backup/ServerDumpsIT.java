@@ -106,8 +106,9 @@ class ServerDumpsIT {
     void every_database_that_accepts_connections_is_dumped_and_the_others_are_named() throws Exception {
         node.execute("CREATE DATABASE tenant IS_TEMPLATE true CONNECTION LIMIT 0");
         node.execute("CREATE DATABASE \"Tenant\" ENCODING LATIN1 LOCALE 'C' TEMPLATE template0");
-        // The name is stored in LATIN1, which is not valid UTF-8.
-        node.executeIn("Tenant", "CREATE DATABASE \"" + "\u00e4".repeat(62) + "\n\"");
+        // The name is stored in LATIN1, which is not valid UTF-8. PostgreSQL 19 refuses a line break in it.
+        char last = node.observe().version().compareTo("19") < 0 ? '\n' : '\t';
+        node.executeIn("Tenant", "CREATE DATABASE \"" + "\u00e4".repeat(62) + last + "\"");
         node.execute("CREATE DATABASE closed ALLOW_CONNECTIONS false");
         node.execute("CREATE DATABASE invalid");
         node.execute("UPDATE pg_database SET datconnlimit = -2 WHERE datname = 'invalid'");
@@ -116,7 +117,12 @@ class ServerDumpsIT {
         assertThat(dumps().dump(yearly(), NOW, LIMIT)).endsWith("do not accept connections: \"closed\", \"postgres\"");
 
         assertThat(names(firstDump("")))
-                .contains("tenant.dump", "Tenant.dump", "template1.dump", "%E4".repeat(62) + "%0A.dump", "globals.sql")
+                .contains(
+                        "tenant.dump",
+                        "Tenant.dump",
+                        "template1.dump",
+                        "%E4".repeat(62) + "%%%02X.dump".formatted((int) last),
+                        "globals.sql")
                 .doesNotContain("template0.dump", "invalid.dump");
         assertThat(dumps().dumpOmissions(yearly(), NOW)).hasSize(2);
         assertThat(firstDump("").resolve("NOT_DUMPED.txt"))

@@ -36,7 +36,7 @@ class ServerStopIT {
             servers.makePrimary(server);
             long collector = server.processes().all().stream()
                     .filter(pid ->
-                            String.join(" ", ProcessStatus.argumentsOf(pid)).contains(": logger"))
+                            String.join(" ", ProcessStatus.argumentsOf(pid)).matches(".*: (sys)?logger.*"))
                     .findFirst()
                     .orElseThrow();
             long postmaster = server.processes().postmaster().orElseThrow();
