@@ -28,7 +28,7 @@ final class StoppingSessions {
 
     /** Matches the processes that keep running until the shutdown checkpoint or longer. */
     private static final Pattern OTHERS =
-            Pattern.compile(": (checkpointer|archiver|walsender|io worker|logger|stats collector)( .*)?$");
+            Pattern.compile(": (checkpointer|archiver|walsender|io worker|logger|syslogger|stats collector)( .*)?$");
 
     private final ServerContext context;
     private final Map<Long, String> known;
