@@ -115,7 +115,7 @@ final class SettingsCallsTest {
                 "lease.durations|resembles the agent setting lease.duration",
                 "leas.duration|resembles the agent setting lease.duration",
                 "lease.ttl|belong to the agent configuration file",
-                "primary_crash.action|restart the agent",
+                "primary_crash.action|reload the agent",
                 "http.cert_file|restart the agent",
                 "priority|clusterctl member",
                 "backup.kep|unknown backup parameter",
