@@ -18,6 +18,8 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the launcher scripts in a distribution without jars, using a stub Java that prints its arguments. */
 class LauncherTest {
@@ -161,6 +163,31 @@ class LauncherTest {
         reportUserId(UNPRIVILEGED_UID);
         Files.writeString(folder.resolve("stubs/id"), "#!/bin/sh\nexit 1\n");
         assertThat(start("quorate-agent", "stop").output()).endsWith("stop\n").doesNotContain(record.toString());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"postgres, true", "nobody, false"})
+    void only_postgres_uses_the_installed_class_archive_of_the_agent(String user, boolean isUsed) throws IOException {
+        assumeTrue("root".equals(System.getProperty("user.name")), "only root can switch to another user");
+        Path record = record("agent");
+        environment.put("JAVA_HOME", java("17.0.15"));
+        assertThat(CommandRun.of(environment, List.of("chmod", "-R", "go+rX", folder.toString())))
+                .isEqualTo(new CommandRun(0, ""));
+
+        String output = CommandRun.of(
+                        environment,
+                        List.of(
+                                "env",
+                                "-C",
+                                "/",
+                                "setpriv",
+                                "--reuid=" + user,
+                                home.resolve("bin/quorate-agent").toString(),
+                                "stop"))
+                .output();
+
+        assertThat(output).endsWith("stop\n");
+        assertThat(output.contains(record.toString())).isEqualTo(isUsed);
     }
 
     /** Replaces the id command, so that the result does not depend on the user who runs the test. */
