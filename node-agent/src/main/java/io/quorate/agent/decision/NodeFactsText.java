@@ -27,7 +27,7 @@ public final class NodeFactsText {
         addIf(
                 descriptions,
                 facts.identity() == Identity.FORMER,
-                "this node's data was replaced by an upgrade or restore");
+                "the cluster's data was replaced after this node's copy was made");
         addIf(descriptions, facts.server() == Server.STANDBY, receiver(facts));
         for (Fact fact : EnumSet.complementOf(EnumSet.of(Fact.LOG_DEAD))) {
             addIf(descriptions, facts.is(fact), fact.description());

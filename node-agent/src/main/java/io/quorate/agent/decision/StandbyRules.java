@@ -22,13 +22,13 @@ final class StandbyRules {
                     NodeAction.WAIT),
             new NodeRule(
                     "N62",
-                    "this node's data was replaced by an upgrade or restore, and a primary is up: make a new clone",
+                    "the cluster's data was replaced after this node's copy was made, and a primary is up: make a new clone",
                     facts ->
                             facts.identity() == Identity.FORMER && facts.is(Fact.PRIMARY_UP) && !facts.is(Fact.COUNTED),
                     NodeAction.CLONE),
             new NodeRule(
                     "N63",
-                    "this node's data was replaced by an upgrade or restore, and a clone cannot start yet: wait",
+                    "the cluster's data was replaced after this node's copy was made, and a clone cannot start yet: wait",
                     facts -> facts.identity() == Identity.FORMER,
                     NodeAction.WAIT),
             new NodeRule(

@@ -96,7 +96,7 @@ final class MemberProblems {
                     true,
                     member,
                     ProblemCode.DATA_REPLACED,
-                    "the data directory is obsolete, because the cluster's data was replaced by an upgrade or restore");
+                    "the data directory is obsolete, because the cluster's data was replaced");
         }
         return when(
                 cluster.isPresent() && own.isPresent() && !own.equals(cluster),
