@@ -2,6 +2,7 @@ package io.quorate.client.invocation;
 
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
+import io.quorate.common.ProblemCode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.StatusSource;
@@ -87,6 +88,10 @@ public final class FormatWait {
         if (!outdated.isEmpty()) {
             steps.add("upgrade the agent on " + outdated);
         }
+        String held = names(status, FormatWait::isHeld);
+        if (!held.isEmpty()) {
+            steps.add("end the trial period with 'quorate-agent hold-format --end' on " + held);
+        }
         String unreachable = names(status, member -> !member.getReachable() && !isOutdated(member));
         if (!unreachable.isEmpty()) {
             steps.add("start the unreachable agent on " + unreachable);
@@ -95,7 +100,12 @@ public final class FormatWait {
     }
 
     private static boolean isOutdated(MemberStatus member) {
-        return member.hasStatus() && member.getStatus().getKnownFormat() < RECONFIGURATION_FORMAT;
+        return member.hasStatus() && member.getStatus().getKnownFormat() < RECONFIGURATION_FORMAT && !isHeld(member);
+    }
+
+    private static boolean isHeld(MemberStatus member) {
+        return member.getStatus().getRemarksList().stream()
+                .anyMatch(remark -> remark.getCode().equals(ProblemCode.FORMAT_HELD.id()));
     }
 
     private static String names(ClusterStatus status, Predicate<MemberStatus> filter) {
