@@ -156,7 +156,10 @@ class RollingUpgradeIT {
                     .contains("hold-format --end");
 
             cluster.install(released);
-            replaceAgent(cluster, "n2");
+            AgentLog log = AgentLog.of(cluster.node("n2"));
+            cluster.restartAgent("n2");
+            cluster.awaitThat("the released agent runs", AGENT_TIMEOUT, () -> log.contains("version=\"0.1.0\""));
+            cluster.awaitHealthy(AGENT_TIMEOUT);
             cluster.install(UnpackedPrograms.ofThisRun().programs());
             replaceAgent(cluster, "n2");
             assertThat(events(cluster)).doesNotContain(NEXT_FORMAT);
