@@ -63,8 +63,9 @@ public final class OperatorCommands {
     public void requireFormat(int format) {
         int used = log.applied().state().formatVersion();
         if (used < format) {
-            throw Refusals.refused("this request requires Raft log format " + format + ", but the cluster uses format "
-                    + used + " until all agents are upgraded and reachable: see 'clusterctl version'. To end a trial period, run 'quorate-agent hold-format --end'");
+            throw Refusals.refused(
+                    "this request requires Raft log format " + format + ", but the cluster uses format " + used
+                            + " until all agents are upgraded and reachable: see 'clusterctl version'. To end a trial period, run 'quorate-agent hold-format --end'");
         }
     }
 
