@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /** Checks that the agent can start the programs that stop and start PostgreSQL. A package update can break them under a running server. */
@@ -14,18 +15,23 @@ public record ProgramCheck(ServerContext context) {
     static final String TOPIC = "programs";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** Runs the programs, and reports a failure in the status until a later check succeeds. A slow program is not a failure. */
+    /**
+     * Runs the programs, and returns why they are not known to work. The status shows a failure until a later check succeeds. A timeout
+     * leaves the status unchanged, because the host may only be overloaded.
+     */
     public Optional<String> run() throws InterruptedException {
-        Optional<String> failure = failure("postgres");
-        if (failure.isEmpty()) {
-            failure = failure("pg_ctl");
+        for (String program : List.of("postgres", "pg_ctl")) {
+            try {
+                ProgramRun run = context.programs().tryProgram(program, TIMEOUT);
+                if (!run.isSuccess()) {
+                    Optional<String> failure = Optional.of(program + " " + run.summary());
+                    return run.isTimedOut() ? failure : report(failure);
+                }
+            } catch (IOException e) {
+                return report(Optional.of(String.valueOf(e.getMessage())));
+            }
         }
-        context.problems()
-                .report(
-                        TOPIC,
-                        ProblemCode.PROGRAMS_UNAVAILABLE,
-                        failure.stream().toList());
-        return failure;
+        return report(Optional.empty());
     }
 
     public boolean hasFailed() {
@@ -41,12 +47,12 @@ public record ProgramCheck(ServerContext context) {
         }
     }
 
-    private Optional<String> failure(String program) throws InterruptedException {
-        try {
-            ProgramRun run = context.programs().tryProgram(program, TIMEOUT);
-            return run.isSuccess() || run.isTimedOut() ? Optional.empty() : Optional.of(program + " " + run.summary());
-        } catch (IOException e) {
-            return Optional.of(String.valueOf(e.getMessage()));
-        }
+    private Optional<String> report(Optional<String> failure) {
+        context.problems()
+                .report(
+                        TOPIC,
+                        ProblemCode.PROGRAMS_UNAVAILABLE,
+                        failure.stream().toList());
+        return failure;
     }
 }

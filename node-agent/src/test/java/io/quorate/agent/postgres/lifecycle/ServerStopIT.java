@@ -7,13 +7,19 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.StandInServer;
+import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.agent.postgres.monitor.ProgramCheck;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 class ServerStopIT {
@@ -50,6 +56,26 @@ class ServerStopIT {
             assertThat(events.list).isEmpty();
         } finally {
             logger.detachAppender(events);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"exit 127, true", "exec sleep 60, false"})
+    void a_planned_stop_is_refused_if_postgres_fails_or_hangs(String script, boolean isReported) throws IOException {
+        try (TestServers servers = TestServers.create(1)) {
+            TestServer server = servers.node(0);
+            servers.makePrimary(server);
+            Path programs = servers.root().resolve("programs");
+            TestServers.makeDirectory(programs);
+            Files.createSymbolicLink(
+                    programs.resolve("pg_ctl"), server.settings().binaries().resolve("pg_ctl"));
+            Files.setPosixFilePermissions(
+                    Files.writeString(programs.resolve("postgres"), "#!/bin/sh\n" + script + "\n"),
+                    PosixFilePermissions.fromString("rwxr-xr-x"));
+            LocalPostgresServer agent = server.restartAgent(server.settings().divergentWalQuota(), programs);
+
+            assertThat(server.failed(agent.checkpoint(LIMIT))).contains("cannot start PostgreSQL's programs");
+            assertThat(new ProgramCheck(agent.context()).hasFailed()).isEqualTo(isReported);
         }
     }
 }
