@@ -146,6 +146,9 @@ final class RunAsOwner {
         // path.
         ProgramRun account = new Programs().run(List.of("id", "-g", "--", user), Map.of(), Duration.ofMinutes(1));
         boolean hasAccount = account.isSuccess();
+        if (!hasAccount && !user.matches("[0-9]+")) {
+            throw new IOException("could not determine the group of user " + user + ": id " + account.summary());
+        }
         List<String> command = new ArrayList<>(List.of(
                 "setpriv",
                 "--reuid=" + user,
