@@ -73,7 +73,7 @@ public final class HaproxyCommand implements Callable<Integer> {
             invocation.progress(
                     "clusterctl: refused: HAProxy would be unable to reach the health checks of "
                             + String.join(", ", haproxy.closedNodes())
-                            + ": set listen.http to 0.0.0.0:8008 in the agent configuration file there, and restart one agent at a time");
+                            + ": set listen.http to 0.0.0.0:8008 in the agent configuration file there, and restart those agents");
             return ExitCode.REFUSED;
         }
         haproxy.assumedNodes()

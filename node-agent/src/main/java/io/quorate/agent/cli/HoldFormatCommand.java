@@ -31,8 +31,7 @@ final class HoldFormatCommand extends OwnerCommand {
     List<String> run(AgentConfig agent) throws IOException, InterruptedException {
         new FormatHold(agent.directories().state()).set(!isEnding);
         if (!isEnding && AgentLock.isHeld(agent.directories().state())) {
-            // The agent reports the hold after its next check, and the last old agent must not be restarted before
-            // that.
+            // The agent reports the hold after its next check, which must precede the last old agent's restart.
             Thread.sleep(ConfigWatch.INTERVAL.multipliedBy(2).toMillis());
         }
         return List.of(agent.node() + (isEnding ? " no longer holds" : " holds") + " back newer storage formats");

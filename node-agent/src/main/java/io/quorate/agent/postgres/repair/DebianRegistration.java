@@ -106,8 +106,7 @@ public record DebianRegistration(Path data, Path root) {
             return Optional.of("make " + server.directory() + " writable for the agent's user");
         }
         // Without the registration, pg_wrapper sends local clients to another registered server, or else to port 5432.
-        // After a major
-        // upgrade, the purge is the greater danger.
+        // After a major upgrade, the purge is the greater danger.
         String port = server.parameter("port").orElse("5432");
         Path mapping = root.resolveSibling("postgresql-common").resolve("user_clusters");
         Optional<Path> dependent = dependent(server, mapping).filter(any -> server.hasVersionOf(data));
