@@ -39,6 +39,9 @@ public sealed interface ClusterCommand {
     /** The first format version that supports changing the policy, addresses and credentials, and scheduled operations. */
     int RECONFIGURATION_FORMAT = 7;
 
+    /** The first format version that supports an operator's requests in a paused cluster. */
+    int PAUSE_FORMAT = 8;
+
     <R> R accept(CommandHandler<R> handler);
 
     /**

@@ -65,7 +65,7 @@ public record ClusterState(
         Optional<ClusterRelease> release,
         List<DatabaseReplacement> replacements) {
     /** The latest format version that this version of Quorate supports. */
-    public static final int FORMAT_VERSION = 7;
+    public static final int FORMAT_VERSION = 8;
     /** The format version in which every cluster is created. */
     public static final int FIRST_FORMAT_VERSION = 1;
 
