@@ -257,6 +257,11 @@ public final class LegacyText {
         return FORCED_FAILOVER_PREFIX + newPrimary + " by " + requestedBy;
     }
 
+    /** Returns the stored reason for {@link PromotionCause#RESTORE}. The state machine writes it on every node. */
+    public static String restoreReason(String requestedBy) {
+        return "restore without a primary by " + requestedBy;
+    }
+
     /** Returns the start of the stored reason for {@link PromotionCause#SWITCHOVER}. */
     public static String switchoverReason(String oldPrimary, String newPrimary) {
         return SWITCHOVER_PREFIX + oldPrimary + " to " + newPrimary;
@@ -292,6 +297,9 @@ public final class LegacyText {
     public static PromotionCause promotionCause(String reason) {
         if (reason.startsWith(FORCED_FAILOVER_PREFIX)) {
             return PromotionCause.FORCED_FAILOVER;
+        }
+        if (reason.startsWith(restoreReason(""))) {
+            return PromotionCause.RESTORE;
         }
         if (reason.startsWith(SWITCHOVER_PREFIX)) {
             return PromotionCause.SWITCHOVER;

@@ -19,7 +19,9 @@ public enum PromotionCause {
     /** The lease holder restarted its server and promoted it again within the same epoch. */
     RESTART("restart"),
     /** This version does not recognize the cause. Callers must assume that writes may have been lost. */
-    UNKNOWN("unknown");
+    UNKNOWN("unknown"),
+    /** An operator replaced the data with {@code clusterctl restore} while no node could become primary. */
+    RESTORE("restore");
 
     private final String code;
 

@@ -294,10 +294,10 @@ public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.C
 
     @Override
     public io.quorate.proto.v1.ClusterCommand replaceDatabase(ClusterCommand.ReplaceDatabase command) {
-        return envelope()
-                .setReplaceDatabase(
-                        ReplaceDatabase.newBuilder().setReplacement(ReplacementCodec.toProto(command.replacement())))
-                .build();
+        ReplaceDatabase.Builder message =
+                ReplaceDatabase.newBuilder().setReplacement(ReplacementCodec.toProto(command.replacement()));
+        command.withoutPrimary().ifPresent(incarnation -> message.setIncarnationWithoutPrimary(incarnation.id()));
+        return envelope().setReplaceDatabase(message).build();
     }
 
     @Override

@@ -3,14 +3,20 @@ package io.quorate.consensus.codec;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.proto.v1.ReplaceDatabase;
+import java.util.Optional;
 
 /** Converts a database replacement (a change of the system identifier, as in a major upgrade) to and from protobuf. */
 final class ReplacementCodec {
     private ReplacementCodec() {}
 
     static ClusterCommand fromProto(ReplaceDatabase message) throws CodecException {
-        return new ClusterCommand.ReplaceDatabase(Fields.required(
-                "replacement", message.hasReplacement(), message.getReplacement(), ReplacementCodec::fromProto));
+        String incarnation = message.getIncarnationWithoutPrimary();
+        return new ClusterCommand.ReplaceDatabase(
+                Fields.required(
+                        "replacement", message.hasReplacement(), message.getReplacement(), ReplacementCodec::fromProto),
+                incarnation.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(Fields.incarnation("incarnation of the restored data", incarnation)));
     }
 
     static io.quorate.proto.v1.DatabaseReplacement toProto(DatabaseReplacement replacement) {

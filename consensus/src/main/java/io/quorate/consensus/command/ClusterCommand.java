@@ -460,11 +460,19 @@ public sealed interface ClusterCommand {
     /**
      * Records that the holder's data now has a new system identifier, for example after a major upgrade. The holder's
      * server is stopped, the new data directory is fenced, and no other node has a copy of it.
+     *
+     * @param withoutPrimary present if an operator restores the data while no node holds the lease. It is the incarnation
+     *     of the new data directory, and the replacement names the next epoch
      */
-    record ReplaceDatabase(DatabaseReplacement replacement) implements ClusterCommand {
+    record ReplaceDatabase(DatabaseReplacement replacement, Optional<Incarnation> withoutPrimary)
+            implements ClusterCommand {
+        public ReplaceDatabase(DatabaseReplacement replacement) {
+            this(replacement, Optional.empty());
+        }
+
         @Override
         public int formatVersion() {
-            return REPLACEMENT_FORMAT;
+            return withoutPrimary.isPresent() ? PAUSE_FORMAT : REPLACEMENT_FORMAT;
         }
 
         @Override

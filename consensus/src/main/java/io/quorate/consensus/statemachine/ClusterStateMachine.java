@@ -228,9 +228,7 @@ public final class ClusterStateMachine {
 
         @Override
         public Transition replaceDatabase(ClusterCommand.ReplaceDatabase command) {
-            return state.isBootstrapped()
-                    ? ReplacementTransitions.replace(state, command.replacement())
-                    : notBootstrapped();
+            return state.isBootstrapped() ? ReplacementTransitions.replace(state, command) : notBootstrapped();
         }
 
         @Override

@@ -201,7 +201,7 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
         if (findInvalidPromise.isPresent()) {
             return Verdict.refuse(Code.EVIDENCE_DOES_NOT_FIT, findInvalidPromise.get());
         }
-        Optional<NodeId> unfenced = holderThatSurvived()
+        Optional<NodeId> unfenced = holderThatSurvived(state)
                 .filter(holder -> evidence.promises().stream()
                         .noneMatch(promise -> promise.node().equals(holder)));
         if (unfenced.isPresent()) {
@@ -218,7 +218,8 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
         return Verdict.valid(loss);
     }
 
-    private Optional<NodeId> holderThatSurvived() {
+    /** Returns the member that held the lease when the quorum was lost, until the next grant. */
+    static Optional<NodeId> holderThatSurvived(ClusterState state) {
         return state.vacancy()
                 .map(Vacancy::lastHolder)
                 .filter(holder ->

@@ -8,9 +8,11 @@ import io.quorate.consensus.command.Rejection.Code;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Completeness;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.StateBuilder;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -28,10 +30,8 @@ final class GrantTransitions {
         if (state.suspectedAtRenewal().isPresent()) {
             return SuspicionTransitions.grant(state, command);
         }
-        Optional<Rejection> refusal = hasNoLeaseHolder(state)
-                .or(() -> isNextEpoch(state, command))
-                .or(() -> CommandPreconditions.isDataMember(state, command.holder()))
-                .or(() -> CommandPreconditions.isRunning(state));
+        Optional<Rejection> refusal =
+                mayGrant(state, command.holder(), command.epoch()).or(() -> CommandPreconditions.isRunning(state));
         if (refusal.isPresent()) {
             return CommandPreconditions.refused(state, refusal.get());
         }
@@ -55,12 +55,22 @@ final class GrantTransitions {
                 own.map(Promise::incarnation),
                 own.filter(promise -> showsCompleteness(state, command)).map(GrantTransitions::completeness),
                 false);
-        return Transition.applied(withoutMaintenance(state, command.holder())
+        return Transition.applied(withLease(state, lease).build());
+    }
+
+    /** Checks that no node holds the lease, that the epoch is the next one, and that the node is a data member. */
+    static Optional<Rejection> mayGrant(ClusterState state, NodeId node, Epoch epoch) {
+        return hasNoLeaseHolder(state)
+                .or(() -> isNextEpoch(state, epoch))
+                .or(() -> CommandPreconditions.isDataMember(state, node));
+    }
+
+    static StateBuilder withLease(ClusterState state, Lease lease) {
+        return withoutMaintenance(state, lease.holder())
                 .change()
                 .lease(Optional.of(lease))
-                .lastEpoch(command.epoch())
-                .vacancy(Optional.empty())
-                .build());
+                .lastEpoch(lease.epoch())
+                .vacancy(Optional.empty());
     }
 
     private static ClusterState withoutMaintenance(ClusterState state, NodeId holder) {
@@ -87,11 +97,11 @@ final class GrantTransitions {
                         Code.LEASE_IS_HELD, lease.holder() + " holds the lease of epoch " + lease.epoch()));
     }
 
-    private static Optional<Rejection> isNextEpoch(ClusterState state, GrantLease command) {
-        return command.epoch().equals(state.lastEpoch().next())
+    private static Optional<Rejection> isNextEpoch(ClusterState state, Epoch epoch) {
+        return epoch.equals(state.lastEpoch().next())
                 ? Optional.empty()
                 : CommandPreconditions.refuse(
                         Code.STALE_EPOCH,
-                        "the next epoch is " + state.lastEpoch().next() + ", not " + command.epoch());
+                        "the next epoch is " + state.lastEpoch().next() + ", not " + epoch);
     }
 }

@@ -323,7 +323,32 @@ public final class Invariants {
                 "a timeline is reserved in an epoch that was not granted");
     }
 
+    /** Checks that after a replacement of the database, an election can count only on the node that has the new one. */
+    private static void checkReplacement(ClusterState before, ClusterState after, Violations violations) {
+        Lease lease = after.lease().orElseThrow();
+        violations.addUnless(
+                after.sync()
+                                .filter(sync -> sync.isAlone() && sync.holder().equals(lease.holder()))
+                                .isPresent()
+                        && lease.position().isEmpty()
+                        && lease.predecessor().isEmpty(),
+                "the cluster still relies on the replaced database");
+        if (!after.lastEpoch().equals(before.lastEpoch())) {
+            violations.addUnless(
+                    before.lease().isEmpty()
+                            && after.established().isEmpty()
+                            && after.sync().map(SyncReplication::incarnation).equals(lease.incarnation()),
+                    "a restore without a primary ended a lease, established its epoch or recorded other data");
+        }
+    }
+
     private static void checkSync(ClusterState before, ClusterState after, Violations violations) {
+        if (isReplaced(before, after)) {
+            checkReplacement(before, after, violations);
+            if (before.lease().isEmpty()) {
+                return;
+            }
+        }
         if (after.sync().equals(before.sync())) {
             return;
         }

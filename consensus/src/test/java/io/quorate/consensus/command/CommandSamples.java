@@ -104,6 +104,9 @@ public final class CommandSamples {
                 "finish-cluster-release",
                 new ClusterCommand.FinishClusterRelease(NODE_A, EPOCH, Optional.of(position("0/3000100"))));
         samples.put("replace-database", new ClusterCommand.ReplaceDatabase(replacement()));
+        samples.put(
+                "replace-database-without-primary",
+                new ClusterCommand.ReplaceDatabase(replacement(), Optional.of(incarnation(NODE_A))));
     }
 
     private static void addAfterTheLease(Map<String, ClusterCommand> samples) {

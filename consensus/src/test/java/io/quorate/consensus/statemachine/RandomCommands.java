@@ -153,6 +153,18 @@ final class RandomCommands {
                 new DatabaseReplacement(holder(state), epoch(state), before, before + 2, 18, "ops"));
     }
 
+    /** Returns a restore without a primary in every tenth step, whatever the state is. */
+    ClusterCommand withRestores(ClusterState state) {
+        if (state.systemIdentifier().isEmpty() || random.nextInt(10) > 0) {
+            return next(state);
+        }
+        long before = state.systemIdentifier().get() + (random.nextInt(6) == 0 ? 1 : 0);
+        NodeId node = node();
+        return new ClusterCommand.ReplaceDatabase(
+                new DatabaseReplacement(node, near(state.lastEpoch().next()), before, before + 2, 18, "ops"),
+                Optional.of(incarnation(node, 1 + random.nextInt(2))));
+    }
+
     private ClusterCommand harmless(ClusterState state) {
         return state.formatVersion() < ClusterState.FORMAT_VERSION
                 ? new ClusterCommand.UseFormat(ClusterState.FORMAT_VERSION)

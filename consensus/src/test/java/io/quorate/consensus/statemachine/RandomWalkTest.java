@@ -63,6 +63,9 @@ class RandomWalkTest {
                     applied,
                     refused);
         }
+        assertThat(walk(current, new RandomCommands(new Random(SEED))::withRestores, "restores", applied, refused))
+                .as("grants in a walk with restores")
+                .isPositive();
         assertThat(walkFromSuspicions(applied, refused))
                 .as("grants during a suspicion")
                 .isPositive();

@@ -68,6 +68,13 @@ public record EpochBegin(Promotion promotion, Optional<String> before, Loss loss
         }
         PromotionCause cause = Promotions.cause(history, index);
         Optional<Promotion> before = previous(history, index);
+        // A restore without a primary begins an epoch, whose lease may have ended before the promotion.
+        if (cause == PromotionCause.RESTORE
+                || before.filter(last -> history.getReplacedEpochsList().stream()
+                                .anyMatch(epoch -> epoch > last.getEpoch() && epoch < promotion.getEpoch()))
+                        .isPresent()) {
+            return Loss.NOT_KNOWN;
+        }
         boolean wasSynchronous = index < history.getBeganAsyncCount()
                 ? !history.getBeganAsync(index)
                 : durability == Durability.DURABILITY_QUORUM || durability == Durability.DURABILITY_STRICT;
