@@ -42,6 +42,7 @@ import io.quorate.agent.node.SystemdStatusSink;
 import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.agent.peer.AgentRestarts;
@@ -66,6 +67,7 @@ import io.quorate.agent.recovery.RecoveryOrders;
 import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.ListenException;
+import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.schedule.ScheduleService;
 import io.quorate.agent.service.AgentReload;
 import io.quorate.agent.service.NodeStopRequest;
@@ -76,7 +78,7 @@ import io.quorate.agent.settings.SettingsReconciler;
 import io.quorate.agent.settings.SettingsValidator;
 import io.quorate.agent.transport.LocalTransport;
 import io.quorate.agent.transport.TlsMigrationStage;
-import io.quorate.agent.upgrade.ServerUpgrade;
+import io.quorate.agent.upgrade.DataReplacement;
 import io.quorate.agent.upgrade.StandbyImageService;
 import io.quorate.common.EventCode;
 import io.quorate.consensus.command.ClusterCommand;
@@ -132,6 +134,7 @@ public final class Agent implements AutoCloseable {
 
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private Optional<AgentLoop> running = Optional.empty();
+    private Optional<RunningOperations> registry = Optional.empty();
     private Optional<ClientRouting> clientSide = Optional.empty();
     private AgentReload reload = AgentReload.NOT_READY;
     private Runnable announceRestart = () -> {};
@@ -191,6 +194,9 @@ public final class Agent implements AutoCloseable {
         TransportReconciler transportTask =
                 opened(TransportReconciler.start(transport, config, channels, () -> knowsMembers(log)));
         ConfigWatch configWatch = opened(ConfigWatch.start(source, log));
+        ReplicatedJournal journal = opened(ReplicatedJournal.start(self, log, router, InstantSource.system()));
+        ClusterViews views = new ClusterViews(self, log, board, config.statusInterval(), System::nanoTime);
+        RunningOperations operations = new RunningOperations(self, views::now, journal);
         ClientPorts ports = new ClientPorts(config);
         StatusExchange exchange = opened(new StatusExchange(
                 self,
@@ -202,9 +208,9 @@ public final class Agent implements AutoCloseable {
                 local,
                 transportTask::problems,
                 configWatch::notes,
-                this::health));
+                this::health,
+                operations));
         LeaseClock clock = new LeaseClock(new ProcUptimeClock());
-        ReplicatedJournal journal = opened(ReplicatedJournal.start(self, log, router, InstantSource.system()));
         opened(DeadlineFence.start(clock, new ProcUptimeClock(), () -> fenceAtDeadline(journal, log)));
         opened(local);
         ClientRouting clients = opened(new ClientRouting(config, log, exchange, ports, journal));
@@ -212,6 +218,7 @@ public final class Agent implements AutoCloseable {
                 new AgentLoop(parts(bootstrap, log, router, clock, clients, journal, board), oldCopy::exitReason));
         leftBehind.fenceWith(loop::killServer, loop::fence);
         board.subscribe(status -> wakeOnPeerStatus(status, loop));
+        operations.subscribe(loop::wake);
 
         JoinProvisioner joins = new JoinProvisioner(
                 config, bootstrap.recovery().map(RecoveryOrder::text).orElse(""));
@@ -223,23 +230,24 @@ public final class Agent implements AutoCloseable {
         CheckCalls checks = new CheckCalls(config, log, local.watched());
         ClusterService cluster = opened(new ClusterService(
                 identity(),
-                log,
                 board,
-                journal,
+                views,
+                new OperatorCommands(log, journal),
+                operations,
                 recoveryCalls(bootstrap, log, loop),
                 checks,
                 loop::submit,
                 local.upgrade()
-                        .map(server -> opened(new ServerUpgrade(self, log, board::all, router, server, loop::restart))),
-                local.backups().map(server -> opened(BackupSchedule.start(self, log, board, server))),
+                        .map(server -> opened(
+                                new DataReplacement(self, log, board::all, router, operations, server, loop::restart))),
+                local.backups().map(server -> opened(BackupSchedule.start(self, log, board, operations, server))),
                 startBackgroundTasks(log, board, channels, journal),
                 joins,
-                config.statusInterval(),
                 System::nanoTime));
         PeerService peers = new PeerService(log, board, channels, answers(bootstrap, log, board), group);
         StandbyImageService images = opened(StandbyImageService.start(log, board, channels, local.standbyUpgrade()));
-        var schedule =
-                opened(ScheduleService.start(self, log, cluster.views(), router, journal, checks, channels, loop));
+        var schedule = opened(
+                ScheduleService.start(self, log, views, router, journal, checks, channels, cluster::restartScheduled));
         BindableService access = startAccessService(log, router, journal, channels);
         AgentRestarts restarts = new AgentRestarts(channels, loop::extendLeaseForPeer);
         announceRestart = () -> exchange.own()
@@ -248,12 +256,12 @@ public final class Agent implements AutoCloseable {
         openApi(List.of(peers, restarts, images, cluster, schedule, access, clients.service()), channels);
         openClientListeners(
                 clients,
-                () -> new NodeSnapshots(identity(), exchange, clock, log, cluster.views(), clients::isLoadBalanced),
-                cluster.views());
+                () -> new NodeSnapshots(identity(), exchange, clock, log, views, clients::isLoadBalanced),
+                views);
         opened(space).start(loop, () -> isServerStarting(log, exchange));
-        opened(new HealthMonitor(self, health, cluster.views()::now, router, journal))
-                .start();
-        opened(FailoverWarmUp.start(cluster.views()::now));
+        opened(new HealthMonitor(self, health, views::now, router, journal)).start();
+        opened(FailoverWarmUp.start(views::now));
+        registry = Optional.of(opened(operations));
         begin(loop, exchange);
     }
 
@@ -510,6 +518,7 @@ public final class Agent implements AutoCloseable {
      */
     void stopServer(NodeStopRequest order) throws InterruptedException {
         AgentLoop loop = running.orElseThrow();
+        registry.orElseThrow().cancelAll("because " + config.node() + " is being stopped");
         try {
             var stopped = CompletableFuture.anyOf(loop.stopServer(order.limit(), order::report), fatalError);
             // The control loop does not process requests after it has been fenced.

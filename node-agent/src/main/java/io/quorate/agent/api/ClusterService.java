@@ -3,11 +3,12 @@ package io.quorate.agent.api;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.backup.BackupCalls;
 import io.quorate.agent.backup.BackupSchedule;
+import io.quorate.agent.decision.operator.OperationConflicts;
 import io.quorate.agent.decision.operator.OperatorRule;
-import io.quorate.agent.events.Journal;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerRequest;
+import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
@@ -15,19 +16,22 @@ import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.OperatorCommands;
+import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.agent.settings.SettingsCalls;
 import io.quorate.agent.settings.SettingsValidator;
-import io.quorate.agent.upgrade.ServerUpgrade;
+import io.quorate.agent.upgrade.DataReplacement;
 import io.quorate.agent.upgrade.UpgradeCalls;
 import io.quorate.common.CloneOptions;
+import io.quorate.common.OperationKind;
 import io.quorate.consensus.codec.ModelCodec;
 import io.quorate.consensus.command.ClusterCommand;
-import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.AddMemberReply;
 import io.quorate.proto.v1.AddMemberRequest;
+import io.quorate.proto.v1.CancelOperationReply;
+import io.quorate.proto.v1.CancelOperationRequest;
 import io.quorate.proto.v1.ChangeMemberReply;
 import io.quorate.proto.v1.ChangeMemberRequest;
 import io.quorate.proto.v1.ChangePolicyReply;
@@ -85,7 +89,6 @@ import io.quorate.proto.v1.TrySettingsRequest;
 import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import io.quorate.proto.v1.VersionReply;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -103,6 +106,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     private final StatusBoard board;
     private final ClusterViews views;
     private final OperatorCommands commands;
+    private final RunningOperations operations;
     private final SwitchoverCalls switchoverCalls;
     private final RecoveryCalls recoveryCalls;
     private final CheckCalls checkCalls;
@@ -118,34 +122,32 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     /**
      * Creates the service.
      *
-     * @param journal records operator actions in the event log
      * @param orders passes requests for this node's PostgreSQL to the control loop
      * @param upgrade empty on a witness
      * @param backups empty on a witness
      * @param settingsValidator validates proposed settings on the nodes' servers
      * @param joinProvisioner provides join tokens, secrets and settings for joining nodes
-     * @param statusInterval the interval at which every agent reports its status; a node that misses three reports is
-     *     considered unreachable
      */
     public ClusterService(
             ApiIdentity identity,
-            ClusterLog log,
             StatusBoard board,
-            Journal journal,
+            ClusterViews views,
+            OperatorCommands commands,
+            RunningOperations operations,
             RecoveryCalls recoveryCalls,
             CheckCalls checkCalls,
             BiFunction<ServerRequest, CloneOptions, CompletableFuture<ActionResult<List<PendingRestart>>>> orders,
-            Optional<ServerUpgrade> upgrade,
+            Optional<DataReplacement> upgrade,
             Optional<BackupSchedule> backups,
             SettingsValidator settingsValidator,
             JoinProvisioner joinProvisioner,
-            Duration statusInterval,
             LongSupplier nanoTime) {
         this(
                 identity,
                 board,
-                new ClusterViews(identity.node(), log, board, statusInterval, nanoTime),
-                new OperatorCommands(log, journal),
+                views,
+                commands,
+                operations,
                 recoveryCalls,
                 checkCalls,
                 orders,
@@ -162,10 +164,11 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             StatusBoard board,
             ClusterViews views,
             OperatorCommands commands,
+            RunningOperations operations,
             RecoveryCalls recoveryCalls,
             CheckCalls checkCalls,
             BiFunction<ServerRequest, CloneOptions, CompletableFuture<ActionResult<List<PendingRestart>>>> orders,
-            Optional<ServerUpgrade> upgrade,
+            Optional<DataReplacement> upgrade,
             Optional<BackupSchedule> backups,
             SettingsValidator settingsValidator,
             JoinProvisioner joinProvisioner,
@@ -175,25 +178,23 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         this.board = board;
         this.views = views;
         this.commands = commands;
+        this.operations = operations;
         this.switchoverCalls = new SwitchoverCalls(views, commands, nanoTime, timing);
         this.recoveryCalls = recoveryCalls;
         this.checkCalls = checkCalls;
         this.memberCalls = new MemberCalls(identity, views, commands, joinProvisioner);
         this.detachCalls = new DetachCalls(views, commands);
-        this.serverCalls = new ServerCalls(identity.node(), views, commands, orders);
-        this.upgradeCalls = new UpgradeCalls(identity.node(), views, commands, upgrade);
+        this.serverCalls = new ServerCalls(identity.node(), views, commands, operations, orders);
+        this.upgradeCalls = new UpgradeCalls(identity.node(), views, commands, operations, upgrade);
         this.backupCalls = new BackupCalls(identity.node(), views, commands, backups);
         this.settingsCalls = new SettingsCalls(views, commands, settingsValidator);
         this.policyCalls = new PolicyCalls(views, commands);
         this.answers = new StatusAnswer(identity.cluster());
     }
 
-    /**
-     * Returns the source of the cluster views behind this service's responses, so that other components can report the
-     * same state.
-     */
-    public ClusterViews views() {
-        return views;
+    /** Restarts this node's server as a step of a scheduled operation, which records the result itself. */
+    public CompletableFuture<? extends ActionResult<?>> restartScheduled() {
+        return serverCalls.submit(OperationKind.RESTART, ServerRequest.RESTART, CloneOptions.DEFAULT, "");
     }
 
     @Override
@@ -260,11 +261,17 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                         OperatorRule.PAUSE,
                         request.getRequestedBy(),
                         false,
-                        () -> commands.apply(
-                                new ClusterCommand.PauseCluster(RequestChecks.requestedBy(request.getRequestedBy())),
-                                state -> PauseReply.newBuilder()
-                                        .setPause(ModelCodec.toProto(state.pause()))
-                                        .build())));
+                        () -> pause(RequestChecks.requestedBy(request.getRequestedBy()))));
+    }
+
+    private CompletableFuture<PauseReply> pause(String requestedBy) {
+        commands.requireCoordinator();
+        Refusals.require(OperationConflicts.refusals(views.now(), OperationKind.PAUSE));
+        return commands.apply(
+                new ClusterCommand.PauseCluster(requestedBy),
+                state -> PauseReply.newBuilder()
+                        .setPause(ModelCodec.toProto(state.pause()))
+                        .build());
     }
 
     @Override
@@ -443,6 +450,18 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     @Override
     public void runBackup(RunBackupRequest request, StreamObserver<UpgradeProgress> reply) {
         backupCalls.run(request, reply);
+    }
+
+    @Override
+    public void cancelOperation(CancelOperationRequest request, StreamObserver<CancelOperationReply> reply) {
+        answer(reply, "CancelOperation", () -> {
+            OperationKind kind = OperationKind.of(request.getKind())
+                    .orElseThrow(() -> Refusals.invalid("invalid value \"" + request.getKind()
+                            + "\" for kind: expected a kind that 'clusterctl operations' lists"));
+            Refusals.require(operations.cancel(kind, RequestChecks.requestedBy(request.getRequestedBy())).stream()
+                    .toList());
+            return CompletableFuture.completedFuture(CancelOperationReply.getDefaultInstance());
+        });
     }
 
     /** Stops streaming the progress of switchovers. This method is idempotent. */

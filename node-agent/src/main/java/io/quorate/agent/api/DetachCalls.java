@@ -1,12 +1,14 @@
 package io.quorate.agent.api;
 
 import io.quorate.agent.decision.operator.DetachPreflight;
+import io.quorate.agent.decision.operator.OperationConflicts;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
+import io.quorate.common.OperationKind;
 import io.quorate.consensus.codec.ReleaseCodec;
 import io.quorate.consensus.command.ClusterCommand.CancelClusterRelease;
 import io.quorate.consensus.command.ClusterCommand.ReleaseCluster;
@@ -57,6 +59,8 @@ final class DetachCalls {
                 .filter(member -> !commands.isVoter(member))
                 .map(Member::id)
                 .toList();
+        Refusals.require(OperationConflicts.refusals(
+                view, OperationKind.DETACH, view.holder().stream().toArray(NodeId[]::new)));
         Refusals.require(DetachPreflight.check(view, joining));
         Lease lease = view.state().lease().orElseThrow();
         return new ReleaseCluster(lease.holder(), lease.epoch(), requestedBy);

@@ -2,6 +2,7 @@ package io.quorate.agent.api;
 
 import io.quorate.agent.decision.operator.MemberPreflight;
 import io.quorate.agent.decision.operator.MemberRemoval;
+import io.quorate.agent.decision.operator.OperationConflicts;
 import io.quorate.agent.pki.JoinToken;
 import io.quorate.agent.pki.MemberIncarnation;
 import io.quorate.agent.rpc.ApiIdentity;
@@ -10,6 +11,7 @@ import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.agent.transport.CallerGate;
+import io.quorate.common.OperationKind;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.command.ClusterCommand;
@@ -102,6 +104,7 @@ final class MemberCalls {
         NodeId node = RequestChecks.requiredNode(request.getNode(), views.now().state());
         ChangeMember command =
                 new ChangeMember(change(node, request), RequestChecks.requestedBy(request.getRequestedBy()));
+        Refusals.require(OperationConflicts.refusals(views.now(), OperationKind.MEMBER_CHANGE, node));
         if (!request.getFewStandbys()) {
             MemberPreflight.check(views.now(), command.change()).ifPresent(refusal -> {
                 throw Refusals.refused(refusal + " (use --few-standbys to proceed anyway)");
@@ -282,6 +285,7 @@ final class MemberCalls {
     }
 
     private void requireMayLeave(NodeId node, Optional<NodeId> successor) {
+        Refusals.require(OperationConflicts.refusals(views.now(), OperationKind.MEMBER_CHANGE, node));
         Refusals.require(new MemberRemoval(views.now(), identity.node(), node, successor).refusals());
     }
 }

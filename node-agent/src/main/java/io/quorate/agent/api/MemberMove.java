@@ -2,10 +2,12 @@ package io.quorate.agent.api;
 
 import io.quorate.agent.config.HostChange;
 import io.quorate.agent.decision.operator.MemberRemoval;
+import io.quorate.agent.decision.operator.OperationConflicts;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
+import io.quorate.common.OperationKind;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.command.ClusterCommand.AddMember;
 import io.quorate.consensus.model.ClusterState;
@@ -54,6 +56,7 @@ record MemberMove(NodeId self, ClusterView view, OperatorCommands commands, Move
                     node
                             + " is still reachable: stop the node with 'systemctl stop quorate-agent', wait a few seconds, and try again");
         }
+        Refusals.require(OperationConflicts.refusals(view, OperationKind.MEMBER_MOVE, node));
         Refusals.require(new MemberRemoval(view, self, node, Optional.of(node)).refusals());
         return Optional.of(new AddMember(after, Optional.of(node), requestedBy));
     }

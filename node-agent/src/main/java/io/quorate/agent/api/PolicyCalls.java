@@ -1,12 +1,14 @@
 package io.quorate.agent.api;
 
 import io.quorate.agent.config.PolicyAssignments;
+import io.quorate.agent.decision.operator.OperationConflicts;
 import io.quorate.agent.decision.operator.PolicyChange;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
+import io.quorate.common.OperationKind;
 import io.quorate.common.status.PolicyValues;
 import io.quorate.consensus.codec.PolicyCodec;
 import io.quorate.consensus.command.ChangePolicy;
@@ -45,6 +47,7 @@ final class PolicyCalls {
             return commands.requireConfirmed()
                     .thenApply(unused -> reply.setVersion(reply.getBefore()).build());
         }
+        Refusals.require(OperationConflicts.refusals(view, OperationKind.POLICY_CHANGE));
         PolicyChange change = new PolicyChange(view, settings, request.getLetWritesWait());
         Refusals.require(change.refusals());
         PolicyVersion next = new PolicyVersion(

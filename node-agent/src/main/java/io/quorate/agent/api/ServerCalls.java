@@ -10,6 +10,7 @@ import io.quorate.agent.decision.operator.TargetServer;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.ServerRequest;
+import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.rpc.ClusterViews;
@@ -17,6 +18,7 @@ import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.common.CloneOptions;
+import io.quorate.common.OperationKind;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Timeline;
@@ -40,24 +42,28 @@ final class ServerCalls {
     private final NodeId self;
     private final ClusterViews views;
     private final OperatorCommands commands;
+    private final RunningOperations operations;
     private final BiFunction<ServerRequest, CloneOptions, CompletableFuture<ActionResult<List<PendingRestart>>>> orders;
 
     ServerCalls(
             NodeId self,
             ClusterViews views,
             OperatorCommands commands,
+            RunningOperations operations,
             BiFunction<ServerRequest, CloneOptions, CompletableFuture<ActionResult<List<PendingRestart>>>> orders) {
         this.self = self;
         this.views = views;
         this.commands = commands;
+        this.operations = operations;
         this.orders = orders;
     }
 
     CompletableFuture<ReloadServerReply> reload(ReloadServerRequest request) {
         String requestedBy = RequestChecks.requestedBy(request.getRequestedBy());
+        Refusals.require(operations.refusals(OperationKind.RELOAD));
         Refusals.require(new TargetServer(views.now(), self).refusal().stream().toList());
         commands.recordRequest("reloading the PostgreSQL configuration", requestedBy);
-        return done(ServerRequest.RELOAD)
+        return done(OperationKind.RELOAD, ServerRequest.RELOAD, CloneOptions.DEFAULT, requestedBy)
                 .thenApply(waiting -> ReloadServerReply.newBuilder()
                         .addAllPendingRestarts(
                                 waiting.stream().map(ServerCalls::toProto).toList())
@@ -66,6 +72,7 @@ final class ServerCalls {
 
     CompletableFuture<RestartServerReply> restart(RestartServerRequest request) {
         String requestedBy = RequestChecks.requestedBy(request.getRequestedBy());
+        require(OperatorRule.RESTART, operations.refusals(OperationKind.RESTART), request.getDryRun(), requestedBy);
         List<String> refusals =
                 RestartPreflight.check(views.now(), self, request.getInPlace(), request.getLetWritesWait());
         require(OperatorRule.RESTART, refusals, request.getDryRun(), requestedBy);
@@ -74,7 +81,8 @@ final class ServerCalls {
             return CompletableFuture.completedFuture(restartReply(timeline));
         }
         commands.recordRequest("restarting PostgreSQL", requestedBy);
-        return done(ServerRequest.RESTART).thenApply(waiting -> restartReply(timeline));
+        return done(OperationKind.RESTART, ServerRequest.RESTART, CloneOptions.DEFAULT, requestedBy)
+                .thenApply(waiting -> restartReply(timeline));
     }
 
     /** Every recovery of a primary ends in a promotion, so an unchanged timeline shows that there was no recovery. */
@@ -88,6 +96,7 @@ final class ServerCalls {
         String requestedBy = RequestChecks.requestedBy(request.getRequestedBy());
         ClusterView view = views.now();
         CloneOptions options = options(request);
+        require(OperatorRule.REINIT, operations.refusals(OperationKind.REINIT), request.getDryRun(), requestedBy);
         List<String> refusals = new ArrayList<>(ReinitPreflight.check(view, self, request.getLastCopy()));
         options.node()
                 .flatMap(node -> CloneSources.refusal(view, self, new NodeId(node)))
@@ -112,7 +121,8 @@ final class ServerCalls {
                 "rebuilding this standby" + (options.equals(CloneOptions.DEFAULT) ? "" : " with" + options.arguments())
                         + "; the old data directory is " + (options.isInPlace() ? "overwritten" : "retained"),
                 requestedBy);
-        return done(ServerRequest.REINIT, options).thenApply(begun -> reply);
+        return done(OperationKind.REINIT, ServerRequest.REINIT, options, requestedBy)
+                .thenApply(begun -> reply);
     }
 
     private static CloneOptions options(ReinitServerRequest request) {
@@ -123,12 +133,19 @@ final class ServerCalls {
         }
     }
 
-    private CompletableFuture<List<PendingRestart>> done(ServerRequest order) {
-        return done(order, CloneOptions.DEFAULT);
+    CompletableFuture<ActionResult<List<PendingRestart>>> submit(
+            OperationKind kind, ServerRequest order, CloneOptions options, String requestedBy) {
+        return operations.track(kind, kind.id() + " of PostgreSQL", requestedBy, phase -> {}, entry -> {
+            entry.phase("in progress");
+            return entry.commit()
+                    ? orders.apply(order, options)
+                    : CompletableFuture.completedFuture(ActionResult.failed("cancelled"));
+        });
     }
 
-    private CompletableFuture<List<PendingRestart>> done(ServerRequest order, CloneOptions options) {
-        return orders.apply(order, options).thenApply(result -> {
+    private CompletableFuture<List<PendingRestart>> done(
+            OperationKind kind, ServerRequest order, CloneOptions options, String requestedBy) {
+        return submit(kind, order, options, requestedBy).thenApply(result -> {
             if (result instanceof ActionResult.Failed<List<PendingRestart>> failed) {
                 throw Refusals.refused(self + ": " + failed.reason());
             }

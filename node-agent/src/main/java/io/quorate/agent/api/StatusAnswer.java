@@ -1,6 +1,7 @@
 package io.quorate.agent.api;
 
 import io.quorate.agent.decision.operator.AnswerSource;
+import io.quorate.agent.decision.operator.ClusterOperations;
 import io.quorate.agent.decision.operator.Finding;
 import io.quorate.agent.decision.operator.NextPrimary;
 import io.quorate.agent.decision.operator.ProblemFinder;
@@ -9,6 +10,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.peer.NodeStatusCodec;
+import io.quorate.common.status.OperationMessages;
 import io.quorate.common.status.ProblemList;
 import io.quorate.common.status.Promotions;
 import io.quorate.consensus.codec.AccessCodec;
@@ -84,6 +86,7 @@ public final class StatusAnswer {
         if (!state.access().equals(AccessState.EMPTY)) {
             status.setAccess(AccessCodec.toStatus(state.access()));
         }
+        status.setOperations(OperationMessages.toProto(ClusterOperations.of(view)));
         state.release().ifPresent(release -> status.setRelease(ReleaseCodec.toProto(release)));
         state.members().values().forEach(member -> status.addMembers(member(view, member)));
         return status;

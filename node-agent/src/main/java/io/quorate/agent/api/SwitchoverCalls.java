@@ -4,10 +4,10 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.FailoverPreflight;
+import io.quorate.agent.decision.operator.OperationConflicts;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.Preflight;
 import io.quorate.agent.decision.operator.SwitchoverPostconditions;
-import io.quorate.agent.decision.operator.SwitchoverPreflight;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.rpc.ClusterViews;
@@ -50,7 +50,7 @@ final class SwitchoverCalls implements AutoCloseable {
     void switchover(String to, boolean isDryRun, String requestedBy, StreamObserver<SwitchoverProgress> reply) {
         answer(OperatorRule.SWITCHOVER, Switchover.Kind.SWITCHOVER, isDryRun, requestedBy, reply, view -> {
             Optional<NodeId> target = RequestChecks.target(to, view.state());
-            return SwitchoverPreflight.check(view, target);
+            return OperationConflicts.checkSwitchover(view, target);
         });
     }
 

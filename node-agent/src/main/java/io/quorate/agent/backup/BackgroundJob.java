@@ -1,7 +1,10 @@
 package io.quorate.agent.backup;
 
+import io.quorate.agent.operations.OperationHandle;
+import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.common.OperationKind;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.time.Duration;
@@ -9,7 +12,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -23,17 +25,20 @@ final class BackgroundJob implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundJob.class);
     /** The maximum number of runs, counting the active run and those that are queued behind it. */
     private static final int MAX_RUNS = 3;
+    /** How long the schedule waits after an operator has cancelled a run that is still due. */
+    private static final Duration POSTPONEMENT = Duration.ofHours(1);
 
     private final String name;
     private final Backoff backoff;
     private final ExecutorService thread;
-    private final AtomicInteger activeRuns = new AtomicInteger();
+    private final OperationKind kind;
+    private final RunningOperations operations;
     private final LongSupplier nanoTime;
     private final Runnable whenEnded;
     private int failures;
     private long failedAt;
     private Optional<String> failure = Optional.empty();
-    private Optional<String> phase = Optional.empty();
+    private long postponedUntil;
 
     /**
      * The retry policy of a job.
@@ -64,8 +69,17 @@ final class BackgroundJob implements AutoCloseable {
      *
      * @param name the name of the job's thread, which is also used in messages
      */
-    BackgroundJob(String name, Backoff backoff, LongSupplier nanoTime, Runnable whenEnded) {
+    BackgroundJob(
+            String name,
+            OperationKind kind,
+            RunningOperations operations,
+            Backoff backoff,
+            LongSupplier nanoTime,
+            Runnable whenEnded) {
         this.name = name;
+        this.kind = kind;
+        this.operations = operations;
+        this.postponedUntil = nanoTime.getAsLong();
         this.backoff = backoff;
         this.nanoTime = nanoTime;
         this.whenEnded = whenEnded;
@@ -73,56 +87,58 @@ final class BackgroundJob implements AutoCloseable {
     }
 
     /**
-     * Starts a scheduled run, unless another run is active or the retry delay after a failure has not passed. Returns
-     * true if the run was started.
+     * Starts a scheduled run, unless another run is active, an operation conflicts with it, or a delay has not passed.
+     * Returns true if the run was started.
      */
     synchronized boolean offer(Work work) {
         boolean isBackingOff = failures > 0
                 && nanoTime.getAsLong() - failedAt < backoff.after(failures).toNanos();
-        if (isBackingOff || activeRuns.get() > 0) {
+        if (isBackingOff
+                || nanoTime.getAsLong() - postponedUntil < 0
+                || !operations.of(kind).isEmpty()
+                || !operations.refusals(kind).isEmpty()) {
             return false;
         }
-        CompletableFuture<ActionResult<String>> unused = submit(work, text -> {});
+        CompletableFuture<ActionResult<String>> unused = submit("scheduled " + kind.id(), "", work, text -> {});
         return true;
     }
 
     /** Queues a run that an operator requested. It starts immediately, or after the active run. */
-    CompletableFuture<ActionResult<String>> submit(Work work, Consumer<String> phases) {
-        int before = activeRuns.getAndIncrement();
+    synchronized CompletableFuture<ActionResult<String>> submit(
+            String description, String requestedBy, Work work, Consumer<String> phases) {
+        int before = operations.of(kind).size();
         if (before >= MAX_RUNS) {
-            activeRuns.decrementAndGet();
             return CompletableFuture.completedFuture(ActionResult.failed("a job of type \"" + name
-                    + "\" is running, and " + (MAX_RUNS - 1) + " more are queued: try again when they have finished"));
+                    + "\" is running, and " + (MAX_RUNS - 1) + " more are queued: see 'clusterctl operations'"));
         }
         if (before > 0) {
             phases.accept("waiting for the running job of type \"" + name + "\" to finish");
         }
-        return CompletableFuture.supplyAsync(() -> run(work, phases), thread);
+        return operations
+                .run(kind, description, requestedBy, phases, thread, entry -> run(work, entry))
+                .whenComplete((result, never) -> whenEnded.run());
     }
 
-    private ActionResult<String> run(Work work, Consumer<String> phases) {
+    private ActionResult<String> run(Work work, OperationHandle entry) {
         try {
-            Optional<String> done = work.run(text -> {
-                setPhase(Optional.of(text));
-                phases.accept(text);
-            });
+            Optional<String> done = work.run(entry::phase);
             done.ifPresent(what -> LOG.atInfo().log(what));
             clearFailure();
             return ActionResult.done(done.orElse("nothing to do"));
         } catch (IOException | RuntimeException e) {
-            return ActionResult.failed(fail(e));
+            return ActionResult.failed(entry.cancellation().orElseGet(() -> fail(e)));
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
             return ActionResult.failed("the agent is shutting down");
         } finally {
-            setPhase(Optional.empty());
-            activeRuns.decrementAndGet();
-            whenEnded.run();
+            if (entry.isCancelledByOperator()) {
+                postpone();
+            }
         }
     }
 
-    private synchronized void setPhase(Optional<String> text) {
-        phase = text;
+    private synchronized void postpone() {
+        postponedUntil = nanoTime.getAsLong() + POSTPONEMENT.toNanos();
     }
 
     private synchronized String fail(Exception cause) {
@@ -165,8 +181,12 @@ final class BackgroundJob implements AutoCloseable {
     }
 
     /** Returns the current phase of the active run, if there is one. */
-    synchronized Optional<String> progress() {
-        return phase.map(text -> name + ": " + text);
+    Optional<String> progress() {
+        return operations.of(kind).stream()
+                .map(entry -> entry.snapshot().progress())
+                .filter(phase -> !phase.isEmpty())
+                .findFirst()
+                .map(phase -> name + ": " + phase);
     }
 
     /**

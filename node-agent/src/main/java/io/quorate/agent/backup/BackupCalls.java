@@ -96,15 +96,15 @@ public final class BackupCalls {
             RunBackupRequest request, String type, String requester, Consumer<String> phases) {
         if (request.getProve()) {
             commands.recordRequest("started verifying the newest backup", requester);
-            return withSchedule(backups -> backups.verify(phases));
+            return withSchedule(backups -> backups.verify(requester, phases));
         }
         if (request.getCreateStanza()) {
             commands.recordRequest("started creating the backup stanza, if it is missing", requester);
-            return withSchedule(backups -> backups.createStanza(phases));
+            return withSchedule(backups -> backups.createStanza(requester, phases));
         }
         commands.recordRequest("started a backup", requester);
-        return withSchedule(
-                backups -> backups.backUp(request.getOnlyIfDue() ? Optional.empty() : Optional.of(type), phases));
+        return withSchedule(backups ->
+                backups.backUp(request.getOnlyIfDue() ? Optional.empty() : Optional.of(type), requester, phases));
     }
 
     private <T> CompletableFuture<ActionResult<T>> withSchedule(

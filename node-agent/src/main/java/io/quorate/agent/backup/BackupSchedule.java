@@ -8,10 +8,12 @@ import io.quorate.agent.backup.model.RepositoryHealth;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.RepositoryReport;
+import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.common.OperationKind;
 import io.quorate.common.Remark;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
@@ -68,26 +70,35 @@ public final class BackupSchedule implements AutoCloseable {
     /** A cache key. Cached repository state is discarded when it changes. */
     private volatile String cacheKey = "";
 
-    private BackupSchedule(NodeId self, ClusterLog log, StatusBoard board, ServerBackups server) {
+    private BackupSchedule(
+            NodeId self, ClusterLog log, StatusBoard board, RunningOperations operations, ServerBackups server) {
         Runnable whenEnded = task::runSoon;
         this.self = self;
         this.log = log;
         this.board = board;
         this.server = server;
-        this.repository = new RepositoryMonitor(server, whenEnded);
+        this.repository = new RepositoryMonitor(server, operations, whenEnded);
         this.failures = new FailedVerifications(server);
         this.backups = new BackgroundJob(
-                "backup", new BackgroundJob.Backoff(SOON, Duration.ofMinutes(10), 1), System::nanoTime, whenEnded);
+                "backup",
+                OperationKind.BACKUP,
+                operations,
+                new BackgroundJob.Backoff(SOON, Duration.ofMinutes(10), 1),
+                System::nanoTime,
+                whenEnded);
         this.verifications = new BackgroundJob(
                 "proof",
+                OperationKind.VERIFICATION,
+                operations,
                 new BackgroundJob.Backoff(VERIFICATION_RETRY_DELAY, Duration.ofHours(12), 0),
                 System::nanoTime,
                 whenEnded);
-        this.dumps = new DumpSchedule(server, whenEnded);
+        this.dumps = new DumpSchedule(server, operations, whenEnded);
     }
 
-    public static BackupSchedule start(NodeId self, ClusterLog log, StatusBoard board, ServerBackups server) {
-        BackupSchedule schedule = new BackupSchedule(self, log, board, server);
+    public static BackupSchedule start(
+            NodeId self, ClusterLog log, StatusBoard board, RunningOperations operations, ServerBackups server) {
+        BackupSchedule schedule = new BackupSchedule(self, log, board, operations, server);
         schedule.cleanUp();
         schedule.announce(schedule.plan(BackupPlan::of).isPresent());
         schedule.task.start(INTERVAL, INTERVAL);
@@ -295,13 +306,16 @@ public final class BackupSchedule implements AutoCloseable {
      * @param type full, diff or incr; empty to take the backup that is due, if any
      * @param phases receives progress messages
      */
-    public CompletableFuture<ActionResult<String>> backUp(Optional<String> type, Consumer<String> phases) {
-        return withPlan(plan -> backups.submit(backupWork(assignment(), plan, type), phases));
+    public CompletableFuture<ActionResult<String>> backUp(
+            Optional<String> type, String requestedBy, Consumer<String> phases) {
+        return withPlan(plan -> backups.submit("backup", requestedBy, backupWork(assignment(), plan, type), phases));
     }
 
     /** Creates the pgBackRest stanza if it does not exist. */
-    public CompletableFuture<ActionResult<String>> createStanza(Consumer<String> phases) {
+    public CompletableFuture<ActionResult<String>> createStanza(String requestedBy, Consumer<String> phases) {
         return withPlan(plan -> backups.submit(
+                "creation of the backup stanza",
+                requestedBy,
                 unused -> {
                     String done = server.createStanza(plan, STALL_TIMEOUT);
                     repository.inspectSoon();
@@ -311,8 +325,9 @@ public final class BackupSchedule implements AutoCloseable {
     }
 
     /** Verifies the newest backup with a test restore. */
-    public CompletableFuture<ActionResult<String>> verify(Consumer<String> phases) {
-        return withPlan(plan -> verifications.submit(verificationWork(plan), phases));
+    public CompletableFuture<ActionResult<String>> verify(String requestedBy, Consumer<String> phases) {
+        return withPlan(plan ->
+                verifications.submit("verification of the newest backup", requestedBy, verificationWork(plan), phases));
     }
 
     private <T> CompletableFuture<ActionResult<T>> withPlan(

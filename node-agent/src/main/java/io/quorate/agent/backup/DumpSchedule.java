@@ -2,6 +2,8 @@ package io.quorate.agent.backup;
 
 import io.quorate.agent.backup.model.DumpPlan;
 import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.operations.RunningOperations;
+import io.quorate.common.OperationKind;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import java.io.IOException;
@@ -33,10 +35,12 @@ final class DumpSchedule implements AutoCloseable {
 
     private long nextDirectoryCheckNanos = System.nanoTime();
 
-    DumpSchedule(ServerBackups server, Runnable whenEnded) {
+    DumpSchedule(ServerBackups server, RunningOperations operations, Runnable whenEnded) {
         this.server = server;
         this.dumps = new BackgroundJob(
                 "dump",
+                OperationKind.DUMP,
+                operations,
                 new BackgroundJob.Backoff(Duration.ofSeconds(10), Duration.ofHours(1), 1),
                 System::nanoTime,
                 whenEnded);

@@ -7,6 +7,8 @@ import io.quorate.agent.backup.model.StanzaMissing;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.RepositoryReport;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.operations.RunningOperations;
+import io.quorate.common.OperationKind;
 import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
@@ -59,10 +61,12 @@ final class RepositoryMonitor implements AutoCloseable {
 
     private Optional<String> newestOfPrimary = Optional.empty();
 
-    RepositoryMonitor(ServerBackups server, Runnable whenEnded) {
+    RepositoryMonitor(ServerBackups server, RunningOperations operations, Runnable whenEnded) {
         this.server = server;
         this.inspections = new BackgroundJob(
                 "repository-inspection",
+                OperationKind.INSPECTION,
+                operations,
                 new BackgroundJob.Backoff(RETRY, RETRY.multipliedBy(2), 1),
                 System::nanoTime,
                 whenEnded);

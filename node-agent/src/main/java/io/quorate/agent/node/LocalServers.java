@@ -118,7 +118,7 @@ public final class LocalServers {
                         own::isServerRunning,
                         LocalDataDirectories.slotChoices(config))),
                 Optional.of(new ServerBackups(context)),
-                Optional.of(new LocalUpgrade(context)),
+                Optional.of(new LocalUpgrade(context, server.isPreparingReplacement())),
                 Optional.of(server.standbyUpgrade()),
                 server::close);
     }

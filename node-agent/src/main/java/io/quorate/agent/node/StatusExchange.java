@@ -6,6 +6,7 @@ import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.LogFormats;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.peer.GroupWatch;
 import io.quorate.agent.peer.PeerChannels;
 import io.quorate.agent.peer.StatusBoard;
@@ -13,6 +14,7 @@ import io.quorate.agent.peer.StatusReporter;
 import io.quorate.agent.postgres.archive.ServerArchive;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
+import io.quorate.common.RunningOperation;
 import io.quorate.consensus.log.LogStorage;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -38,6 +40,7 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
     private final Supplier<List<String>> problems;
     private final Supplier<List<Remark>> notes;
     private final Supplier<HealthReport> health;
+    private final RunningOperations operations;
     private volatile Optional<NodeStatus> own = Optional.empty();
     private volatile long publishedAt;
 
@@ -60,7 +63,9 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
             LocalServer local,
             Supplier<List<String>> problems,
             Supplier<List<Remark>> notes,
-            Supplier<HealthReport> health) {
+            Supplier<HealthReport> health,
+            RunningOperations operations) {
+        this.operations = operations;
         this.notes = notes;
         this.health = health;
         this.local = local;
@@ -97,7 +102,13 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
     public void publish(NodeStatus status, boolean atOnce) {
         boolean isHeld = notes.get().stream().anyMatch(note -> note.code() == ProblemCode.FORMAT_HELD);
         LogFormats formats = new LogFormats(isHeld ? storage.format() : ClusterState.FORMAT_VERSION, storage.format());
+        operations.update(status.holdsLease());
+        List<RunningOperation> running = operations.list();
+        // The other agents refuse requests by this list, so they must learn at once that an operation began or ended.
+        boolean hasChanged = !ids(running)
+                .equals(ids(own.flatMap(last -> last.remarks().operations()).orElse(List.of())));
         NodeStatus complete = status.withHealth(health.get())
+                .withOperations(running)
                 .withAgentInfo(
                         ports.httpUrl(),
                         local.acceptsTls(),
@@ -119,9 +130,13 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
                 .map(complete::withNote)
                 .orElse(complete));
         publishedAt = System.nanoTime();
-        if (atOnce) {
+        if (atOnce || hasChanged) {
             reporter.reportNow();
         }
+    }
+
+    private static List<String> ids(List<RunningOperation> operations) {
+        return operations.stream().map(RunningOperation::id).toList();
     }
 
     @Override

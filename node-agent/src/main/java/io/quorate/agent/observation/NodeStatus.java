@@ -3,6 +3,7 @@ package io.quorate.agent.observation;
 import io.quorate.common.Operation;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
+import io.quorate.common.RunningOperation;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
@@ -146,6 +147,10 @@ public record NodeStatus(
     public NodeStatus withHealth(HealthReport report) {
         return with(
                 sequence, timeline, httpUrl, acceptsTls, archived, formats, remarks.withHealth(report.forRole(role)));
+    }
+
+    public NodeStatus withOperations(List<RunningOperation> running) {
+        return with(sequence, timeline, httpUrl, acceptsTls, archived, formats, remarks.withOperations(running));
     }
 
     /** Returns a copy with one more note. */

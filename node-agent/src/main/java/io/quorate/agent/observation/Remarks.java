@@ -2,6 +2,7 @@ package io.quorate.agent.observation;
 
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
+import io.quorate.common.RunningOperation;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
  * @param isRestartPending whether parameter changes are pending a server restart
  * @param health the health report; empty for an agent of an earlier version. The text of each issue is also among the
  *     problems
+ * @param operations the agent's running operations; empty for an agent of an earlier version
  */
 public record Remarks(
         Optional<Remark> cause,
@@ -22,7 +24,8 @@ public record Remarks(
         List<Remark> notes,
         boolean isRestartPending,
         BackupReport backups,
-        Optional<HealthReport> health) {
+        Optional<HealthReport> health,
+        Optional<List<RunningOperation>> operations) {
     public static final Remarks NONE = of(List.of());
 
     public Remarks {
@@ -37,7 +40,7 @@ public record Remarks(
             List<Remark> notes,
             boolean isRestartPending,
             BackupReport backups) {
-        this(cause, problems, notes, isRestartPending, backups, Optional.empty());
+        this(cause, problems, notes, isRestartPending, backups, Optional.empty(), Optional.empty());
     }
 
     /** Creates remarks without a backup report. */
@@ -57,7 +60,8 @@ public record Remarks(
                 notes,
                 isRestartPending,
                 backups,
-                health);
+                health,
+                operations);
     }
 
     /** Returns a copy with one more note. */
@@ -68,7 +72,8 @@ public record Remarks(
                 Stream.concat(notes.stream(), Stream.of(note)).toList(),
                 isRestartPending,
                 backups,
-                health);
+                health,
+                operations);
     }
 
     /** Lists the issues as the first problems, where earlier agents and clients show them. An issue replaces the problem that it quotes. */
@@ -78,7 +83,11 @@ public record Remarks(
                         .noneMatch(issue -> issue.equals(issue.condition().issue(problem.text()))));
         List<Remark> all = Stream.concat(report.issues().stream().map(HealthIssue::remark), others)
                 .toList();
-        return new Remarks(cause, all, notes, isRestartPending, backups, Optional.of(report));
+        return new Remarks(cause, all, notes, isRestartPending, backups, Optional.of(report), operations);
+    }
+
+    Remarks withOperations(List<RunningOperation> running) {
+        return new Remarks(cause, problems, notes, isRestartPending, backups, health, Optional.of(running));
     }
 
     /** Returns the note about the progress of the long operation that is running. */

@@ -8,6 +8,7 @@ import io.quorate.agent.observation.Remarks;
 import io.quorate.common.Operation;
 import io.quorate.common.Remark;
 import io.quorate.common.status.NodeRemarks;
+import io.quorate.common.status.OperationMessages;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.ModelCodec;
 import io.quorate.consensus.model.Epoch;
@@ -88,6 +89,7 @@ public final class NodeStatusCodec {
                 .map(NodeRemarks::toProto)
                 .forEach(message::addRemarks);
         remarks.health().map(HealthReportCodec::encode).ifPresent(message::setHealth);
+        remarks.operations().map(OperationMessages::toProto).ifPresent(message::setOperations);
         if (!remarks.backups().equals(BackupReport.NONE)) {
             message.setBackups(BackupReportCodec.encode(remarks.backups()));
         }
@@ -197,7 +199,10 @@ public final class NodeStatusCodec {
                 notes.stream().map(text -> NodeRemarks.withCode(message, text)).toList(),
                 message.getRestartWaits(),
                 BackupReportCodec.decode(message.getBackups()),
-                message.hasHealth() ? Optional.of(HealthReportCodec.decode(message.getHealth())) : Optional.empty());
+                message.hasHealth() ? Optional.of(HealthReportCodec.decode(message.getHealth())) : Optional.empty(),
+                Optional.of(message.getOperations())
+                        .filter(list -> message.hasOperations())
+                        .map(OperationMessages::fromProto));
     }
 
     private static Optional<Remark> remark(io.quorate.proto.v1.NodeStatus message, String value) {

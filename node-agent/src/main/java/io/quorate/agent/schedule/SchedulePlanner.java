@@ -1,12 +1,14 @@
 package io.quorate.agent.schedule;
 
 import io.quorate.agent.api.StatusAnswer;
+import io.quorate.agent.decision.operator.OperationConflicts;
 import io.quorate.agent.decision.operator.Preflight;
 import io.quorate.agent.decision.operator.RestartPreflight;
 import io.quorate.agent.decision.operator.SwitchoverPreflight;
 import io.quorate.agent.decision.operator.TargetServer;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.common.OperationKind;
 import io.quorate.common.status.RollingRestartPlan;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
@@ -94,15 +96,19 @@ record SchedulePlanner(ClusterView view, ClusterStatus status, Survey survey) {
     /** Returns the reasons for which the immediate command would refuse the step now. */
     List<String> refusals(ScheduledTask task, Step step) {
         if (!step.isSwitchover()) {
-            return RestartPreflight.check(
-                    view, step.node(), step.action() == Action.RESTART_PRIMARY, task.mayWritesWait());
+            List<String> conflicts = OperationConflicts.refusals(view, OperationKind.RESTART, step.node());
+            return conflicts.isEmpty()
+                    ? RestartPreflight.check(
+                            view, step.node(), step.action() == Action.RESTART_PRIMARY, task.mayWritesWait())
+                    : conflicts;
         }
         return task.target()
                 .flatMap(node -> new TargetServer(view, node).refusal())
                 .map(List::of)
-                .orElseGet(() -> SwitchoverPreflight.check(view, task.target()) instanceof Preflight.Refused refused
-                        ? refused.reasons()
-                        : List.of());
+                .orElseGet(() ->
+                        OperationConflicts.checkSwitchover(view, task.target()) instanceof Preflight.Refused refused
+                                ? refused.reasons()
+                                : List.of());
     }
 
     /** Returns the target of a switchover step that has no {@link #refusals}. */

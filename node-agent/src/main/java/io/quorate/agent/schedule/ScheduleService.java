@@ -3,14 +3,12 @@ package io.quorate.agent.schedule;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.api.CheckCalls;
 import io.quorate.agent.events.Journal;
-import io.quorate.agent.loop.AgentLoop;
-import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.peer.PeerChannels;
+import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.OperatorCommands;
-import io.quorate.common.CloneOptions;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.NodeId;
@@ -20,6 +18,7 @@ import io.quorate.proto.v1.ScheduleEntry;
 import io.quorate.proto.v1.ScheduleServiceGrpc;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,16 +44,10 @@ public final class ScheduleService extends ScheduleServiceGrpc.ScheduleServiceIm
             Journal journal,
             CheckCalls checks,
             PeerChannels channels,
-            AgentLoop loop) {
+            Supplier<CompletableFuture<? extends ActionResult<?>>> restart) {
         Surveys surveys = new Surveys(self, checks, channels);
-        ScheduleRunner runner = new ScheduleRunner(
-                self,
-                views,
-                proposals,
-                journal,
-                surveys::take,
-                () -> loop.submit(ServerRequest.RESTART, CloneOptions.DEFAULT),
-                System::nanoTime);
+        ScheduleRunner runner =
+                new ScheduleRunner(self, views, proposals, journal, surveys::take, restart, System::nanoTime);
         PeriodicTask task = PeriodicTask.of(
                 "schedule",
                 runner::run,

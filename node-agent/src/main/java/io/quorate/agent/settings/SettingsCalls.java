@@ -2,6 +2,7 @@ package io.quorate.agent.settings;
 
 import io.quorate.agent.backup.schedule.CronSchedule;
 import io.quorate.agent.decision.Wording;
+import io.quorate.agent.decision.operator.OperationConflicts;
 import io.quorate.agent.decision.operator.SettingsChange;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.postgres.config.HbaLines;
@@ -10,6 +11,7 @@ import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
+import io.quorate.common.OperationKind;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.SettingsCodec;
 import io.quorate.consensus.command.ClusterCommand.ChangeSettings;
@@ -53,6 +55,7 @@ public final class SettingsCalls {
     public CompletableFuture<ChangeSettingsReply> change(ChangeSettingsRequest request) {
         commands.requireCoordinator();
         ClusterView view = views.now();
+        Refusals.require(OperationConflicts.refusals(view, OperationKind.SETTINGS_CHANGE));
         Refusals.require(new SettingsChange(view, request.getAfter()).refusals());
         ClusterState state = view.state();
         PostgresSettings wanted = settings(request);

@@ -71,6 +71,7 @@ final class Permissions {
                         "ReinitServer",
                         "UpgradeServer",
                         "RunBackup",
+                        "CancelOperation",
                         "PlanRecovery",
                         "TakeRecoveryOrder"));
     }

@@ -1,6 +1,5 @@
 package io.quorate.agent.upgrade;
 
-import io.quorate.agent.backup.restore.RestoreRun;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.ProcessWork;
 import io.quorate.agent.os.Progress;
@@ -8,50 +7,75 @@ import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.Staging;
 import io.quorate.agent.postgres.lifecycle.Attempts;
-import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
 import io.quorate.agent.upgrade.check.UpgradeCheck;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.MajorUpgrade;
-import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.agent.upgrade.staging.ReplacementDirectories;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Implements {@link MajorUpgrade} for the PostgreSQL server on this machine. */
 public final class LocalUpgrade implements MajorUpgrade {
-    private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final Duration SHORT = Duration.ofSeconds(10);
 
     private final ServerContext context;
+    private final AtomicBoolean isPreparing;
 
-    public LocalUpgrade(ServerContext context) {
+    /**
+     * Creates the adapter.
+     *
+     * @param isPreparing is set from {@link #prepare} until {@link #execute} or {@link #discard}, and keeps a start of the
+     *     server from deleting the directory that a program is writing to
+     */
+    public LocalUpgrade(ServerContext context, AtomicBoolean isPreparing) {
+        this.isPreparing = isPreparing;
         this.context = context;
     }
 
     @Override
     public ActionResult<Findings> prepare(
-            UpgradeOrder order, boolean isDryRun, Consumer<String> phases, Duration limit) {
-        return whileWorking("check the " + order.operation(), order.operation() + " check", limit, deadline -> {
-            Findings findings = new UpgradeCheck(context, order).findings(deadline);
-            if (!findings.obstacles().isEmpty() || !isPrimary()) {
-                return findings;
-            }
-            if (order.restore().isPresent()) {
-                return new RestoreRun(context, order.restore().get()).prepare(isDryRun, phases, deadline);
-            }
-            UpgradeRun run = new UpgradeRun(context, order);
-            List<String> refusals = run.prepare(deadline);
-            if (isDryRun || !refusals.isEmpty()) {
-                run.discard();
-            }
-            return new Findings(refusals, findings.warnings(), findings.returnsTo());
-        });
+            Replacement order, boolean isDryRun, Consumer<String> phases, Duration limit) {
+        String shownAs = order.operation() + (isDryRun ? " check" : "");
+        return whileWorking(
+                (isDryRun ? "check the " : "prepare the ") + order.operation(), shownAs, limit, deadline -> {
+                    new DataDirectorySwap(context).requireRenamable();
+                    ReplacementRun run = ReplacementRun.of(context, order);
+                    Findings findings = run.check(deadline);
+                    if (!findings.obstacles().isEmpty() || new UpgradeCheck(context).isStandby(deadline)) {
+                        return findings;
+                    }
+                    isPreparing.set(true);
+                    return run.prepare(findings, isDryRun, phases, deadline);
+                });
+    }
+
+    @Override
+    public ActionResult<Void> discard() {
+        if (!isPreparing.get()) {
+            return ActionResult.done();
+        }
+        try {
+            return Attempts.runAndCatch("remove the prepared data", SHORT, deadline -> {
+                for (Staging staging : Staging.values()) {
+                    if (!new DataDirectoryProcesses(staging.incoming(context.files())).killAll(SHORT)) {
+                        throw new OperationFailed("could not kill the temporary server");
+                    }
+                    new ReplacementDirectories(context, staging).discardNew();
+                }
+                return ActionResult.done();
+            });
+        } finally {
+            isPreparing.set(false);
+        }
     }
 
     /**
@@ -75,25 +99,20 @@ public final class LocalUpgrade implements MajorUpgrade {
         }
     }
 
-    private boolean isPrimary() throws SQLException {
-        try (ServerSession session = context.sessions().open(Deadline.in(CONNECT))) {
-            return !session.isTrue("SELECT pg_is_in_recovery()");
-        }
-    }
-
     @Override
-    public ActionResult<NewSystem> execute(UpgradeOrder order, Duration limit) {
+    public ActionResult<NewSystem> execute(Replacement order, Findings prepared, Duration limit) {
+        isPreparing.set(false);
         return whileWorking(
                 order.operation(),
                 order.operation(),
                 limit,
-                deadline -> new UpgradeRun(context, order).createNewData(deadline));
+                deadline -> ReplacementRun.of(context, order).createNewData(prepared, deadline));
     }
 
     @Override
-    public ActionResult<Void> analyze(UpgradeOrder order, Duration limit) {
+    public ActionResult<Void> analyze(int majorVersion, Duration limit) {
         return Attempts.runAndCatch("rebuild the planner statistics", limit, deadline -> {
-            StagedAnalyze.run(context, order.majorVersion(), deadline);
+            StagedAnalyze.run(context, majorVersion, deadline);
             return ActionResult.done();
         });
     }

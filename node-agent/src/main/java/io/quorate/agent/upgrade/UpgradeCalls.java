@@ -7,6 +7,7 @@ import io.quorate.agent.backup.restore.RestoreMessages;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.UpgradePreflight;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.GrpcResponses;
@@ -16,7 +17,8 @@ import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.agent.rpc.UpgradeStream;
 import io.quorate.agent.transport.CallerGate;
 import io.quorate.agent.upgrade.model.Findings;
-import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Replacement;
+import io.quorate.common.OperationKind;
 import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.RetainedData;
@@ -34,12 +36,19 @@ public final class UpgradeCalls {
     private final NodeId self;
     private final ClusterViews views;
     private final OperatorCommands commands;
-    private final Optional<ServerUpgrade> upgrade;
+    private final RunningOperations operations;
+    private final Optional<DataReplacement> upgrade;
 
-    public UpgradeCalls(NodeId self, ClusterViews views, OperatorCommands commands, Optional<ServerUpgrade> upgrade) {
+    public UpgradeCalls(
+            NodeId self,
+            ClusterViews views,
+            OperatorCommands commands,
+            RunningOperations operations,
+            Optional<DataReplacement> upgrade) {
         this.self = self;
         this.views = views;
         this.commands = commands;
+        this.operations = operations;
         this.upgrade = upgrade;
     }
 
@@ -48,14 +57,17 @@ public final class UpgradeCalls {
         try {
             String name = RequestChecks.requestedBy(request.getRequestedBy());
             ClusterView view = views.now();
-            List<String> refusals = UpgradePreflight.check(view, self, request.getDryRun());
+            // The three replacements have the same conflicts, and a dry run reports those of the real run.
+            List<String> conflicts = operations.refusals(OperationKind.RESTORE);
+            List<String> refusals =
+                    conflicts.isEmpty() ? UpgradePreflight.check(view, self, request.getDryRun()) : conflicts;
             if (!refusals.isEmpty() && !request.getDryRun()) {
                 commands.recordRejection(OperatorRule.UPGRADE, refusals, name);
             }
             Refusals.require(refusals);
-            UpgradeOrder order = order(request, view);
+            Replacement order = order(request, view);
             if (!request.getDryRun()) {
-                commands.recordRequest(describe(order), name);
+                commands.recordRequest(order.event(), name);
             }
             CompletableFuture<Void> unused = upgrade.map(
                             server -> server.run(order, request.getDryRun(), name, caller::sendPhase))
@@ -97,33 +109,20 @@ public final class UpgradeCalls {
         return last;
     }
 
-    private static String describe(UpgradeOrder order) {
-        if (order.restore().isPresent()) {
-            return "restoring " + order.restore().get();
-        }
-        if (order.backTo().isPresent()) {
-            return order.isUndo()
-                    ? "undoing a restore"
-                    : "returning to the data that was retained by the last upgrade or restore";
-        }
-        return "upgrading PostgreSQL to major version " + order.majorVersion()
-                + (order.keepsStandbys() ? ", keeping the standbys" : "");
-    }
-
-    private static UpgradeOrder restore(UpgradeServerRequest request, ClusterView view) {
+    private static Replacement restore(UpgradeServerRequest request, ClusterView view) {
         try {
             BackupPlan plan = BackupPlan.of(
                             view.state().postgresSettings().settings().parameters())
                     .orElseThrow(
                             () -> Refusals.refused(
                                     "backups are not configured for this cluster: run 'clusterctl backup setup' to configure a repository"));
-            return UpgradeOrder.toRestore(RestoreMessages.point(plan, request));
+            return new Replacement.Restore(RestoreMessages.point(plan, request));
         } catch (IllegalArgumentException wrong) {
             throw Refusals.invalid(String.valueOf(wrong.getMessage()));
         }
     }
 
-    private static UpgradeOrder keepingStandbys(UpgradeServerRequest request) {
+    private static Replacement keepingStandbys(UpgradeServerRequest request) {
         int version = request.getReleaseKeepingStandbys();
         if (version < 1 || (request.getRelease() != 0 && request.getRelease() != version)) {
             throw Refusals.invalid(
@@ -141,10 +140,10 @@ public final class UpgradeCalls {
             throw Refusals.refused(
                     "--keep-standbys requires TLS, because the agents send each other the system catalogs with the password hashes: enable TLS for the agents and clusterctl, or omit the option");
         }
-        return UpgradeOrder.keepingStandbys(version, request.getShowsWarnings());
+        return new Replacement.Upgrade(version, true, true, request.getShowsWarnings());
     }
 
-    private UpgradeOrder order(UpgradeServerRequest request, ClusterView view) {
+    private Replacement order(UpgradeServerRequest request, ClusterView view) {
         if (request.getReleaseKeepingStandbys() != 0) {
             return keepingStandbys(request);
         }
@@ -164,10 +163,10 @@ public final class UpgradeCalls {
             throw Refusals.invalid("invalid value \"" + request.getRelease()
                     + "\" for release: expected a PostgreSQL major version, such as 18");
         }
-        return UpgradeOrder.toVersion(request.getRelease(), request.getLink(), request.getShowsWarnings());
+        return new Replacement.Upgrade(request.getRelease(), request.getLink(), false, request.getShowsWarnings());
     }
 
-    private UpgradeOrder toRetained(UpgradeServerRequest request, ClusterView view) {
+    private Replacement toRetained(UpgradeServerRequest request, ClusterView view) {
         DatabaseReplacement replacement = request.getUndoRestore()
                 ? ReturnTarget.ofUndo(view.state().replacements())
                         .orElseThrow(() -> Refusals.refused("there is no restore to undo: "
@@ -185,6 +184,6 @@ public final class UpgradeCalls {
             throw Refusals.refused("the retained data is on " + replacement.holder()
                     + ": run 'clusterctl switchover --to " + replacement.holder() + "' first");
         }
-        return UpgradeOrder.toRetained(replacement.before(), request.getUndoRestore(), request.getShowsWarnings());
+        return new Replacement.Rollback(replacement.before(), request.getUndoRestore(), request.getShowsWarnings());
     }
 }

@@ -1,28 +1,24 @@
 package io.quorate.agent.upgrade;
 
-import io.quorate.agent.backup.engine.RestoredData;
-import io.quorate.agent.backup.restore.RestoreRun;
 import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
-import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.Staging;
 import io.quorate.agent.postgres.format.ControlData;
-import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.upgrade.check.UpgradeCheck;
 import io.quorate.agent.upgrade.check.UserFileCopier;
-import io.quorate.agent.upgrade.model.MajorUpgrade.NewSystem;
-import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Findings;
+import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.agent.upgrade.staging.ReplacementDirectories;
 import io.quorate.agent.upgrade.staging.UpgradeServerConfig;
 import io.quorate.agent.upgrade.standby.StandbyImage;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.sql.SQLException;
@@ -30,27 +26,32 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Creates the data for another major version next to the current data, using pg_upgrade. */
-public final class UpgradeRun {
+public final class UpgradeRun extends ReplacementRun {
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final int MOST_JOBS = 8;
-    private static final String EXTENSIONS = "update_extensions.sql";
 
-    private final ServerContext context;
-    private final UpgradeOrder order;
-    private final ReplacementDirectories directories;
+    private final Replacement.Upgrade order;
     private final ServerFiles old;
-    private final Path fresh;
 
-    public UpgradeRun(ServerContext context, UpgradeOrder order) {
-        this.context = context;
+    public UpgradeRun(ServerContext context, Replacement.Upgrade order) {
+        super(context, Staging.UPGRADE);
         this.order = order;
-        Staging staging = stagingOf(order);
-        this.directories = new ReplacementDirectories(context, staging);
         this.old = new ServerFiles(
-                staging.outgoing(context.files()), context.files().state());
-        this.fresh = staging.incoming(context.files());
+                Staging.UPGRADE.outgoing(context.files()), context.files().state());
+    }
+
+    @Override
+    Findings check(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException {
+        return new UpgradeCheck(context).ofUpgrade(order, deadline);
+    }
+
+    @Override
+    Findings prepare(Findings checked, boolean isDryRun, Consumer<String> phases, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        return new Findings(prepare(deadline), checked.warnings(), Optional.empty());
     }
 
     /**
@@ -60,9 +61,6 @@ public final class UpgradeRun {
     public List<String> prepare(Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         ReplacementDirectories.clear(context);
-        if (order.backTo().isPresent()) {
-            return List.of();
-        }
         PostgresPrograms later = context.programs().forMajorVersion(order.majorVersion(), deadline);
         try (ServerSession session = context.sessions().open(deadline.atMost(CONNECT))) {
             new EmptySystem(context, order.majorVersion()).create(session, deadline);
@@ -97,47 +95,13 @@ public final class UpgradeRun {
         }
     }
 
-    /** Removes everything that a dry run has created. */
-    public void discard() throws IOException {
-        directories.discardNew();
-    }
-
-    /**
-     * Creates the new data. The primary's server must be down. Until this method returns, the old data is unchanged
-     * except for its path.
-     */
-    public NewSystem createNewData(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        new DataDirectorySwap(context).requireRenamable();
-        ControlData control = context.programs().controlData(context.files().data(), deadline);
-        if (!control.isShutDownAsPrimary()) {
-            throw new OperationNotStarted(
-                    "PostgreSQL was not shut down cleanly (its state is '" + control.state() + "'); try again");
-        }
-        FileTime stoppedAt = Files.getLastModifiedTime(context.files().control());
-        Optional<RestoredData.Recovered> restored = order.restore().isPresent()
-                ? Optional.of(new RestoreRun(context, order.restore().get())
-                        .recover(order.recoveryPlan().orElseThrow(), deadline))
-                : Optional.empty();
-        long after = order.backTo().isPresent()
-                ? useRetained(order.backTo().get())
-                : restored.isPresent() ? restored.get().system() : upgrade(deadline);
-        new StandingFence(fresh).restore();
-        int majorVersion = DataDirectoryProbe.majorVersion(fresh)
-                .orElseThrow(() -> new OperationFailed("the new data in " + fresh + " has no PG_VERSION"));
-        NewSystem made = new NewSystem(
-                control.systemIdentifier(),
-                after,
-                majorVersion,
-                extensions(),
-                restored.map(RestoredData.Recovered::result),
-                order.keepsStandbys() ? captureImage(control, stoppedAt, deadline) : List.of());
-        directories.markComplete();
-        return made;
-    }
-
     /** Writes the standby image. Returns a warning if that fails, because the standbys can still be cloned. */
-    private List<String> captureImage(ControlData before, FileTime stoppedAt, Deadline deadline)
+    @Override
+    List<String> finish(ControlData before, FileTime stoppedAt, Deadline deadline)
             throws OperationFailed, InterruptedException {
+        if (!order.keepsStandbys()) {
+            return List.of();
+        }
         ControlData after = context.programs()
                 .forMajorVersion(order.majorVersion(), deadline)
                 .controlData(fresh, deadline);
@@ -152,34 +116,8 @@ public final class UpgradeRun {
         }
     }
 
-    /**
-     * Moves the script that updates extensions to the state directory, and returns its path. pg_upgrade writes its
-     * scripts to its working directory; the one that would remove the old data is deleted.
-     */
-    private Optional<Path> extensions() throws IOException {
-        context.writer().delete(fresh.resolve("delete_old_cluster.sh"));
-        Path written = fresh.resolve(EXTENSIONS);
-        if (Files.notExists(written)) {
-            return Optional.empty();
-        }
-        Path kept = context.files().state().resolve(EXTENSIONS);
-        context.writer().write(kept, Files.readAllBytes(written));
-        context.writer().delete(written);
-        return Optional.of(kept);
-    }
-
-    private long useRetained(long system) throws IOException, OperationFailed {
-        Path kept = ReplacementDirectories.retained(context, system)
-                .orElseThrow(
-                        () -> new OperationNotStarted("the data of database system " + Long.toUnsignedString(system)
-                                + " no longer exists next to " + context.files().data()));
-        directories.begin(Optional.empty());
-        directories.moveOld();
-        context.writer().rename(kept, fresh);
-        return system;
-    }
-
-    private long upgrade(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+    @Override
+    Created create(Findings prepared, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         PostgresPrograms later = context.programs().forMajorVersion(order.majorVersion(), deadline);
         List<String> arguments = arguments(old.data(), deadline);
         directories.begin(Optional.of(order.majorVersion()));
@@ -203,9 +141,10 @@ public final class UpgradeRun {
         }
         new UserFileCopier(context.writer()).copy(old.data(), fresh);
         new UpgradeServerConfig(context).keepOriginLimit(fresh);
-        return DataDirectoryProbe.systemIdentifier(
+        long system = DataDirectoryProbe.systemIdentifier(
                         new ServerFiles(fresh, context.files().state()))
                 .orElseThrow(() -> new OperationFailed("pg_upgrade did not create pg_control in " + fresh));
+        return new Created(system, Optional.empty());
     }
 
     private List<String> arguments(Path from, Deadline deadline) throws OperationFailed, InterruptedException {
@@ -226,10 +165,5 @@ public final class UpgradeRun {
             arguments.add("--link");
         }
         return arguments;
-    }
-
-    /** Returns the staging directories that the request uses. */
-    private static Staging stagingOf(UpgradeOrder order) {
-        return order.restore().isPresent() || order.backTo().isPresent() ? Staging.RESTORE : Staging.UPGRADE;
     }
 }

@@ -6,6 +6,7 @@ import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.ServerRequest;
+import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.peer.ScriptedLog;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
@@ -82,6 +83,7 @@ public final class ApiFixture implements AutoCloseable {
                 board,
                 views,
                 new OperatorCommands(log, notes::add),
+                new RunningOperations(self, views::now, notes::add),
                 recovery.apply(log),
                 withoutServer(self, log),
                 (order, options) -> take(order),

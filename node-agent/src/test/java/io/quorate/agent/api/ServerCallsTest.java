@@ -68,7 +68,10 @@ final class ServerCallsTest {
         assertThat(agent.call().restartServer(RESTART)).isNotNull();
 
         assertThat(agent.serverRequests).containsExactly(ServerRequest.RESTART);
-        assertThat(agent.notes).containsExactly(Note.requested(TestCluster.EPOCH, "restarting PostgreSQL", "anna"));
+        assertThat(agent.notes)
+                .startsWith(Note.requested(TestCluster.EPOCH, "restarting PostgreSQL", "anna"))
+                .extracting(Note::what)
+                .endsWith("the restart of PostgreSQL succeeded");
     }
 
     @Test

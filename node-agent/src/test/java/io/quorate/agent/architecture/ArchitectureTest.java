@@ -35,6 +35,7 @@ class ArchitectureTest {
             "io.quorate.agent.fencing",
             "io.quorate.agent.events",
             "io.quorate.agent.postgres",
+            "io.quorate.agent.operations",
             "io.quorate.agent.postgres.datadir",
             "io.quorate.agent.postgres.session",
             "io.quorate.agent.postgres.wal",

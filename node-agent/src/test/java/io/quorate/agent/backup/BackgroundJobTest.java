@@ -2,7 +2,10 @@ package io.quorate.agent.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.operations.Registries;
+import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.common.OperationKind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,8 +24,14 @@ class BackgroundJobTest {
     };
 
     private final AtomicLong now = new AtomicLong();
+    private final RunningOperations operations = Registries.alone();
     private final BackgroundJob chore = new BackgroundJob(
-            "backup", new BackgroundJob.Backoff(Duration.ofSeconds(10), Duration.ofSeconds(30), 1), now::get, () -> {});
+            "backup",
+            OperationKind.BACKUP,
+            operations,
+            new BackgroundJob.Backoff(Duration.ofSeconds(10), Duration.ofSeconds(30), 1),
+            now::get,
+            () -> {});
 
     @AfterEach
     void close() {
@@ -30,7 +39,7 @@ class BackgroundJobTest {
     }
 
     private ActionResult<String> run(BackgroundJob.Work work) throws Exception {
-        return chore.submit(work, phase -> {}).get(20, TimeUnit.SECONDS);
+        return chore.submit("backup", "anna", work, phase -> {}).get(20, TimeUnit.SECONDS);
     }
 
     @Test
@@ -56,14 +65,36 @@ class BackgroundJobTest {
     }
 
     @Test
+    void a_cancelled_run_is_no_failure_and_postpones_the_schedule() throws Exception {
+        CountDownLatch started = new CountDownLatch(1);
+        CompletableFuture<ActionResult<String>> result = chore.submit(
+                "backup",
+                "anna",
+                phases -> {
+                    started.countDown();
+                    return Optional.of("ended: " + new CountDownLatch(1).await(20, TimeUnit.SECONDS));
+                },
+                phase -> {});
+        assertThat(started.await(20, TimeUnit.SECONDS)).isTrue();
+
+        assertThat(operations.cancel(OperationKind.BACKUP, "bob")).isEmpty();
+
+        assertThat(result.get(10, TimeUnit.SECONDS)).isEqualTo(ActionResult.failed("the backup was cancelled by bob"));
+        assertThat(chore.hasFailed()).isFalse();
+        assertThat(chore.offer(FAILING)).isFalse();
+        now.set(Duration.ofHours(1).toNanos());
+        assertThat(chore.offer(FAILING)).isTrue();
+    }
+
+    @Test
     void queues_a_limited_number_of_operator_requests_behind_the_running_job() throws Exception {
         CountDownLatch end = new CountDownLatch(1);
         BackgroundJob.Work slow = phases -> Optional.of("ended: " + end.await(20, TimeUnit.SECONDS));
         List<String> reportedPhases = new ArrayList<>();
         assertThat(chore.offer(slow)).isTrue();
         assertThat(chore.offer(slow)).isFalse();
-        CompletableFuture<ActionResult<String>> second = chore.submit(slow, reportedPhases::add);
-        CompletableFuture<ActionResult<String>> third = chore.submit(slow, reportedPhases::add);
+        CompletableFuture<ActionResult<String>> second = chore.submit("backup", "anna", slow, reportedPhases::add);
+        CompletableFuture<ActionResult<String>> third = chore.submit("backup", "anna", slow, reportedPhases::add);
 
         assertThat(run(slow)).isInstanceOf(ActionResult.Failed.class);
         assertThat(reportedPhases).containsOnly("waiting for the running job of type \"backup\" to finish");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.backup.model.DumpPlan;
 import io.quorate.agent.backup.schedule.CronSchedule;
 import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.operations.Registries;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ class DumpScheduleIT {
                     Optional.of(new DumpPlan(mountPoint.toString(), CronSchedule.parse("0 2 * * *"), 1, 0, 0));
             Instant now = Instant.now();
             Instant later = now.plus(Duration.ofHours(7));
-            try (DumpSchedule schedule = new DumpSchedule(node.backups(), ended::release)) {
+            try (DumpSchedule schedule = new DumpSchedule(node.backups(), Registries.alone(), ended::release)) {
                 schedule.check(false, plan, now);
                 assertThat(ended.tryAcquire(1, TimeUnit.MINUTES)).isTrue();
                 assertThat(schedule.alarms(plan, later)).as("on a standby").isEmpty();

@@ -114,7 +114,8 @@ class HttpReferenceTest {
                 List.of(),
                 true,
                 new BackupReport(true, age, age, age, Optional.of(1L), List.of(), Set.of()),
-                Optional.of(new HealthReport(true, List.of(), Optional.of(1L), Optional.of(1L))));
+                Optional.of(new HealthReport(true, List.of(), Optional.of(1L), Optional.of(1L))),
+                Optional.empty());
         NodeSnapshotBuilder primary = NodeSnapshotBuilder.primary()
                 .state(ClusterStates.quorum(ClusterStates.healthy())
                         .change()

@@ -10,6 +10,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.quorate.agent.api.ApiFixture;
 import io.quorate.agent.api.ClusterService;
 import io.quorate.agent.events.Journal;
+import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.peer.LoopbackAgents;
 import io.quorate.agent.peer.ProposalRouter;
 import io.quorate.agent.peer.Topologies;
@@ -148,11 +149,13 @@ final class ThreeAgentsTest {
     private LoopbackAgents.Agent start(NodeId node) {
         ClusterLog log = logs.log(node);
         return agents.start(node, log, (board, router) -> {
+            ClusterViews views = new ClusterViews(node, log, board, Duration.ofMillis(500), System::nanoTime);
             ClusterService service = new ClusterService(
                     new ApiIdentity("orders", node, "0.1.0"),
-                    log,
                     board,
-                    Journal.NONE,
+                    views,
+                    new OperatorCommands(log, Journal.NONE),
+                    new RunningOperations(node, views::now, Journal.NONE),
                     ApiFixture.withoutRecovery(node, log),
                     ApiFixture.withoutServer(node, log),
                     (order, options) -> CompletableFuture.completedFuture(ActionResult.failed("there is no server")),
@@ -160,7 +163,6 @@ final class ThreeAgentsTest {
                     Optional.empty(),
                     ApiFixture.withoutValidation(node),
                     ApiFixture.withoutSecrets(node),
-                    Duration.ofMillis(500),
                     System::nanoTime);
             closeables.add(service);
             return List.of(service);

@@ -11,7 +11,7 @@ import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.MajorUpgrade;
-import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.consensus.model.ClusterStates;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -82,15 +82,23 @@ class UpgradeReadinessIT {
     }
 
     private Findings check(TestServer node, boolean isDryRun) {
-        return node.done(node.upgrade().prepare(order(), isDryRun, phase -> {}, LIMIT));
+        return prepare(node, order(), isDryRun);
     }
 
-    private String obstaclesOf(UpgradeOrder order, boolean isDryRun) {
-        return obstacles(a.done(a.upgrade().prepare(order, isDryRun, phase -> {}, LIMIT)));
+    private static Findings prepare(TestServer node, Replacement order, boolean isDryRun) {
+        Findings findings = node.done(node.upgrade().prepare(order, isDryRun, phase -> {}, LIMIT));
+        if (isDryRun || !findings.obstacles().isEmpty()) {
+            node.done(node.upgrade().discard());
+        }
+        return findings;
     }
 
-    private UpgradeOrder order() {
-        return UpgradeOrder.toVersion(target, false, true);
+    private String obstaclesOf(Replacement order, boolean isDryRun) {
+        return obstacles(prepare(a, order, isDryRun));
+    }
+
+    private Replacement order() {
+        return new Replacement.Upgrade(target, false, false, true);
     }
 
     private static String obstacles(Findings findings) {
@@ -108,7 +116,7 @@ class UpgradeReadinessIT {
         Findings findings = check(a, false);
         assertThat(findings.obstacles()).isEmpty();
         a.done(a.server().stopFast(LIMIT));
-        MajorUpgrade.NewSystem made = a.done(a.upgrade().execute(order(), LIMIT));
+        MajorUpgrade.NewSystem made = a.done(a.upgrade().execute(order(), findings, LIMIT));
         a.server()
                 .updateClusterState(ClusterStates.bootstrapped()
                         .change()
@@ -209,10 +217,10 @@ class UpgradeReadinessIT {
             throws IOException, InterruptedException {
         install(14, 15);
         backedUp.start("");
-        UpgradeOrder restore = UpgradeOrder.toRestore(RestorePoint.of(backedUp.plan, backupLabel()));
+        Replacement restore = new Replacement.Restore(RestorePoint.of(backedUp.plan, backupLabel()));
         long old = Long.parseLong(
                 a.query("SELECT system_identifier FROM pg_control_system()").get(0));
-        UpgradeOrder back = UpgradeOrder.toRetained(old, false, true);
+        Replacement back = new Replacement.Rollback(old, false, true);
         Findings unused = upgrade();
         assertThat(obstaclesOf(restore, true)).isEmpty();
 

@@ -72,6 +72,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -88,6 +89,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     private final StandbyUpgrade standbyUpgrade;
     private final Rebuilds rebuilds;
     private final ArchiveCatchUp catchUp;
+    private final AtomicBoolean isPreparingReplacement = new AtomicBoolean();
 
     /** True once it is certain that no program of an earlier agent or an earlier operation is still running. */
     private volatile boolean isNoProgramLeft;
@@ -131,6 +133,11 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     /** Returns the parts that the features of this server, such as backups and settings, are built from. */
     public ServerContext context() {
         return context;
+    }
+
+    /** Returns the flag with which a restore or an upgrade protects the data that it is preparing. */
+    public AtomicBoolean isPreparingReplacement() {
+        return isPreparingReplacement;
     }
 
     /** Returns the check of whether the data directory belongs to the cluster. */
@@ -231,7 +238,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
             killLeftoverProgramsOnce();
             // Read this before the system identifier, because updateClusterState writes them in the opposite order.
             boolean mayBeRecorded = isHolder;
-            ReplacementDirectories.settleAll(context, own.clusterSystem(), mayBeRecorded);
+            ReplacementDirectories.settleAll(context, own.clusterSystem(), mayBeRecorded, isPreparingReplacement.get());
             FinalArchiveMark.record(context);
             return new ServerStart(context).run(isOtherPrimaryUp, limit);
         });

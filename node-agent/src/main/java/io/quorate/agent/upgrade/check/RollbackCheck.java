@@ -7,7 +7,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.upgrade.model.Findings;
-import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.agent.upgrade.staging.ReplacementDirectories;
 import io.quorate.agent.upgrade.staging.RetainedData;
 import java.io.IOException;
@@ -27,10 +27,10 @@ final class RollbackCheck {
     private final long system;
     private final int present;
 
-    RollbackCheck(ServerContext context, UpgradeOrder order, int presentVersion) {
+    RollbackCheck(ServerContext context, Replacement.Rollback order, int presentVersion) {
         this.context = context;
         this.isUndo = order.isUndo();
-        this.system = order.backTo().orElseThrow();
+        this.system = order.system();
         this.present = presentVersion;
     }
 

@@ -5,10 +5,9 @@ import io.quorate.agent.postgres.config.SettingsValidation;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
-import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.upgrade.model.Findings;
-import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Replacement;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -17,35 +16,33 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Checks on one node, primary or standby, whether the data can be replaced by an upgrade, a restore or a rollback,
+ * Checks on one node, primary or standby, whether the data can be replaced by an upgrade or a rollback,
  * before anything is prepared.
  */
 public final class UpgradeCheck {
     private static final Duration CONNECT = Duration.ofSeconds(5);
 
     private final ServerContext context;
-    private final UpgradeOrder order;
 
-    public UpgradeCheck(ServerContext context, UpgradeOrder order) {
+    public UpgradeCheck(ServerContext context) {
         this.context = context;
-        this.order = order;
     }
 
-    public Findings findings(Deadline deadline)
+    public Findings ofUpgrade(Replacement.Upgrade order, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        new DataDirectorySwap(context).requireRenamable();
-        if (order.restore().isPresent()) {
-            // RestoreRun checks the rest on the primary.
-            return Findings.NONE;
-        }
-        int present = DataDirectoryProbe.majorVersion(context.files().data())
+        return new UpgradeReadiness(context, order, presentVersion()).run(deadline);
+    }
+
+    public Findings ofRollback(Replacement.Rollback order, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        RollbackCheck check = new RollbackCheck(context, order, presentVersion());
+        return isStandby(deadline) ? check.checkStandby(deadline) : check.checkPrimary(deadline);
+    }
+
+    private int presentVersion() throws OperationFailed {
+        return DataDirectoryProbe.majorVersion(context.files().data())
                 .orElseThrow(() -> new OperationFailed(
                         "there is no data directory in " + context.files().data()));
-        if (order.backTo().isPresent()) {
-            RollbackCheck check = new RollbackCheck(context, order, present);
-            return isStandby(deadline) ? check.checkStandby(deadline) : check.checkPrimary(deadline);
-        }
-        return new UpgradeReadiness(context, order, present).run(deadline);
     }
 
     /**
@@ -69,7 +66,7 @@ public final class UpgradeCheck {
     }
 
     /** Returns true if this node is a standby, which is cloned again regardless of what the primary does. */
-    private boolean isStandby(Deadline deadline) throws SQLException {
+    public boolean isStandby(Deadline deadline) throws SQLException {
         try (ServerSession session = context.sessions().open(deadline.atMost(CONNECT))) {
             return session.isTrue("SELECT pg_is_in_recovery()");
         }

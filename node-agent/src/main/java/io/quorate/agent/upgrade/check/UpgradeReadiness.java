@@ -15,7 +15,7 @@ import io.quorate.agent.postgres.rejoin.SourceSize;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.agent.upgrade.model.Findings;
-import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.agent.upgrade.standby.StandbyUpgrade;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
@@ -62,7 +62,7 @@ final class UpgradeReadiness {
     private final int target;
     private final UpgradeFindings found = new UpgradeFindings();
 
-    UpgradeReadiness(ServerContext context, UpgradeOrder order, int presentVersion) {
+    UpgradeReadiness(ServerContext context, Replacement.Upgrade order, int presentVersion) {
         this.context = context;
         this.isLinked = order.isLinked();
         this.keepsStandbys = order.keepsStandbys();

@@ -18,10 +18,13 @@ public interface MajorUpgrade {
      * Checks what prevents the operation on this node and what will not work as before, with the remedies. The server
      * keeps running.
      *
-     * @param isDryRun whether this is a dry run, which leaves nothing behind; otherwise {@link #execute} follows
+     * @param isDryRun whether this is a dry run. {@link #discard} must follow, unless {@link #execute} does
      * @param phases receives progress messages for the operator
      */
-    ActionResult<Findings> prepare(UpgradeOrder order, boolean isDryRun, Consumer<String> phases, Duration limit);
+    ActionResult<Findings> prepare(Replacement order, boolean isDryRun, Consumer<String> phases, Duration limit);
+
+    /** Removes what {@link #prepare} has created, after it has stopped the temporary servers that use those files. */
+    ActionResult<Void> discard();
 
     /**
      * Creates the new data while the primary's server is down after a clean shutdown. If this fails, the next start
@@ -29,13 +32,13 @@ public interface MajorUpgrade {
      *
      * @return the result to record in the Raft log
      */
-    ActionResult<NewSystem> execute(UpgradeOrder order, Duration limit);
+    ActionResult<NewSystem> execute(Replacement order, Findings prepared, Duration limit);
 
     /** Abandons the new data because it will never be recorded in the Raft log. The next start uses the old data. */
     ActionResult<Void> abandon();
 
     /** Rebuilds the planner statistics in stages on the running primary. */
-    ActionResult<Void> analyze(UpgradeOrder order, Duration limit);
+    ActionResult<Void> analyze(int majorVersion, Duration limit);
 
     /**
      * The database system that an operation has created.

@@ -58,11 +58,14 @@ public final class ReplacementDirectories {
     /**
      * Applies {@link #settle} to both pairs of directories. {@link #clear} ensures that only one of them holds the
      * current data.
+     *
+     * @param isPreparing true if an operation is writing the new data while the server runs. It removes that data itself
      */
-    public static void settleAll(ServerContext context, Optional<Long> clusterSystem, boolean mayBeRecorded)
+    public static void settleAll(
+            ServerContext context, Optional<Long> clusterSystem, boolean mayBeRecorded, boolean isPreparing)
             throws IOException, OperationFailed, InterruptedException {
         for (Staging staging : Staging.values()) {
-            new ReplacementDirectories(context, staging).settle(clusterSystem, mayBeRecorded);
+            new ReplacementDirectories(context, staging).settle(clusterSystem, mayBeRecorded, isPreparing);
         }
     }
 
@@ -119,7 +122,7 @@ public final class ReplacementDirectories {
      * @param mayBeRecorded true if this node still holds the lease under which it may have proposed the new data
      * @throws OperationFailed if the Raft log may still accept the new data; the lease must end first
      */
-    void settle(Optional<Long> clusterSystem, boolean mayBeRecorded)
+    void settle(Optional<Long> clusterSystem, boolean mayBeRecorded, boolean isPreparing)
             throws IOException, OperationFailed, InterruptedException {
         if (hasSystem(clusterSystem, fresh)
                 && !hasSystem(clusterSystem, context.files())
@@ -139,7 +142,7 @@ public final class ReplacementDirectories {
         if (Files.exists(old.data())) {
             cleanUp(this::retainOld);
         }
-        if (!mayBeAccepted(mayBeRecorded)) {
+        if (!isPreparing && !mayBeAccepted(mayBeRecorded)) {
             cleanUp(this::discardNew);
         }
     }

@@ -76,6 +76,13 @@ final class DiskSwitchoverTest {
                 Stream.of(conditions).map(each -> each.issue("detail")).toList(),
                 Optional.empty(),
                 Optional.empty());
-        return new Remarks(Optional.empty(), List.of(), List.of(), false, BackupReport.NONE, Optional.of(report));
+        return new Remarks(
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                false,
+                BackupReport.NONE,
+                Optional.of(report),
+                Optional.empty());
     }
 }

@@ -6,7 +6,7 @@ import io.quorate.agent.adoption.AdoptionPreflight;
 import io.quorate.agent.adoption.SlotChoices;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
-import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Replacement;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ class UnsupportedVersionIT {
             Files.createDirectories(node.dataFile("global"));
             Files.createFile(node.dataFile("global/pg_control"));
             Files.writeString(node.dataFile("PG_VERSION"), "17\n");
-            UpgradeOrder order = UpgradeOrder.toVersion(99, false, true);
+            Replacement order = new Replacement.Upgrade(99, false, false, true);
             assertThat(node.done(node.upgrade().prepare(order, true, phase -> {}, LIMIT))
                             .obstacles())
                     .anyMatch(text -> text.startsWith(REFUSAL));

@@ -8,7 +8,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.upgrade.UpgradeRun;
-import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
@@ -118,7 +118,8 @@ class LocalConnectionsIT {
         ServerContext context = a.server().context();
         int version = DataDirectoryProbe.majorVersion(a.settings().data()).orElseThrow();
 
-        assertThat(new UpgradeRun(context, UpgradeOrder.toVersion(version, false, true)).prepare(Deadline.in(LIMIT)))
+        assertThat(new UpgradeRun(context, new Replacement.Upgrade(version, false, false, true))
+                        .prepare(Deadline.in(LIMIT)))
                 .isEmpty();
 
         servers.await(() -> psql(socket, "postgres").contains("no password supplied"), a::endOfLog);

@@ -97,7 +97,7 @@ public final class TestServer {
     }
 
     public MajorUpgrade upgrade() {
-        return new LocalUpgrade(server.context());
+        return new LocalUpgrade(server.context(), server.isPreparingReplacement());
     }
 
     /** Observes the server, and retries if it answers late. See {@link TestServers#observe}. */

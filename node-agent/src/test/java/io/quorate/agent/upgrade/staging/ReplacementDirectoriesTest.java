@@ -19,7 +19,8 @@ import io.quorate.agent.postgres.datadir.Staging;
 import io.quorate.agent.postgres.rejoin.RetainedDataReport;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import io.quorate.agent.upgrade.UpgradeRun;
-import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Findings;
+import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -96,7 +97,7 @@ class ReplacementDirectoriesTest {
     }
 
     private void settle(long clusters, boolean isHolder) throws IOException, OperationFailed, InterruptedException {
-        ReplacementDirectories.settleAll(context, Optional.of(clusters), isHolder);
+        ReplacementDirectories.settleAll(context, Optional.of(clusters), isHolder, false);
     }
 
     private void assertInUse(String version) throws IOException {
@@ -410,9 +411,9 @@ class ReplacementDirectoriesTest {
                 """);
         // Like a postmaster, the first sleep is not a descendant of pg_upgrade.
         writeProgram("pg_upgrade", "(sleep 60 >/dev/null 2>&1 &); touch started; exec sleep 60");
-        UpgradeRun upgrade = new UpgradeRun(context, UpgradeOrder.toVersion(18, false, true));
+        UpgradeRun upgrade = new UpgradeRun(context, new Replacement.Upgrade(18, false, false, true));
 
-        assertThatThrownBy(() -> upgrade.createNewData(Deadline.in(Duration.ofSeconds(5))))
+        assertThatThrownBy(() -> upgrade.createNewData(Findings.NONE, Deadline.in(Duration.ofSeconds(5))))
                 .isInstanceOf(OperationFailed.class);
 
         assertThat(staging.resolve("started")).exists();

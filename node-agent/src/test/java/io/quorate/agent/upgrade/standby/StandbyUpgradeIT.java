@@ -18,8 +18,9 @@ import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.rejoin.LinkedDirectories;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.MajorUpgrade;
-import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.common.CloneOptions;
 import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.Epoch;
@@ -237,7 +238,7 @@ class StandbyUpgradeIT {
     }
 
     private String standbyWarnings() {
-        return b.done(b.upgrade().prepare(UpgradeOrder.keepingStandbys(target, true), true, phase -> {}, LIMIT))
+        return b.done(b.upgrade().prepare(new Replacement.Upgrade(target, true, true, true), true, phase -> {}, LIMIT))
                 .warnings()
                 .toString();
     }
@@ -290,16 +291,16 @@ class StandbyUpgradeIT {
     }
 
     private DatabaseReplacement upgradePrimary() {
-        UpgradeOrder order = UpgradeOrder.keepingStandbys(target, true);
+        Replacement order = new Replacement.Upgrade(target, true, true, true);
         assertThat(a.done(a.upgrade().prepare(order, false, phase -> {}, LIMIT)).obstacles())
                 .isEmpty();
         a.done(a.server().stopFast(LIMIT));
-        MajorUpgrade.NewSystem made = a.done(a.upgrade().execute(order, LIMIT));
+        MajorUpgrade.NewSystem made = a.done(a.upgrade().execute(order, Findings.NONE, LIMIT));
         assertThat(made.warnings()).isEmpty();
         a.server().ownData().setClusterSystem(made.after());
         a.done(a.server().startFenced(LIMIT));
         servers.promote(a, 3);
-        a.done(a.upgrade().analyze(order, LIMIT));
+        a.done(a.upgrade().analyze(target, LIMIT));
         assertThat(a.query("SELECT attname FROM pg_stats WHERE tablename = 't'"))
                 .containsExactly("i");
         a.execute("INSERT INTO t VALUES (9999)");

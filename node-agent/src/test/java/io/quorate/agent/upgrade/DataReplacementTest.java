@@ -7,15 +7,19 @@ import static io.quorate.consensus.model.ClusterStates.healthy;
 import static io.quorate.consensus.model.ClusterStates.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.events.Note;
+import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.MajorUpgrade;
-import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Replacement;
+import io.quorate.common.OperationKind;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
@@ -27,13 +31,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-public class ServerUpgradeTest {
-    private static final UpgradeOrder ORDER = UpgradeOrder.toVersion(18, false, true);
+public class DataReplacementTest {
+    private static final Replacement ORDER = new Replacement.Upgrade(18, false, false, true);
     private static final long NEXT_SYSTEM = 77;
 
     private final StateLog log = new StateLog(quorum(healthy())
@@ -43,8 +48,11 @@ public class ServerUpgradeTest {
     private final Server server = new Server();
     private final List<String> phases = new ArrayList<>();
     private Supplier<Map<NodeId, SeenStatus>> statuses = Map::of;
-    private final ServerUpgrade upgrade =
-            new ServerUpgrade(NODE_A, log, () -> statuses.get(), log::propose, server, this::restart);
+    private final List<Note> events = new CopyOnWriteArrayList<>();
+    private final RunningOperations operations = new RunningOperations(
+            NODE_A, () -> new ClusterView(log.applied().state(), Map.of(), SeenStatus.FRESH), events::add);
+    private final DataReplacement upgrade =
+            new DataReplacement(NODE_A, log, () -> statuses.get(), log::propose, operations, server, this::restart);
 
     @AfterEach
     void close() {
@@ -107,12 +115,49 @@ public class ServerUpgradeTest {
 
         assertThat(keepStandbys()).isInstanceOf(ActionResult.Done.class);
 
-        assertThat(refusals).singleElement().asString().contains("ANALYZE", "pg_cancel_backend");
+        assertThat(refusals)
+                .singleElement()
+                .asString()
+                .contains("ANALYZE", "anna", "operations cancel analyze@" + NODE_A);
     }
 
     private ActionResult<Findings> keepStandbys() {
-        return upgrade.run(UpgradeOrder.keepingStandbys(18, true), false, "anna", phases::add)
+        return upgrade.run(new Replacement.Upgrade(18, true, true, true), false, "anna", phases::add)
                 .join();
+    }
+
+    @Test
+    void a_cancellation_before_the_stop_leaves_the_server_running_and_removes_the_prepared_data() {
+        server.whilePreparing = () -> operations.cancel(OperationKind.UPGRADE, "bob");
+
+        assertThat(reason(run(false))).isEqualTo("the upgrade to PostgreSQL 18 was cancelled by bob");
+
+        assertThat(server.done).containsExactly("prepare");
+        assertThat(server.isDiscarded).isTrue();
+        assertThat(events).extracting(Note::what).containsExactly("the upgrade to PostgreSQL 18 was cancelled by bob");
+    }
+
+    @Test
+    void a_cancellation_after_the_stop_is_refused() {
+        List<String> refusals = new ArrayList<>();
+        server.whileMaking =
+                () -> operations.cancel(OperationKind.UPGRADE, "bob").ifPresent(refusals::add);
+
+        assertThat(run(false)).isInstanceOf(ActionResult.Done.class);
+
+        assertThat(refusals).singleElement().asString().contains("cannot be cancelled", "running pg_upgrade");
+    }
+
+    @Test
+    void a_failure_is_recorded_in_the_event_log_but_that_of_a_dry_run_is_not() {
+        server.obstacles = List.of("not enough disk space");
+
+        assertThat(List.of(run(true), run(false))).hasOnlyElementsOfType(ActionResult.Failed.class);
+
+        assertThat(events).singleElement().satisfies(event -> {
+            assertThat(event.what()).isEqualTo("the upgrade to PostgreSQL 18 failed: not enough disk space");
+            assertThat(event.requestedBy()).isEqualTo("anna");
+        });
     }
 
     @Test
@@ -128,7 +173,7 @@ public class ServerUpgradeTest {
     void a_client_that_shows_no_warnings_gets_them_as_phases() {
         server.warnings = List.of(new Findings.Warning("run ANALYZE", false));
 
-        assertThat(upgrade.run(UpgradeOrder.toVersion(18, false, false), false, "anna", phases::add)
+        assertThat(upgrade.run(new Replacement.Upgrade(18, false, false, false), false, "anna", phases::add)
                         .join())
                 .isInstanceOf(ActionResult.Done.class);
         assertThat(phases).contains("warning: run ANALYZE");
@@ -139,7 +184,7 @@ public class ServerUpgradeTest {
         server.warnings = List.of(new Findings.Warning("changes will be lost", true));
 
         assertThat(run(true)).isInstanceOf(ActionResult.Done.class);
-        assertThat(reason(upgrade.run(UpgradeOrder.toVersion(18, false, false), true, "anna", phases::add)
+        assertThat(reason(upgrade.run(new Replacement.Upgrade(18, false, false, false), true, "anna", phases::add)
                         .join()))
                 .startsWith("changes will be lost");
     }
@@ -188,6 +233,8 @@ public class ServerUpgradeTest {
         private final List<String> done = new ArrayList<>();
         private List<String> obstacles = List.of();
         private List<Findings.Warning> warnings = List.of();
+        private boolean isDiscarded;
+        private Runnable whilePreparing = () -> {};
         private Runnable whileMaking = () -> {};
         private Runnable whileAnalyzing = () -> {};
         private ActionResult<NewSystem> made =
@@ -195,20 +242,27 @@ public class ServerUpgradeTest {
 
         @Override
         public ActionResult<Findings> prepare(
-                UpgradeOrder order, boolean isCheckOnly, Consumer<String> phases, Duration limit) {
+                Replacement order, boolean isCheckOnly, Consumer<String> phases, Duration limit) {
             done.add("prepare");
+            whilePreparing.run();
             return ActionResult.done(new Findings(obstacles, warnings, Optional.empty()));
         }
 
         @Override
-        public ActionResult<NewSystem> execute(UpgradeOrder order, Duration limit) {
+        public ActionResult<Void> discard() {
+            isDiscarded = !Thread.currentThread().isInterrupted();
+            return ActionResult.done();
+        }
+
+        @Override
+        public ActionResult<NewSystem> execute(Replacement order, Findings prepared, Duration limit) {
             done.add("make");
             whileMaking.run();
             return made;
         }
 
         @Override
-        public ActionResult<Void> analyze(UpgradeOrder order, Duration limit) {
+        public ActionResult<Void> analyze(int majorVersion, Duration limit) {
             done.add("analyze");
             whileAnalyzing.run();
             return ActionResult.failed("rebuild the planner statistics: connection lost");

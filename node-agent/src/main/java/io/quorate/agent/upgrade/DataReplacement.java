@@ -1,13 +1,16 @@
 package io.quorate.agent.upgrade;
 
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.operations.OperationHandle;
+import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.MajorUpgrade;
 import io.quorate.agent.upgrade.model.MajorUpgrade.NewSystem;
-import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Replacement;
+import io.quorate.common.OperationKind;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.ClusterState;
@@ -23,7 +26,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -36,9 +38,8 @@ import org.slf4j.LoggerFactory;
  * single Raft log entry makes the new data the cluster's data. After any failure before that entry, the next start uses
  * the old data.
  */
-public final class ServerUpgrade implements AutoCloseable {
-    /** The logger is not named after this class, because its name appears in the agent log during a restore too. */
-    private static final Logger LOG = LoggerFactory.getLogger(ServerUpgrade.class);
+public final class DataReplacement implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(DataReplacement.class);
 
     /** The maximum length of a rejection message, which is sent in a gRPC trailer that is limited to 8 kB. */
     private static final int MAX_REFUSAL_LENGTH = 5000;
@@ -60,8 +61,9 @@ public final class ServerUpgrade implements AutoCloseable {
     private final KeptStandbys standbys;
     private final ReplacementProposer proposer;
     private final ExecutorService thread;
-    private final AtomicBoolean isInProgress = new AtomicBoolean();
-    private volatile boolean isAnalyzing;
+    private final RunningOperations operations;
+    /** False if the last upgrade could not write a standby image, so that all standbys are cloned. Confined to the thread. */
+    private boolean hasStandbyImage;
 
     /**
      * Restarts the node's server and runs an action while the server is down. The action receives a callback for
@@ -72,15 +74,17 @@ public final class ServerUpgrade implements AutoCloseable {
         CompletableFuture<ActionResult<List<PendingRestart>>> around(Consumer<Consumer<String>> whileDown);
     }
 
-    public ServerUpgrade(
+    public DataReplacement(
             NodeId self,
             ClusterLog log,
             Supplier<Map<NodeId, SeenStatus>> statuses,
             Proposals proposals,
+            RunningOperations operations,
             MajorUpgrade server,
             Restart restart) {
         this.self = self;
         this.log = log;
+        this.operations = operations;
         this.server = server;
         this.restart = restart;
         this.standbys = new KeptStandbys(log, statuses);
@@ -89,99 +93,116 @@ public final class ServerUpgrade implements AutoCloseable {
     }
 
     /**
-     * Starts the data replacement. Never blocks, and the future never completes exceptionally.
+     * Starts the data replacement, which can be cancelled until it stops the server. Never blocks, and the future never completes exceptionally.
      *
      * @param isDryRun true to only check for obstacles; on a standby, that is the only step
      * @param phases receives a message for the operator at the start of each phase
      * @return the findings, or a failure that lists the obstacles or the error; after a failure, the old data is in use
      */
     public CompletableFuture<ActionResult<Findings>> run(
-            UpgradeOrder order, boolean isDryRun, String requestedBy, Consumer<String> phases) {
-        if (!isInProgress.compareAndSet(false, true)) {
-            return CompletableFuture.completedFuture(ActionResult.failed(
-                    isAnalyzing
-                            ? "the last upgrade is still running ANALYZE: wait for it, or run SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE application_name = 'vacuumdb'"
-                            : "another data replacement, or a check for one, is already in progress"));
+            Replacement order, boolean isDryRun, String requestedBy, Consumer<String> phases) {
+        return operations
+                .<Findings>track(
+                        isDryRun ? OperationKind.REPLACEMENT_CHECK : order.kind(),
+                        (isDryRun ? "dry run of the " : "") + order.description(),
+                        requestedBy,
+                        phases,
+                        entry -> CompletableFuture.supplyAsync(
+                                () -> run(new Request(order, requestedBy, entry), isDryRun), thread))
+                .thenCompose(result -> !isDryRun
+                                && result instanceof ActionResult.Done<Findings> done
+                                && order instanceof Replacement.Upgrade upgrade
+                                && upgrade.keepsStandbys()
+                        ? analyze(upgrade, requestedBy, phases, done.value())
+                        : CompletableFuture.completedFuture(result));
+    }
+
+    private record Request(Replacement order, String requestedBy, OperationHandle entry) {}
+
+    private ActionResult<Findings> run(Request request, boolean isDryRun) {
+        try {
+            ActionResult<Findings> prepared = request.entry().interruptibly(() -> prepare(request, isDryRun));
+            if (isDryRun || !(prepared instanceof ActionResult.Done<Findings> done)) {
+                return prepared;
+            }
+            return request.entry().commit() ? replace(request, done.value()) : ActionResult.failed("cancelled");
+        } finally {
+            if (server.discard() instanceof ActionResult.Failed<Void> failed) {
+                logWarning(request.order(), "could not " + failed.reason());
+            }
         }
-        return CompletableFuture.supplyAsync(() -> run(new Request(order, requestedBy, phases), isDryRun), thread)
-                .handle((result, bug) -> {
-                    isAnalyzing = false;
-                    isInProgress.set(false);
-                    if (bug != null) {
-                        LOG.atError()
-                                .setCause(bug)
-                                .log("the {} failed with an unexpected exception", order.operation());
-                        return ActionResult.failed("internal error: " + bug);
+    }
+
+    private ActionResult<Findings> prepare(Request request, boolean isDryRun) {
+        request.entry().phase("checking " + self);
+        boolean isLong = request.order() instanceof Replacement.Restore && !isDryRun;
+        ActionResult<Findings> prepared =
+                server.prepare(request.order(), isDryRun, request.entry()::phase, isLong ? STALL_TIMEOUT : CHECK);
+        List<String> obstacles = prepared instanceof ActionResult.Done<Findings> done
+                ? obstacles(done.value(), request.order())
+                : List.of();
+        return obstacles.isEmpty() ? prepared : ActionResult.failed(refusal(obstacles));
+    }
+
+    private ActionResult<Findings> replace(Request request, Findings findings) {
+        if (!request.order().showsWarnings()) {
+            // Older clients print only the phases, so send each warning as a phase.
+            findings.warnings().forEach(warning -> request.entry().phase("warning: " + warning.text()));
+        }
+        findings.warnings().forEach(warning -> logWarning(request.order(), warning.text()));
+        AtomicReference<NewSystem> recorded = new AtomicReference<>();
+        if (change(request, findings, recorded::set) instanceof ActionResult.Failed<Void> failed) {
+            return ActionResult.failed(failed.reason()
+                    + (recorded.get() != null
+                                    && request.order() instanceof Replacement.Upgrade upgrade
+                                    && upgrade.keepsStandbys()
+                            ? analyzeHint(upgrade)
+                            : ""));
+        }
+        NewSystem system = Objects.requireNonNull(recorded.get());
+        hasStandbyImage = system.warnings().isEmpty();
+        return ActionResult.done(
+                system.recovered().map(findings::with).orElse(findings).withWarnings(system.warnings()));
+    }
+
+    /**
+     * Rebuilds the planner statistics as an operation of its own, which does not prevent a switchover. A failure is only
+     * a warning, because the upgrade itself has succeeded.
+     */
+    private CompletableFuture<ActionResult<Findings>> analyze(
+            Replacement.Upgrade order, String requestedBy, Consumer<String> phases, Findings findings) {
+        return operations
+                .<Void>run(OperationKind.ANALYZE, "ANALYZE after the upgrade", requestedBy, phases, thread, entry -> {
+                    if (hasStandbyImage) {
+                        entry.phase(self + " accepts writes; waiting up to " + KeptStandbys.WAIT_LIMIT.toSeconds()
+                                + " s for the standbys");
+                        standbys.await(KeptStandbys.WAIT_LIMIT);
                     }
-                    return result;
+                    entry.phase(self + " accepts writes; running ANALYZE in stages");
+                    return server.analyze(order.majorVersion(), ANALYZE_TIMEOUT)
+                                    instanceof ActionResult.Failed<Void> failed
+                            ? ActionResult.failed("could not " + failed.reason())
+                            : ActionResult.done();
+                })
+                .thenApply(result -> {
+                    if (!(result instanceof ActionResult.Failed<Void> failed)) {
+                        return ActionResult.done(findings);
+                    }
+                    String warning = failed.reason() + analyzeHint(order);
+                    logWarning(order, warning);
+                    return ActionResult.done(findings.withWarnings(List.of(warning)));
                 });
     }
 
-    private record Request(UpgradeOrder order, String requestedBy, Consumer<String> phases) {}
-
-    private ActionResult<Findings> run(Request request, boolean isDryRun) {
-        request.phases().accept("checking " + self);
-        boolean isLong = request.order().restore().isPresent() && !isDryRun;
-        ActionResult<Findings> prepared =
-                server.prepare(request.order(), isDryRun, request.phases(), isLong ? STALL_TIMEOUT : CHECK);
-        if (prepared instanceof ActionResult.Failed<Findings> failed) {
-            return ActionResult.failed(failed.reason());
-        }
-        Findings findings = ((ActionResult.Done<Findings>) prepared).value();
-        List<String> obstacles = obstacles(findings, request.order());
-        if (!obstacles.isEmpty()) {
-            return ActionResult.failed(refusal(obstacles));
-        }
-        if (isDryRun) {
-            return prepared;
-        }
-        if (!request.order().showsWarnings()) {
-            // Older clients print only the phases, so send each warning as a phase.
-            findings.warnings().forEach(warning -> request.phases().accept("warning: " + warning.text()));
-        }
-        findings.warnings().forEach(warning -> logWarning(request, warning.text()));
-        AtomicReference<NewSystem> recorded = new AtomicReference<>();
-        Request planned = new Request(request.order().after(findings), request.requestedBy(), request.phases());
-        if (change(planned, recorded::set) instanceof ActionResult.Failed<Void> failed) {
-            boolean lacksStatistics = recorded.get() != null && request.order().keepsStandbys();
-            return ActionResult.failed(failed.reason() + (lacksStatistics ? analyzeHint(request) : ""));
-        }
-        NewSystem system = Objects.requireNonNull(recorded.get());
-        return ActionResult.done(system.recovered()
-                .map(findings::with)
-                .orElse(findings)
-                .withWarnings(request.order().keepsStandbys() ? analyze(request, system) : List.of())
-                .withWarnings(system.warnings()));
-    }
-
-    /** Rebuilds the planner statistics. Returns a warning if that fails, because the upgrade itself has succeeded. */
-    private List<String> analyze(Request request, NewSystem system) {
-        // A warning means that there is no standby image, so all standbys are cloned.
-        if (system.warnings().isEmpty()) {
-            request.phases()
-                    .accept(self + " accepts writes; waiting up to " + KeptStandbys.WAIT_LIMIT.toSeconds()
-                            + " s for the standbys");
-            standbys.await(KeptStandbys.WAIT_LIMIT);
-        }
-        isAnalyzing = true;
-        request.phases().accept(self + " accepts writes; running ANALYZE in stages");
-        if (server.analyze(request.order(), ANALYZE_TIMEOUT) instanceof ActionResult.Failed<Void> failed) {
-            String warning = "could not " + failed.reason() + analyzeHint(request);
-            logWarning(request, warning);
-            return List.of(warning);
-        }
-        return List.of();
-    }
-
-    private static String analyzeHint(Request request) {
+    private static String analyzeHint(Replacement.Upgrade order) {
         return "; to rebuild the planner statistics, run vacuumdb "
-                + String.join(" ", StagedAnalyze.options(request.order().majorVersion()));
+                + String.join(" ", StagedAnalyze.options(order.majorVersion()));
     }
 
-    private void logWarning(Request request, String text) {
+    private void logWarning(Replacement order, String text) {
         LOG.atWarn()
                 .addKeyValue("node", self)
-                .addKeyValue("operation", request.order().operation())
+                .addKeyValue("operation", order.operation())
                 .log(text);
     }
 
@@ -189,7 +210,7 @@ public final class ServerUpgrade implements AutoCloseable {
      * Returns the obstacles, including severe warnings if the client is an older one. An older client shows only
      * obstacles before it asks for confirmation, so it must not get past a severe warning.
      */
-    private static List<String> obstacles(Findings findings, UpgradeOrder order) {
+    private static List<String> obstacles(Findings findings, Replacement order) {
         List<String> obstacles = new ArrayList<>(findings.obstacles());
         findings.warnings().stream()
                 .filter(warning -> warning.isSevere() && !order.showsWarnings())
@@ -208,11 +229,11 @@ public final class ServerUpgrade implements AutoCloseable {
         return text + (shown < obstacles.size() ? "; and " + (obstacles.size() - shown) + " more obstacles" : "");
     }
 
-    private ActionResult<Void> change(Request request, Consumer<NewSystem> recorded) {
-        request.phases().accept("stopping PostgreSQL");
+    private ActionResult<Void> change(Request request, Findings prepared, Consumer<NewSystem> recorded) {
+        request.entry().phase("stopping PostgreSQL");
         CompletableFuture<Optional<String>> outcome = new CompletableFuture<>();
         ActionResult<List<PendingRestart>> restarted = restart.around(
-                        phase -> outcome.complete(whileDown(request, phase, recorded)))
+                        phase -> outcome.complete(whileDown(request, prepared, phase, recorded)))
                 .join();
         Optional<String> failure = outcome.getNow(Optional.of("PostgreSQL was not stopped"));
         if (failure.isPresent()) {
@@ -232,11 +253,12 @@ public final class ServerUpgrade implements AutoCloseable {
      * Builds and records the new data while the server is down. Runs on the operation thread. Returns an error message,
      * or empty on success.
      */
-    private Optional<String> whileDown(Request request, Consumer<String> operation, Consumer<NewSystem> recorded) {
+    private Optional<String> whileDown(
+            Request request, Findings prepared, Consumer<String> operation, Consumer<NewSystem> recorded) {
         ClusterState state = log.applied().state();
         Epoch epoch = state.lastEpoch();
-        reportPhase(request, operation, describeWork(request.order()));
-        ActionResult<NewSystem> made = server.execute(request.order(), STALL_TIMEOUT);
+        reportPhase(request, operation, request.order().work());
+        ActionResult<NewSystem> made = server.execute(request.order(), prepared, STALL_TIMEOUT);
         if (made instanceof ActionResult.Failed<NewSystem> failed) {
             return Optional.of(failed.reason());
         }
@@ -255,25 +277,18 @@ public final class ServerUpgrade implements AutoCloseable {
                     "could not determine whether the cluster has switched to the new data: check the outcome with 'clusterctl events'");
         }
         recorded.accept(system);
-        system.warnings().forEach(warning -> logWarning(request, warning));
-        system.recovered().ifPresent(result -> request.phases().accept(result.summary()));
+        system.warnings().forEach(warning -> logWarning(request.order(), warning));
+        system.recovered().ifPresent(result -> request.entry().phase(result.summary()));
         system.extensions()
-                .ifPresent(script -> request.phases()
-                        .accept("newer versions of extensions are available: to update them, run psql -f " + script
+                .ifPresent(script -> request.entry()
+                        .phase("newer versions of extensions are available: to update them, run psql -f " + script
                                 + " on " + self + " as a superuser"));
         reportPhase(request, operation, "starting PostgreSQL");
         return Optional.empty();
     }
 
-    private static String describeWork(UpgradeOrder order) {
-        if (order.restore().isPresent()) {
-            return "replaying WAL up to " + order.restore().get();
-        }
-        return order.backTo().isPresent() ? "switching back to the retained data" : "running pg_upgrade";
-    }
-
     private static void reportPhase(Request request, Consumer<String> operation, String phase) {
-        request.phases().accept(phase);
+        request.entry().phase(phase);
         operation.accept(request.order().operation() + ": " + phase);
     }
 
