@@ -22,6 +22,7 @@ final class AgentCall<Q, P> {
     private final boolean isQuery;
     private final boolean usesSocket;
     private final ClientCall<Q, P> call;
+    private final Runnable endWait;
 
     AgentCall(Channels channels, Endpoint endpoint, MethodDescriptor<Q, P> method, Deadline deadline) {
         this(channels, endpoint, method, CallOptions.DEFAULT.withDeadline(deadline));
@@ -36,6 +37,8 @@ final class AgentCall<Q, P> {
         this.call = socket.isPresent()
                 ? new SocketCall<>(socket.get(), endpoint, method, Objects.requireNonNull(options.getDeadline()))
                 : channels.to(endpoint).newCall(method, options);
+        this.endWait = channels.waits()
+                .begin("the agent at " + endpoint + " has not completed the request " + method.getBareMethodName());
     }
 
     /**
@@ -70,6 +73,7 @@ final class AgentCall<Q, P> {
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
+                        endWait.run();
                         onEnd.accept(new CallResult(endpoint, status, trailers, wasGivenToConnection()));
                     }
                 },
@@ -94,6 +98,7 @@ final class AgentCall<Q, P> {
     }
 
     void cancel() {
+        endWait.run();
         call.cancel("no longer needed", null);
     }
 

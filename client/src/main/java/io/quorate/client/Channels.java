@@ -22,6 +22,7 @@ final class Channels implements AutoCloseable {
     private final UnaryOperator<OkHttpChannelBuilder> customizer;
     private Optional<LocalSocket> socket;
     private volatile Optional<Endpoint> localAgent = Optional.empty();
+    private WaitListener waits = reason -> () -> {};
 
     /**
      * Creates an empty set of channels.
@@ -65,6 +66,14 @@ final class Channels implements AutoCloseable {
     /** Records which endpoint belongs to the agent behind the socket. Any thread may call this. */
     void noteLocalAgent(Endpoint endpoint) {
         localAgent = Optional.of(endpoint);
+    }
+
+    WaitListener waits() {
+        return waits;
+    }
+
+    void reportWaitsTo(WaitListener listener) {
+        waits = listener;
     }
 
     /** Makes all later calls use direct connections. */

@@ -138,6 +138,11 @@ public final class ClusterClient implements AutoCloseable {
         this.patience = patience;
     }
 
+    /** Reports each later request, and each wait for a coordinator, to the listener. */
+    public void reportWaitsTo(WaitListener listener) {
+        channels.reportWaitsTo(listener);
+    }
+
     /**
      * Returns the cluster status, querying all agents in parallel. The status has the source QUORUM if a majority
      * confirmed it. Otherwise it has the source PARTIAL, and is merged from what the reachable agents know. Endpoints

@@ -71,7 +71,7 @@ final class CoordinatorSearch {
                 patience.news().accept(obstacle);
                 isReported = true;
             }
-        } while (backOff(end));
+        } while (backOff(end, obstacle));
         return new Outcome.Unreached<>(obstacle);
     }
 
@@ -165,13 +165,16 @@ final class CoordinatorSearch {
     }
 
     /** Sleeps before the next round. Returns false if the deadline has passed or the thread was interrupted. */
-    private static boolean backOff(Deadline end) {
+    private boolean backOff(Deadline end, String obstacle) {
+        Runnable endWait = channels.waits().begin(obstacle);
         try {
             TimeUnit.MILLISECONDS.sleep(Math.min(BACKOFF_MS, Math.max(0, end.timeRemaining(TimeUnit.MILLISECONDS))));
             return !end.isExpired();
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return false;
+        } finally {
+            endWait.run();
         }
     }
 }

@@ -49,7 +49,9 @@ final class Exchange<P> {
             return result;
         }
         // If the preceding queries used the local socket, this call has to open the connection.
+        Runnable endWait = channels.waits().begin("the agent at " + endpoint + " has not accepted a connection");
         awaitReady(channels.to(endpoint), deadline.minimum(Deadline.after(RECONNECT_MS, TimeUnit.MILLISECONDS)));
+        endWait.run();
         return send(new AgentCall<>(channels, endpoint, method, deadline), endpoint, request, deadline, progress);
     }
 

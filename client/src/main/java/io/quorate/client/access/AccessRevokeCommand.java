@@ -7,8 +7,8 @@ import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.FormatWait;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.invocation.UsageException;
 import io.quorate.client.output.DisplayNames;
 import io.quorate.client.output.JsonText;
@@ -129,16 +129,14 @@ final class AccessRevokeCommand implements Callable<Integer> {
         Set<String> unconfirmed = new TreeSet<>();
         status.getMembersList()
                 .forEach(member -> unconfirmed.add(member.getMember().getName()));
-        Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
-        do {
-            client.nodeAccess(status, unconfirmed, waiting.requestTimeout(NODE_TIMEOUT))
-                    .forEach((node, outcome) -> {
-                        if (outcome instanceof Outcome.Done<NodeAccess> done
-                                && done.value().getRevocationsList().contains(stored)) {
-                            unconfirmed.remove(node);
-                        }
-                    });
-        } while (!unconfirmed.isEmpty() && waiting.pauseBeforeRetry());
+        ProgressWait wait = invocation.progressWait(TIMEOUT);
+        wait.until(() -> client.nodeAccess(status, unconfirmed, wait.requestTimeout(NODE_TIMEOUT)), answers -> {
+            unconfirmed.removeIf(node -> answers.get(node) instanceof Outcome.Done<NodeAccess> done
+                    && done.value().getRevocationsList().contains(stored));
+            return ProgressWait.anyOf(unconfirmed.stream()
+                    .map(node -> node + " has not confirmed the revocation")
+                    .toList());
+        });
         return unconfirmed;
     }
 

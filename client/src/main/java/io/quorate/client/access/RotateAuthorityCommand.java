@@ -7,8 +7,8 @@ import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.FormatWait;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.invocation.UsageException;
 import io.quorate.client.output.DisplayNames;
 import io.quorate.client.output.JsonText;
@@ -23,6 +23,7 @@ import io.quorate.proto.v1.StatusSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -44,8 +45,6 @@ final class RotateAuthorityCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
-    /** A step normally takes less than this, so shorter waits are not reported. */
-    private static final Duration QUIET_TIME = Duration.ofSeconds(3);
 
     private final Invocation invocation;
 
@@ -144,32 +143,35 @@ final class RotateAuthorityCommand implements Callable<Integer> {
         }
     }
 
+    /** The state of the rotation, and what it is waiting for if it is running. */
+    private record Observation(RotationState state, String reason) {
+        Optional<String> obstacle() {
+            return state == RotationState.RUNNING
+                    ? Optional.of(reason.isEmpty() ? "the rotation is running" : "the rotation is waiting: " + reason)
+                    : Optional.empty();
+        }
+    }
+
     private RotationState await(String authority) {
-        Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
-        String printed = "";
-        do {
-            // The agent on this node replaces the client certificate file at each step.
-            try (ClusterClient client = invocation.reconnect()) {
-                Outcome<ClusterStatus> outcome = client.status(waiting.requestTimeout(STATUS_TIMEOUT));
-                String reason = outcome.obstacle().orElse("no majority of the agents is responding");
-                if (outcome instanceof Outcome.Done<ClusterStatus> done
-                        && done.value().getSource() == StatusSource.STATUS_SOURCE_QUORUM) {
-                    RotationState state =
-                            RotationState.of(authority, done.value().getAccess());
-                    if (state != RotationState.RUNNING) {
-                        return state;
-                    }
-                    reason = obstacles(client, done.value());
-                }
-                if (!reason.isEmpty()
-                        && !reason.equals(printed)
-                        && waiting.elapsed().compareTo(QUIET_TIME) > 0) {
-                    printed = reason;
-                    invocation.progress("the rotation is waiting: " + reason);
-                }
+        ProgressWait wait = invocation.progressWait(TIMEOUT);
+        Observation last =
+                wait.until(() -> observe(authority, wait.requestTimeout(STATUS_TIMEOUT)), Observation::obstacle);
+        last.obstacle().ifPresent(invocation::progress);
+        return last.state();
+    }
+
+    private Observation observe(String authority, Duration timeout) {
+        // The agent on this node replaces the client certificate file at each step.
+        try (ClusterClient client = invocation.reconnect()) {
+            Outcome<ClusterStatus> outcome = client.status(timeout);
+            if (outcome instanceof Outcome.Done<ClusterStatus> done
+                    && done.value().getSource() == StatusSource.STATUS_SOURCE_QUORUM) {
+                RotationState state = RotationState.of(authority, done.value().getAccess());
+                return new Observation(state, state == RotationState.RUNNING ? obstacles(client, done.value()) : "");
             }
-        } while (waiting.pauseBeforeRetry());
-        return RotationState.RUNNING;
+            return new Observation(
+                    RotationState.RUNNING, outcome.obstacle().orElse("no majority of the agents is responding"));
+        }
     }
 
     private static String obstacles(ClusterClient client, ClusterStatus status) {

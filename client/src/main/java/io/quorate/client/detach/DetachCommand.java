@@ -18,6 +18,8 @@ import io.quorate.proto.v1.StatusSource;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -40,6 +42,9 @@ public final class DetachCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private final Invocation invocation;
+
+    /** The latest known state of the detach, which outlasts the agents. */
+    private ClusterRelease seen = ClusterRelease.getDefaultInstance();
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -123,28 +128,32 @@ public final class DetachCommand implements Callable<Integer> {
 
     /** Polls until the detach has finished. The agents exit soon afterwards, so a late poll may get no response. */
     private ExitCode await(ClusterClient client, ClusterRelease begun, Optional<String> directory, Timeouts waiting) {
-        ClusterRelease seen = begun;
+        seen = begun;
         ProgressWait wait = invocation.progressWait(TIMEOUT);
-        boolean isKnown;
-        do {
-            Optional<ClusterStatus> now =
+        Supplier<ClusterStatus> poll = () -> {
+            ClusterStatus now =
                     client.status(invocation.atLeast(QUERY_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> done
-                            ? Optional.of(done.value())
-                            : Optional.empty();
-            // Trust only a confirmed status, because a node that was down may not know of the detach or its completion.
-            isKnown = now.filter(status -> status.getSource() == StatusSource.STATUS_SOURCE_QUORUM)
-                    .isPresent();
-            if (isKnown && !now.orElseThrow().hasRelease()) {
-                invocation.progress(
-                        "clusterctl: the detach was cancelled by another request; the cluster keeps running");
-                return ExitCode.REFUSED;
+                            ? done.value()
+                            : ClusterStatus.getDefaultInstance();
+            if (now.hasRelease()) {
+                seen = now.getRelease();
             }
-            seen = now.filter(ClusterStatus::hasRelease)
-                    .map(ClusterStatus::getRelease)
-                    .orElse(seen);
-            now.ifPresent(status -> wait.observe(status, begun.getHolder()));
-        } while (!seen.getIsFinished() && wait.pauseBeforeRetry());
-        return printResult(seen, isKnown, directory, waiting);
+            wait.observe(now, begun.getHolder());
+            return now;
+        };
+        // Trust only a confirmed status, because a node that was down may not know of the detach or its completion.
+        Predicate<ClusterStatus> isKnown = now -> now.getSource() == StatusSource.STATUS_SOURCE_QUORUM;
+        Predicate<ClusterStatus> isCancelled = isKnown.and(now -> !now.hasRelease());
+        ClusterStatus last = wait.until(
+                poll,
+                now -> isCancelled.test(now) || seen.getIsFinished()
+                        ? Optional.empty()
+                        : Optional.of("the detach has not finished"));
+        if (isCancelled.test(last)) {
+            invocation.progress("clusterctl: the detach was cancelled by another request; the cluster keeps running");
+            return ExitCode.REFUSED;
+        }
+        return printResult(seen, isKnown.test(last), directory, waiting);
     }
 
     private ExitCode printResult(ClusterRelease last, boolean isKnown, Optional<String> directory, Timeouts waiting) {

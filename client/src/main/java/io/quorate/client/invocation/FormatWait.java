@@ -9,8 +9,11 @@ import io.quorate.proto.v1.StatusSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -40,24 +43,25 @@ public final class FormatWait {
                 || obstacle(first.value()).isEmpty()) {
             return answer;
         }
-        ClusterStatus status = first.value();
-        String printed = "";
-        for (Optional<String> reason = obstacle(status); reason.isPresent(); reason = obstacle(status)) {
-            if (!reason.get().equals(printed)) {
-                printed = reason.get();
-                invocation.progress("clusterctl: " + printed + "; waiting for up to "
-                        + limit.left().plusMillis(999).toSeconds() + " s");
-            }
-            if (!limit.pauseBeforeRetry()) {
-                return status.getSource() == StatusSource.STATUS_SOURCE_QUORUM
-                        ? new Outcome.Refused<>(printed + "; nothing was changed")
-                        : new Outcome.Unreached<>(
-                                "the cluster has no quorum, and " + printed + "; nothing was changed");
-            }
+        ProgressWait wait = invocation.fixedWait(limit.left());
+        AtomicReference<ClusterStatus> seen = new AtomicReference<>(first.value());
+        Supplier<ClusterStatus> poll = () -> {
             // Agents restart during an upgrade, so a failed request does not end the wait.
-            if (client.status(SILENT_AGENT_TIMEOUT) instanceof Outcome.Done<ClusterStatus> next) {
-                status = next.value();
+            if (wait.hasWaited() && client.status(SILENT_AGENT_TIMEOUT) instanceof Outcome.Done<ClusterStatus> next) {
+                seen.set(next.value());
             }
+            return Objects.requireNonNull(seen.get());
+        };
+        ClusterStatus status = wait.until(
+                poll,
+                FormatWait::obstacle,
+                reason -> invocation.progress("clusterctl: " + reason + "; waiting for up to "
+                        + limit.left().plusMillis(999).toSeconds() + " s"));
+        Optional<String> reason = obstacle(status).map(text -> text + "; nothing was changed");
+        if (reason.isPresent()) {
+            return status.getSource() == StatusSource.STATUS_SOURCE_QUORUM
+                    ? new Outcome.Refused<>(reason.get())
+                    : new Outcome.Unreached<>("the cluster has no quorum, and " + reason.get());
         }
         invocation.restartClock();
         return new Outcome.Done<>(status);

@@ -28,6 +28,7 @@ public final class Invocation {
     private final Logger transportLogger = Logger.getLogger("io.grpc");
     private final Shell shell;
     private final GlobalOptions options;
+    private final Heartbeat heartbeat;
     private Optional<AccessFile> accessFile = Optional.empty();
     private boolean isAccessFileKnown;
     private Optional<Access> access = Optional.empty();
@@ -36,6 +37,7 @@ public final class Invocation {
     public Invocation(Shell shell, GlobalOptions options) {
         this.shell = shell;
         this.options = options;
+        this.heartbeat = new Heartbeat(Heartbeat.INTERVAL, shell.err());
     }
 
     public Shell shell() {
@@ -67,9 +69,11 @@ public final class Invocation {
                 searchTimeout,
                 reason ->
                         progress("clusterctl: " + reason + "; retrying for up to " + searchTimeout.toSeconds() + " s"));
-        return socket.isPresent()
+        ClusterClient client = socket.isPresent()
                 ? new ClusterClient(given, patience, this::access, socket)
                 : new ClusterClient(given, patience, access());
+        client.reportWaitsTo(heartbeat);
+        return client;
     }
 
     /** Returns a client that connects directly, with the content that the client certificate file has now. */
@@ -160,7 +164,7 @@ public final class Invocation {
      * no progress for the given time.
      */
     public ProgressWait progressWait(Duration stall) {
-        return new ProgressWait(timeout(stall), options.timeout != null, this::progress);
+        return new ProgressWait(timeout(stall), options.timeout != null, this::progress, heartbeat);
     }
 
     /**
@@ -168,7 +172,7 @@ public final class Invocation {
      * {@code --timeout}.
      */
     public ProgressWait progressWaitOfEach(Duration stall) {
-        return new ProgressWait(timeoutOfEach(stall), options.timeout != null, this::progress);
+        return new ProgressWait(timeoutOfEach(stall), options.timeout != null, this::progress, heartbeat);
     }
 
     /**
@@ -176,7 +180,12 @@ public final class Invocation {
      * not limit; see {@link #atLeast}.
      */
     public ProgressWait progressWaitAtLeast(Duration stall) {
-        return new ProgressWait(atLeast(stall), options.timeout != null, this::progress);
+        return new ProgressWait(atLeast(stall), options.timeout != null, this::progress, heartbeat);
+    }
+
+    /** Returns a wait that ends after the given time, regardless of progress and of {@code --timeout}. */
+    public ProgressWait fixedWait(Duration limit) {
+        return new ProgressWait(limit, true, this::progress, heartbeat);
     }
 
     /**
@@ -197,9 +206,15 @@ public final class Invocation {
         return client.status(options.timeout == null ? whole : whole.dividedBy(2), whole);
     }
 
-    /** Restarts the clock for {@code --timeout}, so that the time spent at a confirmation prompt does not count. */
-    void restartClock() {
+    /** Restarts the clock for {@code --timeout}, so that the time spent at a prompt or in an editor does not count. */
+    public void restartClock() {
         clock = Timeouts.of(Duration.ZERO);
+        heartbeat.postpone();
+    }
+
+    /** Reports a wait that is neither a request nor a {@link ProgressWait}, and returns the action that ends it. */
+    public Runnable beginWait(String reason) {
+        return heartbeat.begin(reason);
     }
 
     /** Returns true if the output format is JSON or YAML instead of a table. */
@@ -243,6 +258,7 @@ public final class Invocation {
 
     /** Writes one line of progress or error output to stderr. */
     public void progress(String line) {
+        heartbeat.postpone();
         shell.err().println(line);
     }
 

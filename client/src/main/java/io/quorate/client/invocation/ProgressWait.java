@@ -2,10 +2,13 @@ package io.quorate.client.invocation;
 
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
+import io.quorate.client.WaitListener;
 import io.quorate.common.ProblemCode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Problem;
+import io.quorate.proto.v1.StatusSource;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -13,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Waits for an operation of an agent for as long as it reports progress. If {@code --timeout} was given, it limits the total time instead.
@@ -22,16 +26,20 @@ public final class ProgressWait {
 
     private static final Duration OPEN_ENDED = Duration.ofDays(365);
     private static final Duration POLL = Duration.ofSeconds(5);
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
 
     private final Consumer<String> output;
+    private final WaitListener waits;
     private final Duration limit;
     private final boolean isFixed;
     private volatile Timeouts sinceProgress;
     private Timeouts sinceOutput = Timeouts.of(POLL);
     private String lastNote = "";
+    private String reported = "";
 
-    ProgressWait(Duration limit, boolean isFixed, Consumer<String> output) {
+    ProgressWait(Duration limit, boolean isFixed, Consumer<String> output, WaitListener waits) {
         this.output = output;
+        this.waits = waits;
         this.limit = limit;
         this.isFixed = isFixed;
         this.sinceProgress = Timeouts.of(limit);
@@ -82,6 +90,72 @@ public final class ProgressWait {
     /** Pauses between two requests; returns false when the time is up. */
     public boolean pauseBeforeRetry() {
         return sinceProgress.pauseBeforeRetry();
+    }
+
+    /** Polls like {@link #until(Supplier, Function, Consumer)}, for a wait that is usually too short to report. */
+    public <T> T until(Supplier<T> poll, Function<T, Optional<String>> obstacle) {
+        return until(poll, obstacle, reason -> {});
+    }
+
+    /**
+     * Polls until there is no obstacle or the time is up, and returns the last result.
+     *
+     * @param obstacle returns why the wait must continue, or empty if the result is final, whether good or bad
+     * @param changes receives each obstacle that differs from the previous one
+     */
+    public <T> T until(Supplier<T> poll, Function<T, Optional<String>> obstacle, Consumer<String> changes) {
+        Runnable endWait = () -> {};
+        try {
+            while (true) {
+                T result = poll.get();
+                Optional<String> reason = obstacle.apply(result);
+                // A poll that the deadline cut short may have missed responses, so its obstacle is not reported.
+                if (reason.isEmpty() || (hasWaited() && sinceProgress.left().isZero())) {
+                    return result;
+                }
+                if (!reason.get().equals(reported)) {
+                    reported = reason.get();
+                    changes.accept(reported);
+                    endWait.run();
+                    endWait = waits.begin(reported);
+                }
+                if (!pauseBeforeRetry()) {
+                    return result;
+                }
+            }
+        } finally {
+            endWait.run();
+        }
+    }
+
+    /**
+     * Polls the status until a majority confirms one without an obstacle; see {@link #until(Supplier, Function,
+     * Consumer)}.
+     *
+     * @return Done with that status, or Unknown with the last obstacle if the time is up
+     */
+    public Outcome<ClusterStatus> untilStatus(
+            ClusterClient client, Function<ClusterStatus, Optional<String>> obstacle, Consumer<String> changes) {
+        Supplier<Outcome<ClusterStatus>> poll = () -> {
+            if (!(client.status(requestTimeout(STATUS_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> now)) {
+                return new Outcome.Unknown<>("no agent is responding");
+            }
+            Optional<String> reason = now.value().getSource() == StatusSource.STATUS_SOURCE_QUORUM
+                    ? obstacle.apply(now.value())
+                    : Optional.of("no majority of the agents is responding");
+            return reason.isPresent() ? new Outcome.Unknown<>(reason.get()) : now;
+        };
+        return until(poll, Outcome::obstacle, changes);
+    }
+
+    /** Returns true if a poll has found an obstacle. */
+    public boolean hasWaited() {
+        return !reported.isEmpty();
+    }
+
+    /** Joins unmet conditions into one obstacle, which is empty if there are none. */
+    public static Optional<String> anyOf(List<String> conditions) {
+        return conditions.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", conditions));
     }
 
     /** Runs a call and passes it its timeout. The call's messages must go through {@link #counting}. */

@@ -1,7 +1,6 @@
 package io.quorate.client.member;
 
 import io.quorate.client.ClusterClient;
-import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Candidates;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
@@ -13,11 +12,11 @@ import io.quorate.proto.v1.ChangeMemberRequest;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Member;
 import io.quorate.proto.v1.MemberStatus;
-import io.quorate.proto.v1.StatusSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -41,7 +40,6 @@ import picocli.CommandLine.TypeConversionException;
         footer = {"  clusterctl member set n2 --priority 80", "  clusterctl member set n3 --maintenance on"})
 final class MemberSetCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
-    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(10);
 
     private final Invocation invocation;
@@ -176,24 +174,15 @@ final class MemberSetCommand implements Callable<Integer> {
 
     /** Waits until the node is in maintenance. Returns what still prevents that at the timeout, or empty on success. */
     private Optional<String> await(ClusterClient client, Timeouts waiting) {
-        Optional<String> printed = Optional.empty();
-        Optional<String> missing;
-        do {
-            missing = client.status(waiting.requestTimeout(QUERY_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> now
-                    ? missing(now.value())
-                    : Optional.of("no agent is responding");
-            if (missing.isPresent() && !missing.equals(printed)) {
-                printed = missing;
-                invocation.progress(ProgressLine.of(waiting.elapsed().toMillis(), "maintenance", missing.get()));
-            }
-        } while (missing.isPresent() && waiting.pauseBeforeRetry());
-        return missing;
+        Consumer<String> print =
+                reason -> invocation.progress(ProgressLine.of(waiting.elapsed().toMillis(), "maintenance", reason));
+        return invocation
+                .progressWait(TIMEOUT)
+                .untilStatus(client, this::missing, print)
+                .obstacle();
     }
 
     private Optional<String> missing(ClusterStatus status) {
-        if (status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
-            return Optional.of("no majority has confirmed the change");
-        }
         return status.getMembersList().stream()
                         .filter(member -> member.getMember().getName().equals(node))
                         .anyMatch(MemberStatus::getInMaintenance)

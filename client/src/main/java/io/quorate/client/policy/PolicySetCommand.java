@@ -8,16 +8,16 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.FormatWait;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.Timeouts;
 import io.quorate.proto.v1.ChangePolicyReply;
 import io.quorate.proto.v1.ChangePolicyRequest;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Parameter;
-import io.quorate.proto.v1.StatusSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -40,7 +40,6 @@ final class PolicySetCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
 
     private final Invocation invocation;
 
@@ -116,29 +115,23 @@ final class PolicySetCommand implements Callable<Integer> {
 
     private ExitCode awaitActivation(ClusterClient client, ChangePolicyReply change) {
         long number = change.getVersion().getNumber();
-        Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
-        String printed = "";
-        do {
-            String reason = "no majority of the agents is responding";
-            if (client.status(waiting.requestTimeout(STATUS_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> answer
-                    && answer.value().getSource() == StatusSource.STATUS_SOURCE_QUORUM) {
-                ClusterStatus status = answer.value();
-                PolicyState state = PolicyState.of(
-                        number,
-                        status.getActivePolicy(),
-                        PolicyText.desired(status).getNumber());
-                if (state != PolicyState.PENDING) {
-                    invocation.result(
-                            () -> PolicyText.changeJson(change, state), () -> PolicyText.result(number, status));
-                    return state == PolicyState.ACTIVE ? ExitCode.OK : ExitCode.REFUSED;
-                }
-                reason = PolicyText.pendingReason(status);
-            }
-            if (!reason.equals(printed) && !waiting.left().isZero()) {
-                printed = reason;
-                invocation.progress("policy " + number + " is recorded, but not active yet: " + reason);
-            }
-        } while (waiting.pauseBeforeRetry());
+        Function<ClusterStatus, PolicyState> stateOf = status -> PolicyState.of(
+                number, status.getActivePolicy(), PolicyText.desired(status).getNumber());
+        Outcome<ClusterStatus> end = invocation
+                .progressWait(TIMEOUT)
+                .untilStatus(
+                        client,
+                        status -> stateOf.apply(status) == PolicyState.PENDING
+                                ? Optional.of(PolicyText.pendingReason(status))
+                                : Optional.empty(),
+                        reason -> invocation.progress(
+                                "policy " + number + " is recorded, but not active yet: " + reason));
+        if (end instanceof Outcome.Done<ClusterStatus> done) {
+            PolicyState state = stateOf.apply(done.value());
+            invocation.result(
+                    () -> PolicyText.changeJson(change, state), () -> PolicyText.result(number, done.value()));
+            return state == PolicyState.ACTIVE ? ExitCode.OK : ExitCode.REFUSED;
+        }
         invocation.result(
                 () -> PolicyText.changeJson(change, PolicyState.PENDING),
                 () -> "policy " + number

@@ -97,8 +97,13 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
             Outcome<Endpoint> primary = findPrimary(host);
             if (primary instanceof Outcome.Done<Endpoint> found) {
                 Login login = new Login(user, database == null ? user : database, password());
-                login.test(found.value(), Duration.ZERO);
-                install(host, program, settings, found.value(), login);
+                Runnable endWait = invocation.beginWait("PgBouncer has not yet been started and tested with a login");
+                try {
+                    login.test(found.value(), Duration.ZERO);
+                    install(host, program, settings, found.value(), login);
+                } finally {
+                    endWait.run();
+                }
             }
             return invocation.report(primary, done -> ExitCode.OK).number();
         } catch (IOException e) {

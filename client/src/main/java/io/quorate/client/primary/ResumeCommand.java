@@ -4,8 +4,8 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.Timeouts;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.PauseState;
 import java.time.Duration;
@@ -35,13 +35,12 @@ public final class ResumeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        Duration timeout = invocation.timeout(TIMEOUT);
-        Timeouts waiting = Timeouts.of(timeout);
+        ProgressWait wait = invocation.progressWait(TIMEOUT);
         try (ClusterClient client = invocation.connect()) {
             return invocation
                     .report(
-                            client.resume(Requester.name(), timeout),
-                            pause -> printResult(settled(client, pause, waiting)))
+                            client.resume(Requester.name(), invocation.timeout(TIMEOUT)),
+                            pause -> printResult(settled(client, pause, wait)))
                     .number();
         }
     }
@@ -52,17 +51,16 @@ public final class ResumeCommand implements Callable<Integer> {
     }
 
     /** Polls until the cluster is no longer resuming or the time is up, and returns the last pause state. */
-    private PauseState settled(ClusterClient client, PauseState recorded, Timeouts waiting) {
-        PauseState pause = recorded;
-        while (pause.getKind() == PauseState.Kind.KIND_RESUMING && waiting.pauseBeforeRetry()) {
-            pause = statusOf(client.status(waiting.left()))
-                    .map(ClusterStatus::getPause)
-                    .orElse(pause);
+    private static PauseState settled(ClusterClient client, PauseState recorded, ProgressWait wait) {
+        if (recorded.getKind() != PauseState.Kind.KIND_RESUMING) {
+            return recorded;
         }
-        return pause;
-    }
-
-    private static Optional<ClusterStatus> statusOf(Outcome<ClusterStatus> outcome) {
-        return outcome instanceof Outcome.Done<ClusterStatus> done ? Optional.of(done.value()) : Optional.empty();
+        return wait.until(
+                () -> client.status(wait.requestTimeout(TIMEOUT)) instanceof Outcome.Done<ClusterStatus> now
+                        ? now.value().getPause()
+                        : recorded,
+                pause -> pause.getKind() == PauseState.Kind.KIND_RESUMING
+                        ? Optional.of("the lease holder has not renewed its lease")
+                        : Optional.empty());
     }
 }

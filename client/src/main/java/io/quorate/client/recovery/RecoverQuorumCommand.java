@@ -9,7 +9,6 @@ import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.StatusSource;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -111,11 +110,18 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
 
     private ExitCode await(ClusterClient client, RecoveryPlan plan, Timeouts waiting) {
         invocation.progress("waiting for a primary");
-        Optional<ClusterStatus> recovered = Optional.empty();
+        Optional<ClusterStatus> recovered;
         try (ClusterClient survivors = client.ofSurvivors(plan)) {
-            while (recovered.isEmpty() && waiting.pauseBeforeRetry()) {
-                recovered = recovered(survivors.status(waiting.requestTimeout(STATUS_TIMEOUT)));
-            }
+            // Only the recovered Raft group can confirm a status, because the previous one has no majority.
+            Outcome<ClusterStatus> last = invocation
+                    .progressWait(TIMEOUT)
+                    .untilStatus(
+                            survivors,
+                            status -> status.getPrimary().isEmpty()
+                                    ? Optional.of("there is no primary")
+                                    : Optional.empty(),
+                            reason -> {});
+            recovered = last instanceof Outcome.Done<ClusterStatus> done ? Optional.of(done.value()) : Optional.empty();
         }
         return printResult(new RecoveryText(plan), recovered, waiting.elapsed().toMillis());
     }
@@ -129,18 +135,6 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
         invocation.progress(
                 "clusterctl: a primary can be elected only when every survivor with data is running: check 'clusterctl status'");
         return ExitCode.OUTCOME_UNKNOWN;
-    }
-
-    /**
-     * Returns the status if it is confirmed and shows a primary. Only the recovered Raft group can confirm a status,
-     * because the previous one has no majority.
-     */
-    private static Optional<ClusterStatus> recovered(Outcome<ClusterStatus> outcome) {
-        return outcome instanceof Outcome.Done<ClusterStatus> done
-                ? Optional.of(done.value())
-                        .filter(status -> status.getSource() == StatusSource.STATUS_SOURCE_QUORUM
-                                && !status.getPrimary().isEmpty())
-                : Optional.empty();
     }
 
     private static Duration earlier(Duration one, Duration other) {

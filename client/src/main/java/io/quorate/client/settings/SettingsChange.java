@@ -5,9 +5,9 @@ import io.quorate.client.NodeAnswer;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Requester;
 import io.quorate.client.invocation.TimeOfDay;
-import io.quorate.client.invocation.Timeouts;
 import io.quorate.proto.v1.ChangeSettingsReply;
 import io.quorate.proto.v1.ChangeSettingsRequest;
 import io.quorate.proto.v1.ClusterStatus;
@@ -15,6 +15,7 @@ import io.quorate.proto.v1.SettingsHistory;
 import io.quorate.proto.v1.SettingsVersion;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -137,24 +138,19 @@ public final class SettingsChange {
         if (!(invocation.statusFirst(client, QUERY_TIMEOUT) instanceof Outcome.Done<ClusterStatus> status)) {
             return new TreeMap<>();
         }
-        Timeouts waiting = Timeouts.of(invocation.timeout(APPLY_TIMEOUT));
-        List<String> printed = List.of();
-        SortedMap<String, NodeAnswer> nodes;
-        List<String> behind;
-        do {
-            nodes = client.check(status.value(), waiting.requestTimeout(QUERY_TIMEOUT));
-            behind = SettingsText.behind(version, nodes);
-            if (!behind.equals(printed)) {
-                printed = behind;
-                invocation.progress(
-                        behind.isEmpty()
-                                ? "every responding server has applied the settings"
-                                : "waiting for " + String.join(", ", behind));
-            }
-        } while (!behind.isEmpty() && waiting.pauseBeforeRetry());
+        ProgressWait wait = invocation.progressWait(APPLY_TIMEOUT);
+        SortedMap<String, NodeAnswer> nodes = wait.until(
+                () -> client.check(status.value(), wait.requestTimeout(QUERY_TIMEOUT)),
+                answers -> Optional.of(String.join(", ", SettingsText.behind(version, answers)))
+                        .filter(behind -> !behind.isEmpty())
+                        .map(behind -> "waiting for " + behind),
+                invocation::progress);
+        List<String> behind = SettingsText.behind(version, nodes);
         if (!behind.isEmpty()) {
             invocation.progress("clusterctl: the settings have not been applied yet by " + String.join(", ", behind)
                     + ": run 'clusterctl status' for the reason");
+        } else if (wait.hasWaited()) {
+            invocation.progress("every responding server has applied the settings");
         }
         return nodes;
     }

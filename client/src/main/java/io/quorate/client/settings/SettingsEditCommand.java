@@ -138,6 +138,7 @@ final class SettingsEditCommand implements Callable<Integer> {
                 .start();
         try {
             int code = process.waitFor();
+            invocation.restartClock();
             if (code != 0) {
                 throw new IllegalArgumentException(
                         "editor '" + editor + "' exited with code " + code + ": nothing was changed");

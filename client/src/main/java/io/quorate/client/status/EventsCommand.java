@@ -78,6 +78,10 @@ public final class EventsCommand implements Callable<Integer> {
             while (!invocation.shell().out().checkError()) {
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
                 Outcome<DecisionLog> next = client.decisions(after, invocation.timeoutOfEach(TIMEOUT));
+                if (next instanceof Outcome.Done) {
+                    // A cluster without new events is no reason for a message, but one that does not respond is.
+                    invocation.restartClock();
+                }
                 if (next instanceof Outcome.Done<DecisionLog> done
                         && done.value().getDecisionsCount() > 0) {
                     List<NumberedDecision> more = done.value().getDecisionsList();

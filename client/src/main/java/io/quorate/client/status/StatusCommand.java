@@ -57,6 +57,7 @@ public final class StatusCommand implements Callable<Integer> {
         try {
             while (!invocation.shell().out().checkError()) {
                 TimeUnit.MILLISECONDS.sleep(pause.toMillis());
+                invocation.restartClock();
                 last = show(client, status -> (isScreen ? HOME_AND_CLEAR : "\n") + watched(client, status));
             }
         } catch (InterruptedException interrupted) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 class ProgressWaitTest {
     private static final Duration STALL = Duration.ofMillis(1500);
 
-    private final ProgressWait wait = new ProgressWait(STALL, false, line -> {});
+    private final ProgressWait wait = new ProgressWait(STALL, false, line -> {}, reason -> () -> {});
 
     @Test
     void a_call_continues_while_messages_arrive() {
@@ -56,7 +56,7 @@ class ProgressWaitTest {
 
     @Test
     void an_explicit_timeout_is_passed_to_the_call() {
-        assertThat(new ProgressWait(STALL, true, line -> {}).call(Outcome.Done::new))
+        assertThat(new ProgressWait(STALL, true, line -> {}, reason -> () -> {}).call(Outcome.Done::new))
                 .isEqualTo(new Outcome.Done<>(STALL));
     }
 
