@@ -11,6 +11,7 @@ import io.quorate.client.model.AwaitedState;
 import io.quorate.client.model.UnmetConditions;
 import io.quorate.client.output.ProgressLine;
 import io.quorate.common.status.PendingSettings;
+import io.quorate.common.status.RestartChecks;
 import io.quorate.common.status.RollingRestartPlan;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.ClusterStatus;
@@ -25,8 +26,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Restarts one node after another, each as soon as the cluster can tolerate its absence. Stops at the first node that
@@ -114,17 +115,33 @@ final class RollingRestart {
      * synchronous standby yet.
      */
     private Outcome<String> awaitPossible(String node) {
-        Timeouts waiting = Timeouts.of(invocation.timeoutOfEach(TIMEOUT));
-        String result = "";
-        Outcome<String> possible = possible(node);
-        while (possible instanceof Outcome.Refused<String> refused && waiting.pauseBeforeRetry()) {
-            if (!refused.reason().equals(result)) {
-                result = refused.reason();
-                printProgress("waiting", result);
-            }
-            possible = possible(node);
-        }
-        return possible;
+        Supplier<Outcome<Outcome<String>>> poll = () -> {
+            Outcome<String> possible = possible(node);
+            return requireSameEpoch().map(same -> possible);
+        };
+        return invocation
+                .progressWaitOfEach(TIMEOUT)
+                .until(
+                        poll,
+                        now -> now instanceof Outcome.Done<Outcome<String>> same
+                                ? refusal(same.value())
+                                : Optional.empty(),
+                        reason -> printProgress("waiting", reason))
+                .then(possible -> possible);
+    }
+
+    private Outcome<String> requireSameEpoch() {
+        return client.status(QUERY_TIMEOUT, queryTimeout())
+                .then(now -> refusedIf(RestartChecks.changedEpoch(status.getEpoch(), now.getEpoch())
+                        .map(reason -> reason + ": check 'clusterctl status', and run the command again")));
+    }
+
+    private static Optional<String> refusal(Outcome<?> outcome) {
+        return outcome instanceof Outcome.Refused ? outcome.obstacle() : Optional.empty();
+    }
+
+    private static Outcome<String> refusedIf(Optional<String> reason) {
+        return reason.isPresent() ? new Outcome.Refused<>(reason.get()) : new Outcome.Done<>(DONE);
     }
 
     /**
@@ -132,22 +149,18 @@ final class RollingRestart {
      * lower values only after that.
      */
     private Outcome<String> awaitLowered(String node) {
-        Timeouts waiting = Timeouts.of(invocation.timeoutOfEach(TIMEOUT));
         String primary = plan.primary().orElse("");
-        PendingSettings now;
-        do {
-            now = pending(client, status);
-            if (now.isLoweredWith(primary, plan.lowered())) {
-                return new Outcome.Refused<>(primary
-                        + " was restarted, but PostgreSQL did not start with the lower values of "
-                        + String.join(", ", new TreeSet<>(plan.lowered())) + ": see its server log for the reason");
-            }
-        } while ((now.isLoweredWith(node, plan.lowered()) || !now.byNode().containsKey(node))
-                && waiting.pauseBeforeRetry());
-        return now.isLoweredWith(node, plan.lowered())
-                ? new Outcome.Refused<>(node + " has not yet replayed the lower parameter values with which " + primary
-                        + " was started")
-                : new Outcome.Done<>(DONE);
+        Optional<String> notReplayed = Optional.of(
+                node + " has not yet replayed the lower parameter values with which " + primary + " was started");
+        PendingSettings last = invocation
+                .progressWaitOfEach(TIMEOUT)
+                .until(
+                        () -> pending(client, status),
+                        now -> notReplayed.filter(reason -> !now.isLoweredWith(primary, plan.lowered())
+                                && (now.isLoweredWith(node, plan.lowered())
+                                        || !now.byNode().containsKey(node))));
+        return refusedIf(RestartChecks.higherValues(primary, plan.lowered(), last)
+                .or(() -> notReplayed.filter(reason -> last.isLoweredWith(node, plan.lowered()))));
     }
 
     /** Returns the parameters that are pending a restart on each node whose server responds. */
@@ -187,9 +200,8 @@ final class RollingRestart {
 
     private Outcome<String> restart(String node) {
         printProgress("restarting", node);
-        Duration timeout = invocation.timeoutOfEach(TIMEOUT);
         if (isSwitchedOver(node)) {
-            return switchOver(node, timeout).then(last -> switchedOver(node, last));
+            return switchOver(node).then(last -> switchedOver(node, last));
         }
         return invocation
                 .progressWaitOfEach(TIMEOUT)
@@ -211,11 +223,15 @@ final class RollingRestart {
      * just after a successful check, because the primary reconnects all standbys when the previously restarted one
      * becomes synchronous.
      */
-    private Outcome<SwitchoverProgress> switchOver(String node, Duration timeout) {
-        Timeouts waiting = Timeouts.of(timeout);
+    private Outcome<SwitchoverProgress> switchOver(String node) {
+        ProgressWait wait = invocation.progressWaitOfEach(TIMEOUT);
         Outcome<SwitchoverProgress> last = switchOverOnce();
-        while (last instanceof Outcome.Refused<SwitchoverProgress> && waiting.pauseBeforeRetry()) {
-            last = awaitPossible(node).then(ready -> switchOverOnce());
+        while (last instanceof Outcome.Refused<SwitchoverProgress> && wait.pauseBeforeRetry()) {
+            Outcome<String> possible = awaitPossible(node);
+            last = possible.then(ready -> switchOverOnce());
+            if (possible.obstacle().isPresent()) {
+                break;
+            }
         }
         return last;
     }
@@ -226,25 +242,14 @@ final class RollingRestart {
         return wait.call(timeout -> client.switchover(switchover(false), phases, timeout));
     }
 
-    /**
-     * Fails if the node came back with older settings. A server that cannot start with the new settings falls back to
-     * earlier ones, and the remaining nodes would do the same.
-     */
     private Outcome<String> requireNewSettings(String node) {
-        Timeouts waiting = Timeouts.of(queryTimeout());
-        Outcome<ServerFigures> result;
-        do {
-            result = serverStatistics(node, waiting.left());
-        } while (result.obstacle().isPresent() && waiting.pauseBeforeRetry());
-        if (!(result instanceof Outcome.Done<ServerFigures> done)) {
-            return new Outcome.Unknown<>(node + " was restarted, but did not report which settings it uses: "
-                    + result.obstacle().orElse(""));
-        }
-        String refusal = done.value().getSettingsRefusal();
-        return refusal.isEmpty()
-                ? new Outcome.Done<>(DONE)
-                : new Outcome.Refused<>(node + " was restarted with the earlier settings version "
-                        + done.value().getSettingsVersion() + ": " + refusal);
+        ProgressWait wait = invocation.fixedWait(queryTimeout());
+        Outcome<ServerFigures> last =
+                wait.until(() -> serverStatistics(node, wait.requestTimeout(queryTimeout())), Outcome::obstacle);
+        return last instanceof Outcome.Done<ServerFigures> done
+                ? refusedIf(RestartChecks.earlierSettings(node, done.value()))
+                : new Outcome.Unknown<>(node + " was restarted, but did not report which settings it uses: "
+                        + last.obstacle().orElse(""));
     }
 
     private Outcome<ServerFigures> serverStatistics(String node, Duration limit) {
@@ -260,10 +265,7 @@ final class RollingRestart {
             return new Outcome.Refused<>("the switchover failed: " + last.getDetail());
         }
         ProgressWait waiting = invocation.progressWaitOfEach(TIMEOUT);
-        List<String> missing;
-        do {
-            missing = missing(node, waiting);
-        } while (!missing.isEmpty() && waiting.pauseBeforeRetry());
+        List<String> missing = waiting.until(() -> missing(node, waiting), ProgressWait::anyOf);
         if (!missing.isEmpty()) {
             return new Outcome.Refused<>("the switchover succeeded, but " + String.join("; ", missing));
         }

@@ -131,6 +131,32 @@ class RestartCommandTest {
     }
 
     @Test
+    void stops_after_a_failover_instead_of_switching_over_the_new_primary() {
+        n3.service().restart(observer -> {
+            if (restarts(n3) == 1) {
+                n1.service()
+                        .status(with(status("n2")
+                                .setEpoch(status("n1").getEpoch() + 1)
+                                .build()));
+            }
+            with(RestartServerReply.getDefaultInstance()).accept(observer);
+        });
+        n1.service()
+                .steps(with(SwitchoverProgress.newBuilder()
+                        .setFinished(true)
+                        .setSucceeded(true)
+                        .build()));
+
+        ClusterctlRunner.Result result = run("restart", "--yes", "--timeout", "10");
+
+        assertThat(n1.service().commands())
+                .noneMatch(command -> command instanceof SwitchoverRequest request && !request.getDryRun());
+        assertThat(result.err()).contains("refused: a failover or another switchover happened during the operation");
+        assertThat(result.out()).startsWith("restart stopped at n1 ").contains("; restarted: n2, n3;");
+        assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
+    }
+
+    @Test
     void stops_when_a_node_does_not_come_back() {
         // Both the initial dry run and the one just before the restart succeed. The client sends its next request as
         // soon as it gets a response, so the next stub is set first.

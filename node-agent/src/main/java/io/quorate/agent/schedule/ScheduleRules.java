@@ -1,6 +1,7 @@
 package io.quorate.agent.schedule;
 
 import io.quorate.agent.decision.operator.SwitchoverPostconditions;
+import io.quorate.common.status.RestartChecks;
 import io.quorate.consensus.command.ClusterCommand.UpdateSchedule;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -99,8 +100,10 @@ final class ScheduleRules {
 
     private ScheduledOperation start() {
         ScheduledPlan.Step step = operation.step();
-        if (!state.lastEpoch().equals(operation.plan().epoch())) {
-            return failed("a failover or another switchover happened during the operation");
+        Optional<String> changedEpoch = RestartChecks.changedEpoch(
+                operation.plan().epoch().number(), state.lastEpoch().number());
+        if (changedEpoch.isPresent()) {
+            return failed(changedEpoch.get());
         }
         if (isLate()) {
             return missed("the agent of " + step.node() + " or the coordinator was unavailable");
@@ -163,15 +166,15 @@ final class ScheduleRules {
         if (server.isEmpty()) {
             return waitingUntilLate(node + " was restarted, but has not reported which settings it uses");
         }
-        if (!server.get().getSettingsRefusal().isEmpty()) {
-            return failed(node + " was restarted with the earlier settings version "
-                    + server.get().getSettingsVersion() + ": " + server.get().getSettingsRefusal());
-        }
-        if (step.action() == Action.RESTART_PRIMARY && hasHigherValues(node)) {
-            return failed(node + " was restarted, but PostgreSQL did not start with the lower values of "
-                    + String.join(", ", operation.plan().lowered()) + ": see its server log for the reason");
-        }
-        return advance();
+        return RestartChecks.earlierSettings(node.name(), server.get())
+                .or(() -> step.action() == Action.RESTART_PRIMARY
+                        ? RestartChecks.higherValues(
+                                node.name(),
+                                operation.plan().lowered(),
+                                planner.survey().pending())
+                        : Optional.empty())
+                .map(this::failed)
+                .orElseGet(this::advance);
     }
 
     /** Keeps the time at which the step ended, so that the operation does not continue after a long outage. */
