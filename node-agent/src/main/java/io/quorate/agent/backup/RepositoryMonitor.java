@@ -8,6 +8,7 @@ import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.RepositoryReport;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.operations.RunningOperations;
+import io.quorate.agent.os.Volume;
 import io.quorate.common.OperationKind;
 import java.io.File;
 import java.io.IOException;
@@ -155,7 +156,11 @@ final class RepositoryMonitor implements AutoCloseable {
         return found -> store(
                 startGeneration,
                 found,
-                wanted.repository().map(File::new).filter(File::isDirectory).map(File::getUsableSpace));
+                wanted.repository()
+                        .map(File::new)
+                        .filter(File::isDirectory)
+                        .map(File::toPath)
+                        .flatMap(Volume::freeBytes));
     }
 
     private synchronized void store(long startGeneration, RepositoryHealth found, Optional<Long> free) {

@@ -3,6 +3,7 @@ package io.quorate.agent.os;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * The disk space of the file system that holds a directory.
@@ -24,6 +25,15 @@ public record Volume(Path directory, long device, long freeBytes, long totalByte
             throw new IOException("the file system of " + existing + " does not report its size");
         }
         return new Volume(directory, device(existing), free, total);
+    }
+
+    /** Returns the free space, or empty if the file system does not report it. A full volume has 0 bytes, which is known. */
+    public static Optional<Long> freeBytes(Path path) {
+        try {
+            return Optional.of(of(path).freeBytes());
+        } catch (IOException unknown) {
+            return Optional.empty();
+        }
     }
 
     public static long device(Path directory) throws IOException {

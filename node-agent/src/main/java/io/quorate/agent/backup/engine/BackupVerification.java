@@ -4,6 +4,7 @@ import io.quorate.agent.backup.engine.BackupInfo.Damage;
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.os.FileTree;
+import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -13,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -91,7 +91,7 @@ public final class BackupVerification {
     /** Fails if there is not enough disk space for the copy. The space reserved for the Raft log stays free. */
     private void requireDiskSpace(StoredBackup backup) throws OperationNotStarted {
         long needed = backup.databaseBytes() + context.settings().reserved().bytes();
-        if (Objects.requireNonNull(directory.getParent()).toFile().getUsableSpace() < needed) {
+        if (Volume.freeBytes(directory).orElse(0L) < needed) {
             throw new OperationNotStarted("not enough disk space for a copy of the data in " + directory + ": "
                     + (needed >> 20) + " MB are needed");
         }

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.archive;
 
+import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -69,7 +70,7 @@ public final class RescuedWal {
         try {
             Files.createLink(held.resolve(name), file);
         } catch (FileSystemException otherVolume) {
-            long freeBytes = held.toFile().getUsableSpace()
+            long freeBytes = Volume.freeBytes(held).orElse(0L)
                     - context.settings().reserved().bytes();
             if (copying.hasPassed() || freeBytes < 2 * Files.size(file)) {
                 throw new IOException("not enough disk space or time to copy " + name + " to " + root, otherVolume);

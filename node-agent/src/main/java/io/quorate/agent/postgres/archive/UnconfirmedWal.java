@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.archive;
 
+import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.common.ProblemCode;
@@ -36,7 +37,7 @@ final class UnconfirmedWal {
     /** Keeps a copy of the segment. Returns false if the limit is reached or disk space is low. */
     boolean keep(Path segment) throws IOException {
         context.writer().makeDirectory(directory);
-        long free = directory.toFile().getUsableSpace()
+        long free = Volume.freeBytes(directory).orElse(0L)
                 - context.settings().reserved().bytes();
         if (count() >= MAX_SEGMENTS || free < 2 * Files.size(segment)) {
             return false;

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.os.FileOwner;
+import io.quorate.agent.os.Volume;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -32,7 +33,7 @@ final class LogRotation {
         }
         Path older = copyOf(file);
         Files.deleteIfExists(older);
-        if (file.toFile().getUsableSpace() > size + RESERVE) {
+        if (Volume.freeBytes(file).orElse(0L) > size + RESERVE) {
             Files.copy(file, older);
             truncate(file);
         } else {

@@ -140,7 +140,8 @@ public final class ServerOutput {
     }
 
     private static boolean isFull(Path file) {
-        return Files.isRegularFile(file) && file.toFile().getUsableSpace() < MIN_FREE_BYTES;
+        return Files.isRegularFile(file)
+                && Volume.freeBytes(file).filter(free -> free < MIN_FREE_BYTES).isPresent();
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.ReservedSpace;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,11 +29,7 @@ public final class DiskSpaceCheck {
      * @param directory the target directory, which need not exist yet
      */
     public void add(Path directory, long bytes) throws IOException {
-        Path existing = directory.toAbsolutePath();
-        while (Files.notExists(existing) && existing.getParent() != null) {
-            existing = existing.getParent();
-        }
-        requirements.add(new Requirement(existing, bytes));
+        requirements.add(new Requirement(Volume.existing(directory), bytes));
     }
 
     /** Adds the space that must stay free as a requirement. */
@@ -45,17 +42,16 @@ public final class DiskSpaceCheck {
      * have enough.
      */
     public Optional<String> shortage() throws IOException {
-        Map<Object, Requirement> byVolume = new HashMap<>();
+        Map<Long, Requirement> byVolume = new HashMap<>();
         for (Requirement each : requirements) {
             byVolume.merge(
-                    Files.getAttribute(each.directory, "unix:dev"),
+                    Volume.device(each.directory),
                     each,
                     (first, more) -> new Requirement(first.directory, first.bytes + more.bytes));
         }
         for (Requirement volume : byVolume.values()) {
-            // FileStore is not used, because it does not work in a chroot.
-            long free = volume.directory.toFile().getUsableSpace();
-            if (free > 0 && free < volume.bytes && !mayCompress(volume.directory)) {
+            long free = Volume.freeBytes(volume.directory).orElse(Long.MAX_VALUE);
+            if (free < volume.bytes && (free == 0 || !mayCompress(volume.directory))) {
                 return Optional.of(
                         WalDescriptions.size(volume.bytes) + " are needed in " + volume.directory + ", but only "
                                 + WalDescriptions.size(free)
@@ -67,11 +63,9 @@ public final class DiskSpaceCheck {
 
     /** Returns the free space minus the space that must stay free on that volume, or 0 if it cannot be determined. */
     static long free(Path directory, ReservedSpace reserved) throws IOException {
-        // FileStore is not used, because it does not work in a chroot.
-        long free = directory.toFile().getUsableSpace();
-        boolean isShared = Files.exists(reserved.directory())
-                && Files.getAttribute(directory, "unix:dev")
-                        .equals(Files.getAttribute(reserved.directory(), "unix:dev"));
+        long free = Volume.freeBytes(directory).orElse(0L);
+        boolean isShared =
+                Files.exists(reserved.directory()) && Volume.device(directory) == Volume.device(reserved.directory());
         return isShared ? Math.max(0, free - reserved.bytes()) : free;
     }
 

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.rewind;
 
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileTree;
+import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.wal.TimelineHistory;
@@ -172,8 +173,8 @@ public final class SavedFiles {
 
     private void copy(Path from, Path to) throws IOException, OperationFailed {
         Path directory = to.resolveSibling(".").normalize();
-        long free = directory.toFile().getUsableSpace();
-        if (free > 0 && free - context.settings().reserved().bytes() < Files.size(from)) {
+        long needed = Files.size(from) + context.settings().reserved().bytes();
+        if (Volume.freeBytes(directory).filter(free -> free < needed).isPresent()) {
             throw new OperationFailed(
                     LegacyText.NO_SPACE_LEFT + " in " + directory + " for the WAL that the rewind has to preserve");
         }
