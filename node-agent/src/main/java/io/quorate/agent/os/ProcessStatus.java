@@ -15,19 +15,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The fields of {@code /proc/PID/stat} that identify a process (proc(5)).
+ * The fields of {@code /proc/PID/stat} that identify a process and measure its work (proc(5)).
  *
  * @param program the name of the executable, which does not change when the process changes its title
  * @param state the process state, such as R, S, D, T or Z
  * @param parent the parent's process ID; for an orphan, 1 or the ID of a subreaper
  * @param started the start time in clock ticks since boot, which together with the process ID identifies a process
  *     uniquely
+ * @param cpuTicks the processor time in user and kernel mode, in clock ticks
  */
-public record ProcessStatus(String program, char state, long parent, long started) {
-    /** The index of the start time, counted from the first field after the program name. */
-    private static final int STARTED = 19;
+public record ProcessStatus(String program, char state, long parent, long started, long cpuTicks, long majorFaults) {
+    /** The positions of the fields, counted from the state. */
+    private static final int FLAGS = 6;
 
-    private static final int LAST_FIELD = STARTED + 2;
+    private static final int MAJOR_FAULTS = 9;
+    private static final int USER_TICKS = 11;
+    private static final int SYSTEM_TICKS = 12;
+    private static final int NICE = 16;
+    private static final int STARTED = 19;
+    private static final int REAL_TIME_PRIORITY = 37;
+
+    private static final long PF_EXITING = 0x4;
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final int ARGUMENT_ATTEMPTS = 10;
@@ -161,15 +169,29 @@ public record ProcessStatus(String program, char state, long parent, long starte
         }
     }
 
-    static ProcessStatus parse(String stat) {
-        int open = stat.indexOf('(');
-        int close = endOfName(stat);
-        String[] rest = stat.substring(close + 2).split(" ", LAST_FIELD);
+    /** Parses the content of a stat file. */
+    public static ProcessStatus parse(String stat) {
+        String[] fields = fieldsUpTo(STARTED, stat);
         return new ProcessStatus(
-                stat.substring(open + 1, close),
-                rest[0].charAt(0),
-                Long.parseLong(rest[1]),
-                Long.parseLong(rest[STARTED]));
+                stat.substring(stat.indexOf('(') + 1, endOfName(stat)),
+                fields[0].charAt(0),
+                Long.parseLong(fields[1]),
+                Long.parseLong(fields[STARTED]),
+                Long.parseLong(fields[USER_TICKS]) + Long.parseLong(fields[SYSTEM_TICKS]),
+                Long.parseLong(fields[MAJOR_FAULTS]));
+    }
+
+    /** Extracts the scheduling class from a stat file. Returns empty if the process is exiting. */
+    static Optional<SchedulingClass> schedulingIn(String stat) {
+        String[] fields = fieldsUpTo(REAL_TIME_PRIORITY, stat);
+        return (Long.parseLong(fields[FLAGS]) & PF_EXITING) != 0
+                ? Optional.empty()
+                : Optional.of(
+                        new SchedulingClass(!fields[REAL_TIME_PRIORITY].equals("0"), Integer.parseInt(fields[NICE])));
+    }
+
+    private static String[] fieldsUpTo(int last, String stat) {
+        return stat.substring(endOfName(stat) + 2).split(" ", last + 2);
     }
 
     /** Extracts the process state from a prefix of the stat file, which must be long enough to contain it. */

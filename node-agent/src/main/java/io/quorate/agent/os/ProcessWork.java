@@ -38,11 +38,6 @@ public final class ProcessWork implements Progress {
      */
     private static final long CPU_TICKS = 5;
 
-    /** Positions of {@code utime} and {@code stime} in {@code stat}, counted from the state. */
-    private static final int USER_TICKS = 11;
-
-    private static final int SYSTEM_TICKS = 12;
-
     private final Supplier<? extends Collection<Long>> processes;
     private final boolean countsComputation;
     private Map<Long, Sample> previous = Map.of();
@@ -107,20 +102,20 @@ public final class ProcessWork implements Progress {
         return Sample.number(Sample.file(pid, "io"), "wchar:");
     }
 
-    private record Sample(long nanos, String state, long ticks, long switches, long read, long written) {
+    private record Sample(long nanos, char state, long ticks, long switches, long read, long written) {
 
         static Optional<Sample> of(long pid) {
             String stat = file(pid, "stat");
             if (stat.isEmpty()) {
                 return Optional.empty();
             }
-            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+            ProcessStatus process = ProcessStatus.parse(stat);
             String status = file(pid, "status");
             String io = file(pid, "io");
             return Optional.of(new Sample(
                     System.nanoTime(),
-                    fields[0],
-                    Long.parseLong(fields[USER_TICKS]) + Long.parseLong(fields[SYSTEM_TICKS]),
+                    process.state(),
+                    process.cpuTicks(),
                     number(status, "voluntary_ctxt_switches:") + number(status, "nonvoluntary_ctxt_switches:"),
                     number(io, "rchar:"),
                     number(io, "wchar:")));
@@ -129,7 +124,7 @@ public final class ProcessWork implements Progress {
         boolean hasTransferredSince(Sample before) {
             return written - before.written >= PAGE_BYTES
                     || read - before.read >= READ_BYTES
-                    || (state.equals("D") && before.state.equals("D") && switches > before.switches);
+                    || (state == 'D' && before.state == 'D' && switches > before.switches);
         }
 
         boolean hasComputedSince(Sample before) {
@@ -139,7 +134,7 @@ public final class ProcessWork implements Progress {
         }
 
         private boolean isBusy() {
-            return state.equals("R") || state.equals("D");
+            return state == 'R' || state == 'D';
         }
 
         /** Returns an empty text if the process has exited, or if the kernel does not provide the file to this user. */

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.health;
 
+import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.postgres.health.Activity.Processes;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -37,12 +38,6 @@ final class ProcessSampler {
     private static final double MIN_CPU_SHARE = 0.1;
 
     private static final long MIN_BYTES_PER_SECOND = 128 << 10;
-
-    /** The field positions in {@code /proc/PID/stat}, counted from the state field. */
-    private static final int MAJOR_FAULTS = 9;
-
-    private static final int USER_TICKS = 11;
-    private static final int SYSTEM_TICKS = 12;
 
     private final long postmaster;
     private Map<Long, Sample> previous = Map.of();
@@ -140,16 +135,20 @@ final class ProcessSampler {
     }
 
     private Optional<Sample> read(long pid, boolean isBackground, long now) {
-        return file(pid, "stat").filter(stat -> !stat.isEmpty()).map(stat -> {
-            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", SYSTEM_TICKS + 2);
-            char state = fields[0].charAt(0);
-            long ticks = Long.parseLong(fields[USER_TICKS]) + Long.parseLong(fields[SYSTEM_TICKS]);
-            String io = isBackground || state == 'D' ? file(pid, "io").orElse("") : "";
-            long written = counter(io, "wchar:");
-            long work = ticks + Long.parseLong(fields[MAJOR_FAULTS]) + counter(io, "rchar:") + written;
-            long wakeUps = state == 'D' ? counter(file(pid, "status").orElse(""), "voluntary_ctxt_switches:") : 0;
-            return new Sample(state, ticks, written, work, wakeUps, blockedSince(previous.get(pid), state, work, now));
-        });
+        return file(pid, "stat")
+                .filter(stat -> !stat.isEmpty())
+                .map(ProcessStatus::parse)
+                .map(process -> {
+                    char state = process.state();
+                    long ticks = process.cpuTicks();
+                    String io = isBackground || state == 'D' ? file(pid, "io").orElse("") : "";
+                    long written = counter(io, "wchar:");
+                    long work = ticks + process.majorFaults() + counter(io, "rchar:") + written;
+                    long wakeUps =
+                            state == 'D' ? counter(file(pid, "status").orElse(""), "voluntary_ctxt_switches:") : 0;
+                    return new Sample(
+                            state, ticks, written, work, wakeUps, blockedSince(previous.get(pid), state, work, now));
+                });
     }
 
     private static long blockedSince(@Nullable Sample before, char state, long work, long now) {
