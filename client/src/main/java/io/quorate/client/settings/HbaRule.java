@@ -1,13 +1,12 @@
 package io.quorate.client.settings;
 
+import io.quorate.common.HbaTokens;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 
 /**
  * The part of a pg_hba.conf rule that selects connections. Groups, regular expressions, files and host names are not
@@ -20,8 +19,6 @@ record HbaRule(String type, List<String> databases, List<String> roles, String a
     private static final String HOST = "host";
     private static final String LOCAL = "local";
     private static final String REPLICATION = "replication";
-    private static final Pattern FIELD = Pattern.compile("(?:\"[^\"]*+\"|,\\s*+|[^\\s\",#]++)++|#.*");
-    private static final Pattern TOKEN = Pattern.compile("(?:\"[^\"]*+\"|[^\\s\",]++)++");
     private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])";
     private static final String IP = "(?:" + OCTET + "(?:\\." + OCTET + "){3}|\\p{XDigit}*:[\\p{XDigit}:.]+)";
     private static final Set<Set<String>> DISJOINT_TYPES = Set.of(
@@ -29,9 +26,7 @@ record HbaRule(String type, List<String> databases, List<String> roles, String a
 
     /** Parses a rule. Returns empty if it has too few fields, which the servers report. */
     static Optional<HbaRule> parse(String line) {
-        List<String> fields = matches(FIELD, line).stream()
-                .filter(field -> !field.startsWith("#"))
-                .toList();
+        List<String> fields = HbaTokens.fields(line);
         boolean isLocal = fields.indexOf(LOCAL) == 0;
         boolean hasMask = !isLocal && fields.size() > 3 && fields.get(3).matches(IP);
         int method = isLocal ? 3 : hasMask ? 5 : 4;
@@ -40,14 +35,10 @@ record HbaRule(String type, List<String> databases, List<String> roles, String a
         }
         return Optional.of(new HbaRule(
                 fields.get(0),
-                matches(TOKEN, fields.get(1)),
-                matches(TOKEN, fields.get(2)),
+                HbaTokens.tokens(fields.get(1)),
+                HbaTokens.tokens(fields.get(2)),
                 isLocal ? ALL : String.join("/", fields.subList(3, method)),
                 fields.get(method)));
-    }
-
-    private static List<String> matches(Pattern pattern, String text) {
-        return pattern.matcher(text).results().map(MatchResult::group).toList();
     }
 
     boolean rejects() {

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.common.HbaTokens;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -11,12 +12,9 @@ import java.util.List;
 
 /**
  * Normalizes a raw pg_hba.conf or pg_ident.conf into lines that have the same meaning on every node. Comments are
- * removed, and references to other files are replaced by their content. Tokens are read as PostgreSQL reads them
- * (src/backend/libpq/hba.c, next_token).
+ * removed, and references to other files are replaced by their content.
  */
 public final class HbaLines {
-    private static final String BLANKS = " \t\r";
-
     /** The maximum include depth, which is PostgreSQL's own limit. */
     private static final int MAX_INCLUDE_DEPTH = 10;
 
@@ -93,41 +91,16 @@ public final class HbaLines {
 
     /** Splits a line into fields. Each field is a comma-separated list of tokens. */
     private static List<String> fields(Line line, int depth) throws IOException {
-        String text = line.text();
         List<String> fields = new ArrayList<>();
-        boolean isListed = false;
-        int at = 0;
-        while (at < text.length() && text.charAt(at) != '#') {
-            if (BLANKS.indexOf(text.charAt(at)) >= 0 || text.charAt(at) == ',') {
-                at++;
-                continue;
+        for (String field : HbaTokens.fields(line.text())) {
+            List<String> names = new ArrayList<>();
+            for (String token : HbaTokens.tokens(field)) {
+                names.add(expandFileReference(line, token, depth));
             }
-            int end = endOfToken(text, at);
-            String token = expandFileReference(line, text.substring(at, end), depth);
-            if (isListed) {
-                fields.set(fields.size() - 1, joinList(fields.get(fields.size() - 1), token));
-            } else {
-                fields.add(token);
-            }
-            isListed = end < text.length() && text.charAt(end) == ',';
-            at = end;
+            names.removeIf(String::isEmpty);
+            fields.add(String.join(",", names));
         }
         return fields;
-    }
-
-    /** Joins two parts of a list with a comma. Either part may be empty. */
-    private static String joinList(String before, String token) {
-        return before + (before.isEmpty() || token.isEmpty() ? "" : ",") + token;
-    }
-
-    private static int endOfToken(String text, int start) {
-        boolean isQuoted = false;
-        int at = start;
-        while (at < text.length() && (isQuoted || (BLANKS + ",#").indexOf(text.charAt(at)) < 0)) {
-            isQuoted ^= text.charAt(at) == '"';
-            at++;
-        }
-        return at;
     }
 
     /**
@@ -149,7 +122,7 @@ public final class HbaLines {
 
     private static Path resolveRelative(Line line, String token) throws IOException {
         try {
-            return line.file().resolveSibling(RawText.readable(HbaIncludes.unquoted(token)));
+            return line.file().resolveSibling(RawText.readable(HbaTokens.unquoted(token)));
         } catch (InvalidPathException inThisLocale) {
             throw new IOException(
                     line.location() + " refers to a file whose name is not valid in this locale", inThisLocale);

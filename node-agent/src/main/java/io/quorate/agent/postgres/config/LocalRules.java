@@ -1,9 +1,8 @@
 package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.os.RawText;
+import io.quorate.common.HbaTokens;
 import java.util.List;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 
 /**
  * Determines whether the user's {@code local} rules decide who may log in as the superuser. Quorate's rule for that
@@ -11,8 +10,6 @@ import java.util.regex.Pattern;
  * the superuser or asks for its password.
  */
 final class LocalRules {
-    private static final Pattern FIELD = Pattern.compile("(?:\"[^\"]*+\"|[^ \"]++)++");
-    private static final Pattern TOKEN = Pattern.compile("(?:\"[^\"]*+\"|[^,\"]++)++");
     private static final String ALL = "all";
     private static final String REPLICATION = "replication";
 
@@ -28,7 +25,7 @@ final class LocalRules {
     LocalRules(List<HbaLines.Line> lines) {
         this.rules = lines.stream()
                 .filter(HbaLines.Line::isLocalRule)
-                .map(line -> matches(FIELD, line.text()))
+                .map(line -> HbaTokens.fields(line.text()))
                 .filter(fields -> fields.size() > METHOD)
                 .toList();
     }
@@ -59,12 +56,12 @@ final class LocalRules {
     /** Examines the rules for one kind of connection, given as the keyword that matches all connections of that kind. */
     private boolean override(String kind, String superuser, boolean areComplete) {
         for (List<String> rule : rules) {
-            List<String> databases = matches(TOKEN, rule.get(1));
-            List<String> roles = matches(TOKEN, rule.get(2));
+            List<String> databases = HbaTokens.tokens(rule.get(1));
+            List<String> roles = HbaTokens.tokens(rule.get(2));
             boolean isOfKind = kind.equals(REPLICATION)
                     ? databases.contains(REPLICATION)
                     : !databases.equals(List.of(REPLICATION));
-            boolean isCertain = roles.stream().map(HbaIncludes::unquoted).anyMatch(superuser::equals)
+            boolean isCertain = roles.stream().map(HbaTokens::unquoted).anyMatch(superuser::equals)
                     || (areComplete && roles.contains(ALL));
             boolean isPossible = areComplete && roles.stream().anyMatch(role -> role.matches("\\+.*|\"?/.*"));
             if (isOfKind && (isCertain || isPossible)) {
@@ -77,9 +74,5 @@ final class LocalRules {
             }
         }
         return false;
-    }
-
-    private static List<String> matches(Pattern pattern, String text) {
-        return pattern.matcher(text).results().map(MatchResult::group).toList();
     }
 }
