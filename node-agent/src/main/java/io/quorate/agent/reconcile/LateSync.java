@@ -18,7 +18,7 @@ import java.util.List;
 final class LateSync {
     private static final Duration RELOAD_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration SYNC_TIMEOUT = Duration.ofMinutes(10);
-    private static final int POLL_MILLIS = 20;
+    private static final Duration POLL = Duration.ofMillis(20);
 
     private final ServerContext context;
     private boolean isDue;
@@ -42,12 +42,9 @@ final class LateSync {
         if (!isDue && !isCheckpointDue) {
             return;
         }
-        Deadline limit = Deadline.in(RELOAD_TIMEOUT);
-        while (!(isOn("fsync", session) && isOn("full_page_writes", session))) {
-            if (limit.hasPassed()) {
-                return;
-            }
-            Thread.sleep(POLL_MILLIS);
+        if (!Deadline.in(RELOAD_TIMEOUT)
+                .poll(POLL, () -> isOn("fsync", session) && isOn("full_page_writes", session))) {
+            return;
         }
         if (isDue) {
             sync();

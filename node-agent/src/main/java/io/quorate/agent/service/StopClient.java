@@ -1,6 +1,7 @@
 package io.quorate.agent.service;
 
 import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.postgres.datadir.Deadline;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.net.UnixDomainSocketAddress;
@@ -8,7 +9,6 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,16 +75,12 @@ public final class StopClient {
 
     private static Outcome awaitExit(String pid, Consumer<String> progress) throws InterruptedException {
         Optional<ProcessHandle> agent = ProcessHandle.of(Long.parseLong(pid));
-        long start = System.nanoTime();
-        while (agent.filter(ProcessHandle::isAlive).isPresent()) {
-            if (System.nanoTime() - start > EXIT_TIMEOUT.toNanos()) {
-                progress.accept(
-                        "PostgreSQL and the guards have stopped, but the agent is still running as process " + pid);
-                return Outcome.FAILED;
-            }
-            // Poll, because the JDK checks only every 5 s whether a process that is not a child has exited.
-            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL.toMillis());
+        // Poll, because the JDK checks only every 5 s whether a process that is not a child has exited.
+        if (Deadline.in(EXIT_TIMEOUT)
+                .poll(POLL_INTERVAL, () -> agent.filter(ProcessHandle::isAlive).isEmpty())) {
+            return Outcome.STOPPED;
         }
-        return Outcome.STOPPED;
+        progress.accept("PostgreSQL and the guards have stopped, but the agent is still running as process " + pid);
+        return Outcome.FAILED;
     }
 }

@@ -237,7 +237,7 @@ final class ScratchServer {
         context.writer().write(file, RawText.bytes(target.toString()));
     }
 
-    private void await(String failure, Deadline deadline, Deadline.Condition condition)
+    private void await(String failure, Deadline deadline, Deadline.Condition<OperationFailed> condition)
             throws IOException, OperationFailed, InterruptedException {
         deadline.await(
                 "for the server on the restored data",

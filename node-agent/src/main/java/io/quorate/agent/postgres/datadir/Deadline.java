@@ -147,19 +147,28 @@ public final class Deadline {
     }
 
     /** Polls the condition until it holds, and fails if the deadline passes first. */
-    public void await(String what, Duration interval, Condition condition)
-            throws OperationFailed, InterruptedException {
-        while (!condition.holds()) {
-            if (hasPassed()) {
-                throw new OperationFailed("timed out while waiting " + what);
-            }
-            Thread.sleep(Math.max(1, Math.min(interval.toMillis(), remaining().toMillis())));
+    public <E extends Exception> void await(String what, Duration interval, Condition<E> condition)
+            throws E, OperationFailed, InterruptedException {
+        if (!poll(interval, condition)) {
+            throw new OperationFailed("timed out while waiting " + what);
         }
     }
 
-    /** A condition that {@link #await} polls. */
+    /** Polls the condition until it holds. Returns false if the deadline passes first. */
+    public <E extends Exception> boolean poll(Duration interval, Condition<E> condition)
+            throws E, InterruptedException {
+        while (!condition.holds()) {
+            if (hasPassed()) {
+                return false;
+            }
+            Thread.sleep(Math.max(1, Math.min(interval.toMillis(), remaining().toMillis())));
+        }
+        return true;
+    }
+
+    /** A condition that {@link #poll} checks, and the exception with which a check can fail. */
     @FunctionalInterface
-    public interface Condition {
-        boolean holds() throws OperationFailed, InterruptedException;
+    public interface Condition<E extends Exception> {
+        boolean holds() throws E, InterruptedException;
     }
 }

@@ -164,12 +164,9 @@ public final class CommitWaits {
      */
     private static void terminateOlderSenders(ServerSession session, String moment, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
-        while (!session.text(TERMINATE_OLDER_SENDERS, moment).equals("0")) {
-            if (deadline.hasPassed()) {
-                throw new OperationFailed(
-                        "WAL senders that may still use an older synchronous_standby_names did not exit");
-            }
-            Thread.sleep(POLL.toMillis());
+        if (!deadline.poll(
+                POLL, () -> session.text(TERMINATE_OLDER_SENDERS, moment).equals("0"))) {
+            throw new OperationFailed("WAL senders that may still use an older synchronous_standby_names did not exit");
         }
     }
 

@@ -105,9 +105,7 @@ final class LastArchiving {
                         "pg_ctl",
                         List.of("stop", "-D", context.files().data().toString(), "-m", "immediate", "-W"),
                         deadline);
-        while (!deadline.hasPassed() && !context.processes().all().isEmpty()) {
-            Thread.sleep(POLL.toMillis());
-        }
+        deadline.poll(POLL, () -> context.processes().all().isEmpty());
     }
 
     /** Describes the process without its command line, which may contain a password. */

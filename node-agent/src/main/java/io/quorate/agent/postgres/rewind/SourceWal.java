@@ -143,12 +143,8 @@ public final class SourceWal {
                 session.requestWalFlush();
             }
         }
-        while (target.lsn().isAfter(flushPosition())) {
-            if (deadline.hasPassed()) {
-                throw new OperationFailed(
-                        "the primary did not flush its WAL up to " + target + " " + deadline.describe());
-            }
-            Thread.sleep(POLL.toMillis());
+        if (!deadline.poll(POLL, () -> !target.lsn().isAfter(flushPosition()))) {
+            throw new OperationFailed("the primary did not flush its WAL up to " + target + " " + deadline.describe());
         }
     }
 
