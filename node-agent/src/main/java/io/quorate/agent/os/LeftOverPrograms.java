@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongPredicate;
 
 /**
  * Finds and kills programs that modify a data directory and may have outlived the agent that started them. Each such
@@ -29,6 +30,9 @@ public final class LeftOverPrograms {
      * agent itself inherited.
      */
     private static final String VARIABLE = "PG_QUORATE_WORKS_ON";
+
+    /** The additional marker of a program that is not left over for as long as it is a descendant of the agent. */
+    private static final String BACKGROUND = "PG_QUORATE_BACKGROUND";
 
     private static final Path PROC = Path.of("/proc");
     private static final long RESCAN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -64,6 +68,11 @@ public final class LeftOverPrograms {
         return Map.of(VARIABLE, value);
     }
 
+    /** Returns the markers of a program that may run beside an operation, such as a query of the backup repository. */
+    public Map<String, String> backgroundEnvironment() {
+        return Map.of(VARIABLE, value, BACKGROUND, "1");
+    }
+
     /**
      * Returns the IDs of all marked processes, excluding zombies. A process whose environment cannot be read belongs to
      * another user, who cannot write to the data directory.
@@ -95,10 +104,35 @@ public final class LeftOverPrograms {
      * @throws IOException if processes remain at the deadline, or cannot be listed
      */
     public List<Long> killAll(Duration deadline) throws IOException, InterruptedException {
+        return killAll(deadline, pid -> true);
+    }
+
+    /** Works like {@link #killAll(Duration)}, but spares the background programs that this agent is still running. */
+    public List<Long> killAbandoned(Duration deadline) throws IOException, InterruptedException {
+        return killAll(deadline, LeftOverPrograms::isAbandoned);
+    }
+
+    /** A process that exits during this check is not abandoned. One whose parent has exited gets another parent. */
+    private static boolean isAbandoned(long pid) {
+        Optional<ProcessHandle> ancestor = ProcessHandle.of(pid);
+        while (ancestor.isPresent() && !ancestor.get().equals(ProcessHandle.current())) {
+            ancestor = ancestor.get().parent();
+        }
+        try {
+            byte[] environment = environmentOf(pid);
+            boolean isBackground = contains(environment, (BACKGROUND + "=1\0").getBytes(StandardCharsets.US_ASCII));
+            // The environment is also empty during execve, after which the next scan finds the process again.
+            return environment.length > 0 && !(isBackground && ancestor.isPresent());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private List<Long> killAll(Duration deadline, LongPredicate isUnwanted) throws IOException, InterruptedException {
         long start = System.nanoTime();
         List<Long> killed = new ArrayList<>();
         try {
-            for (List<Long> found = allWithRescan(); !found.isEmpty(); found = allWithRescan()) {
+            for (List<Long> found = allWithRescan(isUnwanted); !found.isEmpty(); found = allWithRescan(isUnwanted)) {
                 if (System.nanoTime() - start >= deadline.toNanos()) {
                     throw new IOException("could not kill the programs that an earlier agent started on "
                             + dataDirectory + ": processes " + found + " are still running");
@@ -127,11 +161,11 @@ public final class LeftOverPrograms {
      * Lists the marked processes, and scans a second time if there are none. The environment of a process appears empty
      * while it calls execve.
      */
-    private List<Long> allWithRescan() {
-        List<Long> found = all();
+    private List<Long> allWithRescan(LongPredicate isUnwanted) {
+        List<Long> found = all().stream().filter(isUnwanted::test).toList();
         if (found.isEmpty()) {
             LockSupport.parkNanos(RESCAN_NANOS);
-            found = all();
+            found = all().stream().filter(isUnwanted::test).toList();
         }
         return found;
     }

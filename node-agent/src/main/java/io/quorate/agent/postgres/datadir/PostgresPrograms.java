@@ -162,13 +162,13 @@ public final class PostgresPrograms {
 
     /**
      * Kills the programs that a previous agent left running when it died. Call this before an operation, because it
-     * would also kill the programs of a running operation. It has its own timeout, so that it can also clean up after
+     * would also kill the programs of a running operation, except those of {@link #runExternal}. It has its own timeout, so that it can also clean up after
      * an operation whose deadline has passed.
      *
      * @return the pids of the killed processes
      */
     public List<Long> killLeftOver() throws IOException, InterruptedException {
-        return leftOvers.killAll(KILL_TIMEOUT);
+        return leftOvers.killAbandoned(KILL_TIMEOUT);
     }
 
     /** Runs a program in the given working directory, for programs that write files there. */
@@ -322,8 +322,10 @@ public final class PostgresPrograms {
             throws OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(account.workloadCommand());
         all.addAll(command);
+        Map<String, String> environment = sessionEnvironment(command.get(0));
+        environment.putAll(leftOvers.backgroundEnvironment());
         try {
-            return programs.run(all, markedSessionEnvironment(command.get(0)), deadline::limit, reader);
+            return programs.run(all, environment, deadline::limit, reader);
         } catch (IOException e) {
             throw new OperationFailed("could not start " + command.get(0), e);
         }
