@@ -6,7 +6,6 @@ import io.quorate.agent.postgres.datadir.SessionOptions;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.Properties;
@@ -59,8 +58,7 @@ final class PrivateSocket {
                 + URLEncoder.encode(method.database(), StandardCharsets.UTF_8);
         try {
             return new ServerSession(
-                    DriverManager.getConnection(url, properties),
-                    method.database().equals(UpstreamConfig.DATABASE));
+                    ServerSession.connect(url, properties), method.database().equals(UpstreamConfig.DATABASE));
         } catch (SQLException e) {
             RefusedByServer refusal = RefusedByServer.in(e)
                     .or(() -> RefusedByServer.byAuthenticationRequest(e))

@@ -5,7 +5,9 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -14,12 +16,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.postgresql.PGConnection;
+import org.postgresql.PGStatement;
 import org.postgresql.copy.CopyDual;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +60,18 @@ public final class ServerSession implements AutoCloseable {
         this.connection = connection;
         this.mayBeKept = mayBeKept;
         this.lender = lender;
+    }
+
+    /** Opens a connection. The driver reports an interrupt with an unchecked exception, which would count as a bug. */
+    static Connection connect(String url, Properties properties) throws SQLException {
+        try {
+            return DriverManager.getConnection(url, properties);
+        } catch (RuntimeException e) {
+            if (Thread.currentThread().isInterrupted()) {
+                throw new SQLException("interrupted while connecting", e);
+            }
+            throw e;
+        }
     }
 
     /**
@@ -270,6 +286,28 @@ public final class ServerSession implements AutoCloseable {
     /** Runs a query that must return exactly one row, and returns its first value, which must not be NULL. */
     public String text(String sql, String... parameters) throws SQLException {
         return row(sql, parameters).get(0).orElseThrow(() -> new SQLException("expected a value, got null: " + sql));
+    }
+
+    /** Runs a query that returns one {@code bytea} value, which is transferred in binary. NULL is returned as empty. */
+    public Optional<byte[]> bytes(String sql, String... parameters) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            // This value makes the driver request binary results from the first execution on.
+            statement.unwrap(PGStatement.class).setPrepareThreshold(-1);
+            bind(statement, parameters);
+            try (ResultSet result = statement.executeQuery()) {
+                if (!result.next()) {
+                    throw new SQLException("expected one row, got 0: " + sql);
+                }
+                return Optional.ofNullable(result.getBytes(1));
+            }
+        }
+    }
+
+    /** Returns the bytes of a small file in the data directory as ISO 8859-1 text, which is empty if the file does not exist. */
+    public String rawFile(String name) throws SQLException {
+        return bytes("SELECT pg_read_binary_file(?, 0, (pg_stat_file(?, true)).size, true)", name, name)
+                .map(content -> new String(content, StandardCharsets.ISO_8859_1))
+                .orElse("");
     }
 
     public boolean isTrue(String sql, String... parameters) throws SQLException {

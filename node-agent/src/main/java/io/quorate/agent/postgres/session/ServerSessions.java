@@ -13,7 +13,6 @@ import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
@@ -297,7 +296,8 @@ public final class ServerSessions {
 
         String url = "jdbc:postgresql://" + upstream.usableAddress() + "/" + UpstreamConfig.DATABASE;
         properties.setProperty("options", SessionOptions.FOR_UPSTREAM);
-        Connection connection = DriverManager.getConnection(url, properties);
+        properties.setProperty("socketFactory", InterruptibleSockets.class.getName());
+        Connection connection = ServerSession.connect(url, properties);
         ServerSession session = new ServerSession(connection, false);
         try {
             String remaining =

@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +29,8 @@ final class SlotWal {
      */
     private static final int MAX_SEGMENTS = 64;
 
-    private static final int CHUNK = 1 << 20;
+    /** The bytes per query. The G1 collector handles arrays of 512 kB and more separately, which causes pauses. */
+    private static final int CHUNK = 256 << 10;
 
     private final ServerContext context;
 
@@ -83,12 +83,11 @@ final class SlotWal {
             byte[] chunk;
             long offset = 0;
             do {
-                chunk = HexFormat.of()
-                        .parseHex(upstream.text(
-                                "SELECT encode(pg_read_binary_file('pg_wal/' || ?, ?::bigint, " + CHUNK
-                                        + ", false), 'hex')",
+                chunk = upstream.bytes(
+                                "SELECT pg_read_binary_file('pg_wal/' || ?, ?::bigint, " + CHUNK + ", false)",
                                 segment,
-                                Long.toString(offset)));
+                                Long.toString(offset))
+                        .orElseThrow(() -> new IOException("could not read WAL segment " + segment));
                 content.write(chunk);
                 offset += chunk.length;
             } while (chunk.length == CHUNK);
