@@ -3,6 +3,7 @@ package io.quorate.agent.decision;
 import io.quorate.agent.observation.CoordinatorView;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.NodeRole;
+import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.model.Member;
@@ -50,11 +51,14 @@ final class AwaitedPromises {
     /**
      * Returns true if the node can be expected to make a promise. A standby with delayed replay is not awaited, because
      * it cannot be elected and may not know its WAL position for a long time. The last lease holder is awaited even
-     * then, because it can be elected and may have WAL that no other node has.
+     * then, because it can be elected and may have WAL that no other node has. A clone or a rewind may take hours, and
+     * begins only when no election needs the node.
      */
     private static boolean couldReport(CoordinatorView view, NodeStatus status) {
         boolean isLate = status.replayDelay().isPresent() && !Eligibility.wasLastHolder(view.cluster(), status.node());
+        boolean isRejoining = status.state() == NodeState.CLONING || status.state() == NodeState.REWINDING;
         return status.dataDirectory() == DataDirectory.PRESENT
+                && !isRejoining
                 && !isLate
                 && status.notElectable().isEmpty();
     }

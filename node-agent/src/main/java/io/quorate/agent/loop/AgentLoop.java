@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.decision.ElectionDemand;
 import io.quorate.agent.decision.NodeAction;
 import io.quorate.agent.decision.NodeDecision;
 import io.quorate.agent.decision.NodeFacts;
@@ -352,6 +353,7 @@ public final class AgentLoop implements AutoCloseable {
                 operations.abortIfAbortable();
             }
             operations.abortForReinit(memory.view());
+            yieldToElection(ElectionDemand.of(view(state, server.get())));
             decideForNode(applied, server.get());
             requests.update(server.get(), state.lastEpoch());
             NodeView view = view(state, server.get());
@@ -362,6 +364,13 @@ public final class AgentLoop implements AutoCloseable {
         watch.setFastPolling(
                 pollingRate.needsFastPolling(state, server, memory.view()) || suspicionMonitor.isSuspicious());
         coordinator.update(applied, ownStatus.withOthers(), memory.detectorResult());
+    }
+
+    private void yieldToElection(ElectionDemand demand) {
+        memory.recordElection(demand != ElectionDemand.NONE);
+        if (demand != ElectionDemand.NONE) {
+            operations.abortForElection(demand == ElectionDemand.OLD_DATA);
+        }
     }
 
     private void decideForNode(AppliedState applied, ServerObservation observation) {

@@ -2,8 +2,10 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.decision.BlockedClients;
 import io.quorate.agent.decision.CrashRules;
+import io.quorate.agent.decision.Fact;
 import io.quorate.agent.decision.NodeAction;
 import io.quorate.agent.decision.NodeFacts;
+import io.quorate.agent.decision.sync.StandbySelection;
 import io.quorate.agent.observation.CrashHistory;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.DetectorResult;
@@ -79,11 +81,20 @@ final class LoopMemory {
     private static final Set<OperationCode> PLANNED_STOPS =
             Set.of(OperationCode.RESTART, OperationCode.SWITCHOVER, OperationCode.DETACH);
 
+    /** The operations whose only purpose is to make a standby stream. */
+    private static final Set<OperationCode> REJOINING = Set.of(
+            OperationCode.CLONE,
+            OperationCode.REWIND,
+            OperationCode.CHECK_UPSTREAM,
+            OperationCode.DISCARD_INCOMPLETE_RECORD,
+            OperationCode.RESTART_STANDBY);
+
     private final Stopwatch silence;
     private final OrphanTracker orphans;
     private final Stopwatch starting;
     private final Stopwatch notStreaming;
     private final Stopwatch streaming;
+    private final Stopwatch sinceStreamed;
     private final Stopwatch sinceSlots;
     private final Stopwatch sinceSlow;
     private final Stopwatch sinceFailedOperation;
@@ -99,6 +110,8 @@ final class LoopMemory {
     private Duration backoff = Duration.ZERO;
     private Optional<Operation> operation = Optional.empty();
     private boolean isNonDisruptive;
+    private boolean isElectionRunning;
+    private boolean predatesElection;
     private boolean wasSlowStandby;
     private TcpPort port = TcpPort.OPEN;
     private Optional<Epoch> servedEpoch = Optional.empty();
@@ -109,6 +122,8 @@ final class LoopMemory {
     private Optional<Remark> failure = Optional.empty();
     private Optional<Remark> cloneFailure = Optional.empty();
     private Optional<Lsn> replayed = Optional.empty();
+    private boolean wasCloneRequested;
+    private boolean isRejoinFailure;
     private boolean rewindTried;
     private boolean hasInterruptedRewind;
     private int failedRewinds;
@@ -134,6 +149,7 @@ final class LoopMemory {
         starting = new Stopwatch(nanoTime);
         notStreaming = new Stopwatch(nanoTime);
         streaming = new Stopwatch(nanoTime);
+        sinceStreamed = new Stopwatch(nanoTime);
         sinceSlots = new Stopwatch(nanoTime);
         sinceSlow = new Stopwatch(nanoTime);
         sinceFailedOperation = new Stopwatch(nanoTime);
@@ -167,6 +183,8 @@ final class LoopMemory {
                 orphans.seenFor(),
                 starting.elapsed(),
                 notStreaming.elapsed(),
+                sinceStreamed.isRunning()
+                        && sinceStreamed.elapsed().compareTo(StandbySelection.MAX_DISCONNECTED_TIME) < 0,
                 isDataUnusable(),
                 areSlotsDue(),
                 upstreamAnswer,
@@ -179,6 +197,11 @@ final class LoopMemory {
     /** Records a decision of the node's rules, which affects how the server is started after it has stopped. */
     void decided(NodeView view, NodeFacts facts, NodeAction action) {
         crashes = CrashRules.record(view, facts, action);
+        if (!view.memory().leavesServerRunning() || !facts.is(Fact.PRIMARY_UP)) {
+            sinceStreamed.stop();
+        } else if (view.server().receiver().isStreaming() && (isStreamStable() || facts.is(Fact.COUNTED))) {
+            sinceStreamed.restart();
+        }
         rejectingClients.track(action != NodeAction.CLOSE_PORT && BlockedClients.areRejected(view));
         withoutLease.track(view.state()
                 .lease()
@@ -222,6 +245,27 @@ final class LoopMemory {
             failure = Optional.empty();
         }
         trackStream(observation, (isStandby || observation.process() == ServerProcess.SLOW_STANDBY) && isPrimaryUp);
+        boolean isPrimary = observation.process() == ServerProcess.PRIMARY;
+        if (isPrimary || isStreamStable()) {
+            forgetRejoinFailure(isPrimary);
+        }
+    }
+
+    /**
+     * Ends the report of a failed attempt to make this node stream. After a failed request, a standby streams with the
+     * data that the operator wanted to replace, so that failure is still reported.
+     */
+    private void forgetRejoinFailure(boolean isPrimary) {
+        if (isPrimary || !wasCloneRequested) {
+            sinceFailedClone.stop();
+        }
+        if (isRejoinFailure && !(sinceFailedClone.isRunning() && failure.equals(cloneFailure))) {
+            failure = Optional.empty();
+        }
+    }
+
+    private boolean isStreamStable() {
+        return streaming.elapsed().compareTo(ReceiverState.STABLE_AFTER) >= 0;
     }
 
     /**
@@ -249,7 +293,7 @@ final class LoopMemory {
         // streaming would work.
         boolean isDelayed = observation.replayDelay().isPresent() && !observation.isLocalReplayFinished();
         streaming.track(isStreaming);
-        boolean isStable = streaming.elapsed().compareTo(ReceiverState.STABLE_AFTER) >= 0;
+        boolean isStable = isStreamStable();
         notStreaming.track(isExpected && !isStable && !isDelayed);
         if (isStreaming) {
             resetRewinds();
@@ -289,6 +333,7 @@ final class LoopMemory {
     void operationStarted(Operation name, boolean isNonDisruptive) {
         operation = Optional.of(name);
         this.isNonDisruptive = isNonDisruptive;
+        predatesElection = false;
         if (name.code() == OperationCode.CLONE) {
             sinceFailedClone.stop();
         }
@@ -318,14 +363,25 @@ final class LoopMemory {
     }
 
     void operationFailed(Remark reason) {
+        isRejoinFailure =
+                operation.map(Operation::code).filter(REJOINING::contains).isPresent();
         operation = Optional.empty();
         silence.stop();
         starting.stop();
         notStreaming.stop();
         sinceFailedOperation.restart();
         Duration doubled = backoff.isZero() ? FIRST_BACKOFF : backoff.multipliedBy(2);
-        backoff = doubled.compareTo(MAX_BACKOFF) > 0 ? MAX_BACKOFF : doubled;
+        backoff = predatesElection ? Duration.ZERO : doubled.compareTo(MAX_BACKOFF) > 0 ? MAX_BACKOFF : doubled;
         failure = Optional.of(reason);
+    }
+
+    /** Records whether an election is running. Failures of operations that began before it must not delay the promise. */
+    void recordElection(boolean isRunning) {
+        if (isRunning && !isElectionRunning) {
+            backoff = Duration.ZERO;
+            predatesElection = true;
+        }
+        isElectionRunning = isRunning;
     }
 
     void failedAsHolder(Epoch epoch) {
@@ -354,13 +410,15 @@ final class LoopMemory {
      * Records the result of a clone. After a failed clone, for example because the data directory is a mount point, the
      * old data may be tried again.
      */
-    void cloned(ActionResult<Void> result) {
+    void cloned(ActionResult<Void> result, boolean isRequested) {
+        wasCloneRequested = isRequested;
         if (result instanceof ActionResult.Done<Void> && failedStarts >= MAX_FAILED_STARTS) {
             sinceClone.restart();
         }
         failedStarts = 0;
         unusable.stop();
-        if (result instanceof ActionResult.Failed<Void> failed) {
+        if (result instanceof ActionResult.Failed<Void> failed
+                && !failed.reason().equals(Operations.INTERRUPTED_BY_ELECTION)) {
             cloneFailure = Optional.of(StandbyActions.CLONING.failure(ServerError.brief(failed.reason())));
             sinceFailedClone.restart();
         } else {

@@ -94,7 +94,7 @@ final class NodeActions {
         this.finished = finished;
         this.wake = wake;
         this.statuses = statuses;
-        this.standby = new StandbyActions(parts, memory, requests, wake, this::run);
+        this.standby = new StandbyActions(parts, memory, requests, operations, wake, this::run);
         this.proposals = new BlockingProposals(parts.proposals(), parts.log(), parts.threads());
         this.stop = new StopActions(
                 parts, memory, proposals, statuses, emergencyStop::stoppedCleanly, operations, wake, this::run);
@@ -409,7 +409,8 @@ final class NodeActions {
             memory.markRestartInPlace();
         }
         requests.markStarted();
-        return run(RESTARTING, false, requests.stopping(parts.server()), requests::stopped);
+        Supplier<ActionResult<Void>> stopping = requests.stopping(parts.server(), operations::stopYielding);
+        return run(RESTARTING, false, operations.yielding(stopping), requests::stopped);
     }
 
     private boolean reconcileSlots(NodeView view) {

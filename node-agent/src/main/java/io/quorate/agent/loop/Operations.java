@@ -23,6 +23,9 @@ import org.slf4j.LoggerFactory;
 final class Operations implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
 
+    /** The reason for the failure of an operation that {@link #abortForElection} has interrupted. */
+    static final String INTERRUPTED_BY_ELECTION = "interrupted by an election of a new primary";
+
     private static final long STOP_TIMEOUT_SECONDS = 1;
     private static final Set<OperationCode> REJOINING =
             Set.of(OperationCode.REWIND, OperationCode.CLONE, OperationCode.START);
@@ -33,6 +36,8 @@ final class Operations implements AutoCloseable {
     private @Nullable Thread runningThread;
     private boolean isAbortable;
     private boolean isAbortedForReinit;
+    private boolean yieldsToElection;
+    private boolean isAbortedForElection;
 
     Operations(PostgresServer server, LoopExecutor wake, LoopThreads threads) {
         this.server = server;
@@ -44,8 +49,7 @@ final class Operations implements AutoCloseable {
     <T> void run(Supplier<ActionResult<T>> operation, BiConsumer<ActionResult<T>, ServerObservation> onLoop) {
         thread.execute(() -> {
             markStarted(Thread.currentThread());
-            ActionResult<T> result = guarded(operation);
-            markFinished();
+            ActionResult<T> result = markFinished(guarded(operation));
             ServerObservation after = server.observe();
             wake.post(() -> onLoop.accept(result, after));
         });
@@ -54,17 +58,22 @@ final class Operations implements AutoCloseable {
     private synchronized void markStarted(Thread operating) {
         runningThread = operating;
         isAbortedForReinit = false;
+        yieldsToElection = false;
+        isAbortedForElection = false;
     }
 
     /**
      * Marks the operation as finished. Clears a pending interrupt so that it does not affect the following observation,
      * unless the agent is shutting down.
      */
-    private synchronized void markFinished() {
+    private synchronized <T> ActionResult<T> markFinished(ActionResult<T> result) {
         runningThread = null;
         if (!thread.isShutdown()) {
             Thread.interrupted();
         }
+        return isAbortedForElection && result instanceof ActionResult.Failed<T>
+                ? ActionResult.failedDueToSource(INTERRUPTED_BY_ELECTION)
+                : result;
     }
 
     /** Interrupts the running operation, which then fails, as it would at an agent shutdown. */
@@ -86,6 +95,45 @@ final class Operations implements AutoCloseable {
                 .isPresent();
         if (memory.request() == ServerRequest.REINIT && isRejoining && runningThread != null && !isAbortedForReinit) {
             isAbortedForReinit = true;
+            runningThread.interrupt();
+        }
+    }
+
+    /**
+     * Returns an operation that an election interrupts, until it calls {@link #stopYielding}. Every operation of a
+     * standby that waits for another node, the repository or a checkpoint must yield, because the promise needs this
+     * thread.
+     */
+    <T> Supplier<T> yielding(Supplier<T> operation) {
+        return () -> {
+            synchronized (this) {
+                yieldsToElection = true;
+            }
+            return operation.get();
+        };
+    }
+
+    /**
+     * Lets the calling operation continue during an election, because it is about to stop the server.
+     *
+     * @return false if an election has already interrupted it; the thread's interrupt flag is then set
+     */
+    synchronized boolean stopYielding() {
+        yieldsToElection = false;
+        if (isAbortedForElection) {
+            abort();
+        }
+        return !isAbortedForElection;
+    }
+
+    /**
+     * Interrupts the running operation once if it yields. The loop calls this in every iteration of an election.
+     *
+     * @param isForced whether to interrupt it even if it has stopped yielding
+     */
+    synchronized void abortForElection(boolean isForced) {
+        if (runningThread != null && !isAbortedForElection && (yieldsToElection || isForced)) {
+            isAbortedForElection = true;
             runningThread.interrupt();
         }
     }

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -104,8 +105,10 @@ final class ServerRequests {
     /**
      * Returns the operation that stops the server for a restart. It must run on the operation thread. A task that runs
      * while the server is down may replace the data, so a promotion always follows it.
+     *
+     * @param mayStop called after the checkpoint; false leaves the server running
      */
-    Supplier<ActionResult<Void>> stopping(PostgresServer server) {
+    Supplier<ActionResult<Void>> stopping(PostgresServer server, BooleanSupplier mayStop) {
         Optional<Runnable> meanwhile = whileDown;
         whileDown = Optional.empty();
         if (meanwhile.isPresent()) {
@@ -114,7 +117,7 @@ final class ServerRequests {
         Optional<RestartSteps> steps = server.restartSteps()
                 .filter(any -> memory.view().servedPosition().isPresent());
         return () -> {
-            ActionResult<Void> stopped = stop(server, steps);
+            ActionResult<Void> stopped = stop(server, steps, mayStop);
             if (stopped instanceof ActionResult.Done<Void>) {
                 meanwhile.ifPresent(Runnable::run);
             }
@@ -126,9 +129,13 @@ final class ServerRequests {
      * Runs a checkpoint and stops the server. A server that does not shut down cleanly is killed, because it will be
      * restarted anyway.
      */
-    private static ActionResult<Void> stop(PostgresServer server, Optional<RestartSteps> steps) {
+    private static ActionResult<Void> stop(
+            PostgresServer server, Optional<RestartSteps> steps, BooleanSupplier mayStop) {
         if (server.checkpoint(CHECKPOINT) instanceof ActionResult.Failed<Void> failed) {
             return failed;
+        }
+        if (!mayStop.getAsBoolean()) {
+            return ActionResult.failedBeforeStart("interrupted");
         }
         ActionResult<WalPosition> stop = steps.isPresent() ? steps.get().stopForRestart(STOP) : server.stopFast(STOP);
         return stop instanceof ActionResult.Failed<WalPosition> failed && !server.kill(KILL_TIMEOUT)
@@ -140,24 +147,32 @@ final class ServerRequests {
      * Returns the operation that rebuilds this node. For a reinit request, the requester is notified as soon as nothing
      * prevents the clone. An unresponsive server is killed at that point, because it cannot be stopped and its data is
      * no longer needed.
+     *
+     * @param mayBegin called after the checks; if it returns false, it must have interrupted the thread
      */
-    Supplier<ActionResult<Void>> cloning(PostgresServer server, NodeView view, LoopExecutor wake, Duration limit) {
+    Supplier<ActionResult<Void>> cloning(
+            PostgresServer server, NodeView view, LoopExecutor wake, Duration limit, BooleanSupplier mayBegin) {
         Upstream upstream = Upstream.of(view.state(), view.others());
         ClusterView cluster = new ClusterView(view.state(), view.others(), SeenStatus.FRESH);
         ServerObservation observation = view.server();
         Optional<Rebuilder> rebuilder = server.rebuilder();
         if (memory.view().request() != ServerRequest.REINIT) {
+            Runnable begins = () -> {
+                boolean unused = mayBegin.getAsBoolean();
+            };
             return () -> rebuilder.isPresent()
-                    ? rebuilder.get().rebuild(cluster, Optional.empty(), limit, () -> {})
-                    : server.cloneFrom(upstream, limit);
+                    ? rebuilder.get().rebuild(cluster, Optional.empty(), limit, begins)
+                    : server.cloneFrom(upstream, limit, begins);
         }
         markStarted();
         isToBeCloned = true;
         boolean isResponsive =
                 observation.process() == ServerProcess.IN_RECOVERY || observation.process() == ServerProcess.DOWN;
         Runnable begins = () -> {
-            boolean unused = isResponsive || server.kill(KILL_TIMEOUT);
-            wake.post(() -> cloned(ActionResult.done()));
+            if (mayBegin.getAsBoolean()) {
+                boolean unused = isResponsive || server.kill(KILL_TIMEOUT);
+                wake.post(() -> cloned(ActionResult.done()));
+            }
         };
         Optional<CloneOptions> request = Optional.of(cloneOptions);
         return () -> rebuilder.isPresent()

@@ -55,6 +55,7 @@ final class StandbyActions {
     private final PostgresServer server;
     private final LoopMemory memory;
     private final ServerRequests requests;
+    private final Operations operations;
     private final LoopExecutor wake;
     private final Runner runner;
     private String lastReason = "";
@@ -62,12 +63,19 @@ final class StandbyActions {
     private int readyInARow;
     private Optional<Epoch> restartedIn = Optional.empty();
 
-    StandbyActions(NodeParts parts, LoopMemory memory, ServerRequests requests, LoopExecutor wake, Runner runner) {
+    StandbyActions(
+            NodeParts parts,
+            LoopMemory memory,
+            ServerRequests requests,
+            Operations operations,
+            LoopExecutor wake,
+            Runner runner) {
         this.parts = parts;
         this.self = parts.self();
         this.server = parts.server();
         this.memory = memory;
         this.requests = requests;
+        this.operations = operations;
         this.wake = wake;
         this.runner = runner;
     }
@@ -99,7 +107,11 @@ final class StandbyActions {
                     ? server.follow(upstream, SHORT)
                     : result;
         };
-        return runner.run(OperationCode.FOLLOW.named("following"), false, afterWalCheck(view, following), result -> {});
+        return runner.run(
+                OperationCode.FOLLOW.named("following"),
+                false,
+                operations.yielding(afterWalCheck(view, following)),
+                result -> {});
     }
 
     /** Prevents the operation on a server that has lost flushed WAL, which only a clone repairs. */
@@ -149,7 +161,7 @@ final class StandbyActions {
             return runner.run(
                     OperationCode.DISCARD_INCOMPLETE_RECORD.operation(),
                     false,
-                    () -> steps.discardIncompleteRecord(upstream, STOP),
+                    operations.yielding(() -> steps.discardIncompleteRecord(upstream, STOP)),
                     result -> {});
         }
         if (readyInARow >= READY_REPEATS_BEFORE_RESTART && !restartedIn.equals(Optional.of(upstream.epoch()))) {
@@ -157,7 +169,10 @@ final class StandbyActions {
         }
         boolean isPointed = !view.server().receiver().isStopped();
         return runner.run(
-                OperationCode.CHECK_UPSTREAM.operation(), true, () -> queryAndRefresh(upstream, isPointed), result -> {
+                OperationCode.CHECK_UPSTREAM.operation(),
+                true,
+                operations.yielding(() -> queryAndRefresh(upstream, isPointed)),
+                result -> {
                     if (result instanceof ActionResult.Done<UpstreamAnswer> done) {
                         recordAnswer(upstream, done.value());
                     }
@@ -218,16 +233,18 @@ final class StandbyActions {
                         && view.memory().canResumeRewind()
                 ? () -> server.rejoinSteps().orElseThrow().resumeRewind(upstream, REWIND_STALL)
                 : afterWalCheck(view, () -> server.rewindTo(upstream, REWIND_STALL));
-        return runner.run(REWINDING, false, rewinding, memory::rewound);
+        return runner.run(REWINDING, false, operations.yielding(rewinding), memory::rewound);
     }
 
     boolean rebuild(NodeView view) {
-        if (view.memory().request() == ServerRequest.REINIT) {
+        boolean isRequested = view.memory().request() == ServerRequest.REINIT;
+        if (isRequested) {
             memory.clearFailure();
         }
-        Supplier<ActionResult<Void>> cloning = requests.cloning(server, view, wake, CLONE_STALL);
-        return runner.run(CLONING, false, cloning, result -> {
-            memory.cloned(result);
+        Supplier<ActionResult<Void>> cloning =
+                requests.cloning(server, view, wake, CLONE_STALL, operations::stopYielding);
+        return runner.run(CLONING, false, operations.yielding(cloning), result -> {
+            memory.cloned(result, isRequested);
             requests.cloned(result);
         });
     }

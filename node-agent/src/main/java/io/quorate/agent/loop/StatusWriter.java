@@ -18,6 +18,7 @@ import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.common.Operation;
@@ -92,7 +93,7 @@ final class StatusWriter {
                 server.incarnation(),
                 view.memory().promise().filter(cut -> isPresent(cut, view)).filter(cut -> mayPromise(cut, view)),
                 view.memory().detectorResult().unreachableEpoch(),
-                facts.waitsToLeaveQuorum() || facts.is(Fact.STOPPING),
+                facts.waitsToLeaveQuorum() || facts.is(Fact.STOPPING) || isBeingRebuilt(view),
                 isUnmanaged(view, facts),
                 notElectable(view, releasedEpoch),
                 releasedEpoch,
@@ -112,6 +113,12 @@ final class StatusWriter {
                 LogFormats.FIRST,
                 true,
                 remarks(view, releasedEpoch, failure, serverRemarks));
+    }
+
+    /** Returns true from the request until the clone ends. The server still streams while the checks run. */
+    private static boolean isBeingRebuilt(NodeView view) {
+        return view.memory().request() == ServerRequest.REINIT
+                || view.memory().operation().map(Operation::code).equals(Optional.of(OperationCode.CLONE));
     }
 
     private Remarks remarks(
@@ -232,7 +239,9 @@ final class StatusWriter {
                 .upstreamAnswer()
                 .filter(UpstreamAnswer::isWalRemoved)
                 .isPresent();
-        return server.receiver().isStreaming() && !isRejected ? NodeState.STREAMING : NodeState.CATCHING_UP;
+        // Every change of the synchronous standbys makes all WAL receivers reconnect, which is not a fault.
+        boolean isStreaming = server.receiver().isStreaming() || view.memory().hasJustStreamed();
+        return isStreaming && !isRejected ? NodeState.STREAMING : NodeState.CATCHING_UP;
     }
 
     private Optional<LeaseReport> leaseReport(NodeView view) {

@@ -36,6 +36,8 @@ import java.util.Optional;
  * @param slotsAreDue whether the next check of the primary's replication slots is due
  * @param notStreaming how long a standby has neither streamed nor advanced although a primary is running; zero
  *     otherwise
+ * @param hasJustStreamed whether replication from the running primary worked a moment ago, and no operation has changed
+ *     the server since
  * @param upstreamAnswer the primary's last assessment of this standby's WAL; empty if the standby has streamed or its server
  *     was changed since
  * @param port the state of the server's TCP port
@@ -64,6 +66,7 @@ public record NodeMemory(
         Optional<Duration> orphaned,
         Duration starting,
         Duration notStreaming,
+        boolean hasJustStreamed,
         boolean isDataUnusable,
         boolean slotsAreDue,
         Optional<UpstreamAnswer> upstreamAnswer,

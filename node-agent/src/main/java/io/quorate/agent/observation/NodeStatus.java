@@ -25,7 +25,7 @@ import java.util.Optional;
  * @param incarnation the incarnation of its data directory; empty if it has no complete data directory
  * @param promise its promise for the current election
  * @param unreachableEpoch see {@link DetectorResult#unreachableEpoch}
- * @param leavesSync whether it must clone, rewind or stop, and is waiting to be removed from the synchronous standbys
+ * @param leavesSync whether it must not be a synchronous standby, because it is being cloned or has to clone, rewind or stop
  * @param isInMaintenance whether its agent has left the server to an operator and does not manage it
  * @param notElectable why the node must not be elected now; empty if it is eligible
  * @param releasedEpoch the epoch of the last lease that it released because it could not promote its server

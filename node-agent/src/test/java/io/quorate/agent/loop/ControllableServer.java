@@ -52,8 +52,8 @@ public abstract class ControllableServer extends CountedServer {
 
     @Override
     public final ActionResult<Void> checkpoint(Duration deadline, BooleanSupplier mayContinue) {
-        boolean fails = steps.pass(Step.CHECKPOINT).isPresent() || !mayContinue.getAsBoolean();
-        return fails ? ActionResult.failed("checkpoint: cancelled") : checkpoint(deadline);
+        ActionResult<Void> result = checkpoint(deadline);
+        return mayContinue.getAsBoolean() ? result : ActionResult.failed("checkpoint: cancelled");
     }
 
     /** Blocks the next call that reaches this step. */

@@ -268,7 +268,9 @@ public final class FakePostgresServer extends ControllableServer {
 
     @Override
     public ActionResult<Void> checkpoint(Duration deadline) {
-        return running("checkpoint", () -> {});
+        return steps.pass(Step.CHECKPOINT).isPresent()
+                ? ActionResult.failed("checkpoint: cancelled")
+                : running("checkpoint", () -> {});
     }
 
     @Override

@@ -34,7 +34,7 @@ class LoopMemoryTest {
     @BeforeEach
     void fail_a_clone() {
         memory.operationStarted(StandbyActions.CLONING, false);
-        memory.cloned(ActionResult.failed("no free sender"));
+        memory.cloned(ActionResult.failed("no free sender"), true);
         memory.operationFailed(FAILURE);
     }
 
@@ -153,14 +153,49 @@ class LoopMemoryTest {
     }
 
     @Test
+    void the_failure_of_an_automatic_clone_ends_when_the_standby_streams() {
+        memory.operationStarted(StandbyActions.CLONING, false);
+        memory.cloned(ActionResult.failed("no free sender"), false);
+        memory.operationFailed(FAILURE);
+
+        streamFor(ReceiverState.STABLE_AFTER);
+
+        assertThat(memory.failure()).isEmpty();
+        assertThat(memory.remarks(Remarks.NONE).problems()).isEmpty();
+    }
+
+    @Test
+    void the_failure_of_a_requested_clone_ends_when_the_node_becomes_the_primary() {
+        streamFor(ReceiverState.STABLE_AFTER);
+        assertThat(memory.failure()).contains(FAILURE);
+
+        memory.recordObservation(seen(ServerProcess.PRIMARY), false);
+
+        assertThat(memory.failure()).isEmpty();
+        assertThat(memory.remarks(Remarks.NONE).problems()).isEmpty();
+    }
+
+    private void streamFor(Duration time) {
+        ServerObservation streaming = Observations.server(ServerProcess.IN_RECOVERY)
+                .receiver(new ReceiverState(Optional.of(new NodeId("n1")), true, true))
+                .build();
+        memory.recordObservation(streaming, true);
+        pass(time);
+        memory.recordObservation(streaming, true);
+    }
+
+    @Test
     void an_old_failure_is_forgotten_while_the_server_is_healthy() {
+        Remark failure = OperationCode.RELOAD.operation().failure("syntax error");
+        memory.operationStarted(OperationCode.RELOAD.operation(), true);
+        memory.operationFailed(failure);
         pass(Duration.ofMinutes(9));
         memory.recordObservation(seen(ServerProcess.PRIMARY), true);
-        assertThat(memory.failure()).contains(FAILURE);
+        assertThat(memory.failure()).contains(failure);
 
         pass(Duration.ofMinutes(2));
         memory.recordObservation(seen(ServerProcess.DOWN), true);
-        assertThat(memory.failure()).contains(FAILURE);
+        assertThat(memory.failure()).contains(failure);
 
         memory.recordObservation(seen(ServerProcess.PRIMARY), true);
         assertThat(memory.failure()).isEmpty();

@@ -3,6 +3,7 @@ package io.quorate.agent.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.loop.FakeSteps.Step;
+import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
@@ -131,6 +132,17 @@ class RestartScenarioTest {
                         && isSynchronous(cluster.b().id()));
         assertThat(cluster.b().server().terminations()).containsExactly("a clone");
         assertThat(cluster.isServedIn(1)).isTrue();
+    }
+
+    @Test
+    void a_standby_that_loses_its_connection_for_a_moment_is_still_reported_as_streaming() {
+        cluster.b().server().stopRequestingWal();
+
+        cluster.pass(Duration.ofSeconds(1));
+        assertThat(cluster.b().status().state()).isEqualTo(NodeState.STREAMING);
+
+        cluster.pass(Duration.ofMillis(1500));
+        assertThat(cluster.b().status().state()).isEqualTo(NodeState.CATCHING_UP);
     }
 
     private boolean isSynchronous(NodeId node) {

@@ -43,7 +43,7 @@ enum StepPlan {
         }
     },
     /** A standby promises, is promoted, and records its first synchronous set. */
-    FAILOVER("cutReceiver RenewLease arm ReserveTimeline promote ReportPromoted EstablishEpoch admitClients") {
+    FAILOVER("stopReceiver RenewLease arm ReserveTimeline promote ReportPromoted EstablishEpoch admitClients") {
         @Override
         void begin(Stage stage) {
             stage.crash(stage.cluster.a());
