@@ -14,6 +14,7 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.agent.rpc.DryRunRetry;
 import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
@@ -429,12 +430,18 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
     @Override
     public void restartServer(RestartServerRequest request, StreamObserver<RestartServerReply> reply) {
-        answer(reply, "RestartServer", () -> serverCalls.restart(request));
+        answer(
+                reply,
+                "RestartServer",
+                () -> new DryRunRetry(views).call(request.getDryRun(), () -> serverCalls.restart(request)));
     }
 
     @Override
     public void reinitServer(ReinitServerRequest request, StreamObserver<ReinitServerReply> reply) {
-        answer(reply, "ReinitServer", () -> serverCalls.reinit(request));
+        answer(
+                reply,
+                "ReinitServer",
+                () -> new DryRunRetry(views).call(request.getDryRun(), () -> serverCalls.reinit(request)));
     }
 
     @Override

@@ -27,6 +27,8 @@ import io.quorate.proto.v1.RestartServerRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -72,6 +74,26 @@ final class ServerCallsTest {
                 .startsWith(Note.requested(TestCluster.EPOCH, "restarting PostgreSQL", "anna"))
                 .extracting(Note::what)
                 .endsWith("the restart of PostgreSQL succeeded");
+    }
+
+    @Test
+    void a_dry_run_waits_briefly_until_this_node_has_heard_from_the_primary() {
+        try (ApiFixture healed = new ApiFixture(B, StreamTiming.DEFAULT)) {
+            healed.log.ledBy(C);
+            healed.setCluster(healthy().sync(waitingFor(1, B, C)).neverReported(A));
+            CompletableFuture<Void> reconnect = CompletableFuture.runAsync(
+                    () -> healed.setCluster(healthy().sync(waitingFor(1, B, C))),
+                    CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS));
+
+            assertThat(healed.call()
+                            .reinitServer(ReinitServerRequest.newBuilder()
+                                    .setRequestedBy("anna")
+                                    .setDryRun(true)
+                                    .build()))
+                    .isNotNull();
+
+            reconnect.join();
+        }
     }
 
     @Test
