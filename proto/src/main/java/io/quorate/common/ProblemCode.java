@@ -483,6 +483,8 @@ public enum ProblemCode {
     WAL_DISCARDED(ProblemSeverity.NOTE, "a rewind or clone discarded WAL, and a copy is retained", Hint.NONE),
     DATA_DIRECTORY_RETAINED(ProblemSeverity.NOTE, "a previous data directory is retained", Hint.NONE),
     STANDBY_NOT_KEPT(ProblemSeverity.NOTE, "a major upgrade could not keep the data of a standby", Hint.NONE),
+    ALTER_SYSTEM_REPLACED(
+            ProblemSeverity.NOTE, "a node's ALTER SYSTEM settings were replaced with those of the primary", Hint.NONE),
     UNCONFIRMED_WAL_RETAINED(
             ProblemSeverity.NOTE, "copies of WAL segments that archive_command refused are retained", Hint.NONE),
     SETTING_NOT_ADOPTED(ProblemSeverity.NOTE, "a setting of the adopted server was not made cluster-wide", Hint.NONE),
@@ -579,6 +581,7 @@ public enum ProblemCode {
             case OPERATION_IN_PROGRESS,
                     LOAD_UNPROTECTED,
                     SETTING_NOT_IN_EFFECT,
+                    ALTER_SYSTEM_REPLACED,
                     FORMAT_HELD,
                     DATABASE_NOT_DUMPED,
                     EXTERNAL_BACKUPS,

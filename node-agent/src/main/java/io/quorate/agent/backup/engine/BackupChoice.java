@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
+import io.quorate.agent.postgres.fetch.RestoreCommand;
 import io.quorate.agent.postgres.rejoin.CloneSource;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.ClusterState;
@@ -57,6 +58,7 @@ public final class BackupChoice {
         ArchivedWal wal = new ArchivedWal(facts.segmentBytes());
         tool.listArchive(info, wal, deadline);
         ArchiveContinuity.Backup backup = choose(info, wal, state, facts);
+        requireWalSource(state, backup, wal, facts);
         if (tool.containsFence(backup.stored(), deadline)) {
             throw unusable("backup " + backup.stored().label()
                     + " was taken without pgBackRest's options exclude=recovery.signal and exclude=standby.signal");
@@ -69,6 +71,22 @@ public final class BackupChoice {
         }
         tablespaces.putAll(facts.tablespaces());
         return Optional.of(new StandbyRestore(context, tool, backup, primary, facts, tablespaces, maxRate));
+    }
+
+    /** Checks that the standby can get the WAL after the backup. Without a restore command, only the primary supplies it. */
+    private static void requireWalSource(
+            ClusterState state, ArchiveContinuity.Backup backup, ArchivedWal wal, PrimaryFacts primary)
+            throws OperationNotStarted {
+        boolean readsArchive = RestoreCommand.of(
+                        state.postgresSettings().settings().parameters())
+                .isPresent();
+        if (!readsArchive && primary.oldestSegment() > wal.number(backup.stopSegment()) + 1) {
+            throw new OperationNotStarted("no backup can be used: " + RestoreCommand.PARAMETER
+                    + " is off, and the primary has removed the WAL after backup "
+                    + backup.stored().label()
+                    + "; run 'clusterctl settings set --reset " + RestoreCommand.PARAMETER
+                    + "', or clone another node");
+        }
     }
 
     private static Optional<BackupPlan> planOf(ClusterState state) throws OperationNotStarted {

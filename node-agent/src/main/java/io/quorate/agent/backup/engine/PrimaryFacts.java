@@ -8,9 +8,7 @@ import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Timeline;
-import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,6 +17,7 @@ import java.util.regex.Pattern;
  * What the primary contributes to a standby that is built from a backup.
  *
  * @param historyText the raw history file of its timeline
+ * @param oldestSegment the number of the first segment that it has not removed
  * @param archivedUntil the number of the first segment that it has neither removed nor archived
  * @param tablespaces the locations of its tablespaces by OID
  * @param autoConfig its raw postgresql.auto.conf, whose changes since the backup are not in the WAL
@@ -28,6 +27,7 @@ record PrimaryFacts(
         TimelineHistory history,
         String historyText,
         long segmentBytes,
+        long oldestSegment,
         long archivedUntil,
         Map<String, String> tablespaces,
         String autoConfig) {
@@ -49,22 +49,12 @@ record PrimaryFacts(
         return new PrimaryFacts(
                 Integer.parseInt(primary.text("SHOW server_version_num")) / 10_000,
                 history,
-                file(primary, "pg_wal/" + TimelineHistory.fileName(history.timeline())),
+                primary.rawFile("pg_wal/" + TimelineHistory.fileName(history.timeline())),
                 segmentBytes,
+                oldest,
                 Math.max(oldest, archived),
                 CloneLayout.tablespacesOf(primary),
-                StartLock.without(file(primary, ServerFiles.AUTO_CONFIG)));
-    }
-
-    /** Returns the bytes of a file as ISO 8859-1 text, which is empty if the file does not exist. */
-    private static String file(ServerSession primary, String name) throws SQLException {
-        String hex = primary.row(
-                        "SELECT encode(pg_read_binary_file(?, 0, (pg_stat_file(?, true)).size, true), 'hex')",
-                        name,
-                        name)
-                .get(0)
-                .orElse("");
-        return new String(HexFormat.of().parseHex(hex), StandardCharsets.ISO_8859_1);
+                StartLock.without(primary.rawFile(ServerFiles.AUTO_CONFIG)));
     }
 
     /**

@@ -1,11 +1,14 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.fencing.StartLock;
 import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.rewind.TransferProgress;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.StandbyName;
@@ -74,6 +77,11 @@ final class BaseBackup implements CloneSource {
         Deadline preparation = Deadline.in(stallLimit);
         PostgresPrograms programs = new RejoinSource(context, upstream, preparation).programs();
         List<String> arguments = arguments(directory, layout, preparation);
+        // A setting that suits only the source, such as default_transaction_read_only, must not reach a future primary.
+        Optional<String> autoConfig = isPrimary()
+                ? Optional.empty()
+                : Optional.of(new RejoinSource(context, primary, preparation)
+                        .run(session -> StartLock.without(session.rawFile(ServerFiles.AUTO_CONFIG))));
         // Measure the copied bytes, not the activity of the processes: the one that streams WAL keeps writing when
         // the copy hangs.
         TransferProgress transfer = new TransferProgress((copied, total) -> progress.update(copied, 0, total));
@@ -86,6 +94,9 @@ final class BaseBackup implements CloneSource {
         ProgramRun run = programs.run("pg_basebackup", arguments, deadline, transfer::read);
         if (!run.isSuccess()) {
             throw new OperationFailed("pg_basebackup " + TransferProgress.summary(run));
+        }
+        if (autoConfig.isPresent()) {
+            context.writer().write(directory.resolve(ServerFiles.AUTO_CONFIG), RawText.bytes(autoConfig.get()));
         }
     }
 

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.rejoin;
 import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ManagedFiles;
+import io.quorate.agent.postgres.config.ReplacedAutoConfig;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
@@ -129,6 +130,9 @@ public final class CloneRun {
     /** Copies the source into a directory, and prepares that directory for a fenced start. */
     void copy(CloneSource source, Path directory, CloneLayout layout, Duration stallLimit)
             throws IOException, SQLException, OperationFailed, InterruptedException {
+        // Only a rebuild in place copies into a directory that has data.
+        ReplacedAutoConfig settings = ReplacedAutoConfig.of(
+                context, DataDirectoryProbe.isEmpty(directory) ? context.files().data() : directory);
         try (ProgressNote note = context.problems().progressOf("clone")) {
             source.copy(
                     directory,
@@ -141,6 +145,7 @@ public final class CloneRun {
         new ManagedFiles(context).cleanAutoConfig(directory);
         // The copy may have taken hours, and an operator may have detached the node's data in the meantime.
         ownership.check();
+        settings.report(directory, "rebuild");
     }
 
     /**

@@ -7,10 +7,12 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
+import io.quorate.agent.postgres.fetch.RestoreCommand;
 import io.quorate.agent.postgres.rejoin.RebuildRecord.Kind;
 import io.quorate.common.CloneOptions;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -114,7 +116,8 @@ final class RebuildRun {
                 && !record.copied().isEmpty()
                 && !DataDirectoryProbe.isEmpty(context.files().data())) {
             throw new OperationNotStarted("the data that was copied with --from "
-                    + record.options().from() + " cannot catch up with the primary: run 'clusterctl reinit " + self
+                    + record.options().from() + " cannot catch up with the primary: run " + resetHint()
+                    + "'clusterctl reinit " + self
                     + " --from " + primary.node() + "'");
         }
         if (isInPlace || record.options().isFromBackup()) {
@@ -126,6 +129,16 @@ final class RebuildRun {
             throw new OperationNotStarted(refusal.get() + "; run 'clusterctl reinit " + self + "' to allow any source");
         }
         return new Candidate(node.equals(primary.node()) ? Kind.PRIMARY : Kind.STANDBY, node);
+    }
+
+    /** Names the cheaper repair for a restored backup that may not read the repository's WAL. */
+    private String resetHint() {
+        boolean readsArchive = RestoreCommand.of(
+                        cluster.state().postgresSettings().settings().parameters())
+                .isPresent();
+        return readsArchive || !record.copied().contains(Kind.BACKUP)
+                ? ""
+                : "'clusterctl settings set --reset " + RestoreCommand.PARAMETER + "', or ";
     }
 
     /** Returns false if the candidate is the repository and the cluster has none. */
@@ -150,6 +163,9 @@ final class RebuildRun {
                 record.write(context.files().state(), context.writer());
                 hasStarted = true;
                 onStart.run();
+                if (Thread.currentThread().isInterrupted()) {
+                    throw new InterruptedIOException("interrupted before the copy began");
+                }
             }
         };
         if (isInPlace) {

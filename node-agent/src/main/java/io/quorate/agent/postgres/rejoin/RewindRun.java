@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.rejoin;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.archive.RescuedWal;
 import io.quorate.agent.postgres.config.ManagedFiles;
+import io.quorate.agent.postgres.config.ReplacedAutoConfig;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -316,7 +317,15 @@ public final class RewindRun {
     private RewindProgram.Outcome runProgram(Optional<RewindState> state, ProgressNote note)
             throws IOException, OperationFailed, InterruptedException {
         times.begin("pg_rewind");
-        RewindProgram program = new RewindProgram(context, note);
+        ReplacedAutoConfig settings =
+                ReplacedAutoConfig.of(context, context.files().data());
+        RewindProgram.Outcome outcome = runProgram(state, new RewindProgram(context, note));
+        settings.report(context.files().data(), "rewind");
+        return outcome;
+    }
+
+    private RewindProgram.Outcome runProgram(Optional<RewindState> state, RewindProgram program)
+            throws IOException, OperationFailed, InterruptedException {
         ControlData control = control();
         if (state.isEmpty()) {
             return program.run(upstream, control.walSegmentBytes(), stallLimit);

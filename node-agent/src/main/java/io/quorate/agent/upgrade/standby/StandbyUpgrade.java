@@ -3,6 +3,7 @@ package io.quorate.agent.upgrade.standby;
 import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ManagedFiles;
+import io.quorate.agent.postgres.config.ReplacedAutoConfig;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -139,6 +140,7 @@ public final class StandbyUpgrade {
             requireSameChecksums(control, fresh.resolve(ImageUnpacker.PENDING_CONTROL));
             new WalSegments(fresh.resolve(ServerFiles.WAL)).markArchived(context.writer());
             new ManagedFiles(context).cleanAutoConfig(fresh);
+            ReplacedAutoConfig.of(context, context.files().data()).report(fresh, "upgrade");
             String unused = later.output(
                     "initdb", List.of("--sync-only", "--pgdata=" + fresh), Deadline.afterIdleProgram(STALL));
             LOG.atInfo()

@@ -1,24 +1,31 @@
 package io.quorate.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.StandInServer;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.monitor.DataDirectoryOwnership;
+import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.common.CloneOptions;
 import io.quorate.consensus.model.Epoch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -204,5 +211,77 @@ class RebuildFaultsIT extends RebuildFixture {
         } catch (IOException exited) {
             return false;
         }
+    }
+
+    @Test
+    void an_interrupt_ends_the_checks_while_the_primary_does_not_respond() throws Exception {
+        ServerContext context = node.server().context();
+        try (ServerSession session = context.sessions()
+                .openUpstream(primary.asUpstream(), context.secrets().replicationPassword(), Deadline.in(LIMIT))) {
+            Thread caller = Thread.currentThread();
+            CompletableFuture<Void> interrupt = CompletableFuture.runAsync(
+                    caller::interrupt, CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS));
+            try {
+                assertThatThrownBy(() -> session.execute("SELECT pg_sleep(10)")).isInstanceOf(SQLException.class);
+                assertThatThrownBy(() -> context.sessions().openUpstream(primary.asUpstream(), "", Deadline.in(LIMIT)))
+                        .isInstanceOf(SQLException.class);
+            } finally {
+                interrupt.join();
+                assertThat(Thread.interrupted()).isTrue();
+            }
+        }
+    }
+
+    @Test
+    void a_backup_is_not_used_if_the_standby_could_not_get_the_wal_after_it() throws Exception {
+        backedUp.backUp("full");
+        primary.execute("ALTER SYSTEM SET wal_keep_size = 0");
+        primary.execute("SELECT pg_reload_conf()");
+        servers.makeStandby(node, primary);
+        primary.execute("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name <> '"
+                + node.server().context().ownSlot() + "'");
+        String next = backedUp.archiveSegment();
+        servers.await(
+                () -> {
+                    backedUp.archiveSegment();
+                    primary.execute("CHECKPOINT");
+                    return Files.notExists(primary.dataFile("pg_wal/" + next));
+                },
+                () -> "the primary has removed the WAL after the backup");
+        parameters.put("standby.restore_command", "off");
+
+        assertThat(node.failed(reinit(IN_PLACE))).contains("standby.restore_command is off");
+        assertThat(node.observe().receiver().isStreaming()).isTrue();
+
+        node.done(reinit(CloneOptions.DEFAULT));
+        assertThat(label()).doesNotContain("pgBackRest");
+        assertCatchesUp();
+    }
+
+    @Test
+    void a_rebuild_does_not_kill_a_program_for_which_the_agent_is_waiting() throws Exception {
+        servers.makeStandby(node, primary);
+        Path end = backedUp.directory("inspection").resolve("end");
+        CountDownLatch started = new CountDownLatch(1);
+        FutureTask<ProgramRun> inspection = new FutureTask<>(() -> node.server()
+                .context()
+                .programs()
+                .runExternal(
+                        List.of(
+                                "/bin/sh",
+                                "-c",
+                                "echo started; until test -e \"$0\"; do sleep 0.2; done",
+                                end.toString()),
+                        Deadline.in(LIMIT.multipliedBy(2)),
+                        line -> started.countDown()));
+        new Thread(inspection).start();
+        try {
+            assertThat(started.await(LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+            node.done(reinit(fromPrimary()));
+        } finally {
+            Files.createFile(end);
+        }
+
+        assertThat(inspection.get().exitCode()).isZero();
     }
 }

@@ -27,7 +27,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -45,6 +47,7 @@ abstract class RebuildFixture {
     final TestServer node = servers.node(1);
     final TestServer standby = servers.node(2);
     final List<Promotion> history = new ArrayList<>();
+    final Map<String, String> parameters = new HashMap<>(backedUp.parameters());
 
     RebuildFixture() throws IOException {}
 
@@ -79,7 +82,7 @@ abstract class RebuildFixture {
                 .lease(holder, history.get(history.size() - 1).timeline().number())
                 .reports(StatusBuilder.primary(holder.name()))
                 .reports(StatusBuilder.standby(standby.settings().node().name(), holder.name()));
-        PostgresSettings settings = new PostgresSettings(backedUp.parameters(), List.of(), List.of());
+        PostgresSettings settings = new PostgresSettings(parameters, List.of(), List.of());
         ClusterState state = cluster.state()
                 .change()
                 .members(Stream.of(primary, node, standby)

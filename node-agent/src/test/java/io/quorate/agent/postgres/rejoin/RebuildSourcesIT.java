@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.settings.NodeSettings;
@@ -12,6 +13,7 @@ import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
@@ -125,6 +127,57 @@ class RebuildSourcesIT extends RebuildFixture {
 
         assertThat(node.query("SELECT data FROM pg_logical_slot_get_changes('changes', NULL, NULL)"))
                 .anyMatch(change -> change.endsWith(":-5"));
+    }
+
+    @Test
+    void a_copy_of_a_standby_gets_the_alter_system_settings_of_the_primary() throws Exception {
+        servers.makeStandby(standby, primary);
+        servers.makeStandby(node, primary);
+        primary.execute("ALTER SYSTEM SET lock_timeout = '55s'");
+        standby.execute("ALTER SYSTEM SET default_transaction_read_only = on");
+        node.execute("ALTER SYSTEM SET work_mem = '77MB'");
+
+        node.done(reinit(new CloneOptions(standby.settings().node().name(), "", false)));
+
+        assertThat(node.dataFile("postgresql.auto.conf"))
+                .content()
+                .contains("lock_timeout")
+                .doesNotContain("default_transaction_read_only", "work_mem");
+        assertThat(node.server().problems()).anyMatch(note -> note.contains("changed lock_timeout, work_mem"));
+        assertThat(files().state().resolve("postgresql.auto.conf.replaced"))
+                .content()
+                .contains("work_mem = '77MB'");
+        assertCatchesUp();
+    }
+
+    @Test
+    void the_wal_of_an_idle_logical_slot_is_copied_without_much_garbage() throws Exception {
+        SettingsVersion settings = new SettingsVersion(
+                2,
+                new PostgresSettings(Map.of("wal_level", "logical"), List.of(), List.of())
+                        .withSlots(List.of(new PermanentSlot("changes", "postgres", "test_decoding"))),
+                "test",
+                1);
+        primary.nodeSettings()
+                .recorded(new SettingsVersion(1, settings.settings().withSlots(List.of()), "test", 1));
+        primary.done(primary.server().stopFast(LIMIT));
+        primary.done(primary.server().startFenced(LIMIT));
+        record(servers.promote(primary, 3));
+        primary.nodeSettings().reconcileSlots(settings, Optional.empty(), LIMIT);
+        List<String> segments =
+                List.of(backedUp.archiveSegment(), backedUp.archiveSegment(), backedUp.archiveSegment());
+        node.nodeSettings().recorded(settings);
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadAllocatedBytes();
+
+        node.done(reinit(new CloneOptions(primary.settings().node().name(), "", false)));
+
+        // The three segments have 48 MB. As hexadecimal text, they took five times as much.
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(140L << 20);
+        for (String segment : segments) {
+            assertThat(Files.mismatch(files().wal().resolve(segment), primary.dataFile("pg_wal/" + segment)))
+                    .isEqualTo(-1);
+        }
     }
 
     private boolean isValidAfterSync(NodeSettings slots, SettingsVersion settings) {
