@@ -68,7 +68,7 @@ final class MemberCalls {
             joinProvisioner.issueJoinToken(member.id(), MemberIncarnation.of(member, state));
         }
         Optional<NodeId> leaving = RequestChecks.node("in_place_of", request.getInPlaceOf());
-        leaving.ifPresent(node -> requireMayLeave(node, Optional.of(member.id())));
+        leaving.ifPresent(node -> requireMayLeave(node, Optional.of(member)));
         AddMember command = new AddMember(member, leaving, RequestChecks.requestedBy(request.getRequestedBy()));
         AddMemberReply reply = AddMemberReply.newBuilder()
                 .setMember(MemberCodec.toProto(member))
@@ -284,7 +284,7 @@ final class MemberCalls {
         }
     }
 
-    private void requireMayLeave(NodeId node, Optional<NodeId> successor) {
+    private void requireMayLeave(NodeId node, Optional<Member> successor) {
         Refusals.require(OperationConflicts.refusals(views.now(), OperationKind.MEMBER_CHANGE, node));
         Refusals.require(new MemberRemoval(views.now(), identity.node(), node, successor).refusals());
     }

@@ -57,7 +57,7 @@ record MemberMove(NodeId self, ClusterView view, OperatorCommands commands, Move
                             + " is still reachable: stop the node with 'systemctl stop quorate-agent', wait a few seconds, and try again");
         }
         Refusals.require(OperationConflicts.refusals(view, OperationKind.MEMBER_MOVE, node));
-        Refusals.require(new MemberRemoval(view, self, node, Optional.of(node)).refusals());
+        Refusals.require(new MemberRemoval(view, self, node, Optional.of(after)).refusals());
         return Optional.of(new AddMember(after, Optional.of(node), requestedBy));
     }
 

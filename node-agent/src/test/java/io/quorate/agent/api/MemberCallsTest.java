@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.agent.config.PolicyAssignments;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.events.Note;
@@ -17,6 +18,7 @@ import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.AddMember;
 import io.quorate.consensus.command.ClusterCommand.ChangeMember;
 import io.quorate.consensus.log.ProposalOutcome;
+import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Member.Change;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.AddMemberRequest;
@@ -26,6 +28,7 @@ import io.quorate.proto.v1.Member;
 import io.quorate.proto.v1.MemberKind;
 import io.quorate.proto.v1.MoveMemberRequest;
 import io.quorate.proto.v1.RemoveMemberRequest;
+import java.util.Map;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -260,5 +263,22 @@ final class MemberCallsTest {
                                         .build())))
                 .contains("a different port for each service");
         assertThat(agent.log.proposed()).isEmpty();
+    }
+
+    @Test
+    void with_durability_strict_a_member_that_commits_need_can_be_replaced_but_not_removed() {
+        ClusterSettings strict = PolicyAssignments.apply(
+                ClusterSettings.DEFAULT, Map.of("durability", "strict", "acknowledgements", "2"));
+        agent.setCluster(healthy().policy(strict));
+        RemoveMemberRequest removal =
+                RemoveMemberRequest.newBuilder().setNode("node-b").build();
+        AddMemberRequest.Builder replacement = D.toBuilder().setInPlaceOf("node-b");
+
+        assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().removeMember(removal)))
+                .contains("would block all commits", "'clusterctl policy set acknowledgements=1'");
+        assertThat(agent.call().addMember(replacement.build()).hasMember()).isTrue();
+        replacement.getMemberBuilder().setKind(MemberKind.MEMBER_KIND_WITNESS).setPriority(0);
+        assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().addMember(replacement.build())))
+                .contains("would block all commits");
     }
 }

@@ -78,10 +78,21 @@ public final class ProblemList {
             problems.add(problem("", ProblemCode.NO_PRIMARY, "no primary: the cluster accepts no writes"));
         } else if (!status.getPrimary().isEmpty()) {
             WritablePrimary.clusterObstacle(status)
-                    .ifPresent(
-                            why -> problems.add(problem("", ProblemCode.WRITES_BLOCKED, "writes are blocked: " + why)));
+                    .ifPresent(why -> problems.add(problem(
+                            "", ProblemCode.WRITES_BLOCKED, "writes are blocked: " + why, blockedWritesHint(status))));
         }
         return problems;
+    }
+
+    /** Names the policy change that unblocks commits. It weakens the durability, so the hint does not offer it as a command to run. */
+    private static Hint blockedWritesHint(ClusterStatus status) {
+        if (!WritablePrimary.isEstablished(status) || !WritablePrimary.lacksStandbys(status)) {
+            return ProblemCode.WRITES_BLOCKED.hint("");
+        }
+        long streaming = WritablePrimary.streamingStandbys(status);
+        return Hint.of("start or repair the standbys; to accept commits with fewer copies instead, run"
+                + " 'clusterctl policy set " + (streaming == 0 ? "durability=quorum" : "acknowledgements=" + streaming)
+                + "'");
     }
 
     /**

@@ -96,12 +96,15 @@ public final class WritablePrimary {
                 .anyMatch(node -> node.hasAdmitsClients() && !node.getAdmitsClients());
     }
 
-    private static boolean lacksStandbys(ClusterStatus status) {
-        long streaming = status.getMembersList().stream()
+    static boolean lacksStandbys(ClusterStatus status) {
+        return status.getSettings().getDurability() == Durability.DURABILITY_STRICT
+                && streamingStandbys(status) < Math.max(1, status.getSettings().getAcknowledgements());
+    }
+
+    static long streamingStandbys(ClusterStatus status) {
+        return status.getMembersList().stream()
                 .map(MemberView::of)
                 .filter(member -> member.isIn(MemberState.STREAMING))
                 .count();
-        return status.getSettings().getDurability() == Durability.DURABILITY_STRICT
-                && streaming < Math.max(1, status.getSettings().getAcknowledgements());
     }
 }

@@ -3,11 +3,13 @@ package io.quorate.agent.decision.operator;
 import static io.quorate.agent.decision.operator.ClusterConditions.when;
 
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Implements rule O05, which checks whether a member may be removed or replaced.
@@ -15,16 +17,19 @@ import java.util.TreeSet;
  * @param self the node that handles the request, which counts as reachable
  * @param successor the node that replaces the member; it has the same name if the member returns with empty disks
  */
-public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional<NodeId> successor) {
+public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional<Member> successor) {
     private static final Conditions<MemberRemoval> MEMBER = Conditions.<MemberRemoval>of(
                     Condition.single(
                             "a node that is replaced under its own name is not reachable",
                             removal -> when(
-                                    removal.successor.equals(Optional.of(removal.node))
+                                    removal.successor.map(Member::id).equals(Optional.of(removal.node))
                                             && removal.view.isReachable(removal.node),
                                     removal.node
                                             + " is still reachable: only a node that has lost its data needs to be replaced; to replace it anyway, stop its agent first")))
             .then(Condition.single("the remaining members that are reachable form a majority", MemberRemoval::majority))
+            .then(Condition.single(
+                    "with durability strict, enough members remain that can be synchronous standbys",
+                    MemberRemoval::missingStandbys))
             .then(Condition.checkedBy(
                     "the Raft log", "the removed member does not hold the lease, and no election needs its promise"));
 
@@ -33,6 +38,31 @@ public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional
     /** Returns the reasons for rejecting the removal, as messages for the operator. */
     public List<String> refusals() {
         return MEMBER.refusals(this);
+    }
+
+    /** Checks that commits remain possible. The Raft log refuses the removal of the lease holder with a better hint. */
+    private Optional<String> missingStandbys() {
+        List<Member> before = List.copyOf(view.state().members().values());
+        List<Member> after = Stream.concat(
+                        before.stream().filter(member -> !member.id().equals(node)), successor.stream())
+                .toList();
+        int required = view.state().settings().requiredStandbys();
+        long standbys = synchronousStandbys(after);
+        return when(
+                standbys < required && standbys < synchronousStandbys(before),
+                "durability strict with acknowledgements " + required + " would block all commits, because only "
+                        + standbys + " member(s) could be synchronous standbys without " + node
+                        + ": add a member first, or run 'clusterctl policy set "
+                        + (standbys == 0 ? "durability=quorum" : "acknowledgements=" + standbys) + "'");
+    }
+
+    private long synchronousStandbys(List<Member> members) {
+        long count = members.stream()
+                .filter(member -> member.isData() && member.mayAcknowledge())
+                .filter(member -> !view.holder().equals(Optional.of(member.id())))
+                .count();
+        // Without a lease holder, one of these members becomes the primary.
+        return Math.max(0, count - (view.holder().isEmpty() ? 1 : 0));
     }
 
     /**

@@ -76,6 +76,11 @@ public final class TestCluster {
         return SyncReplication.established(EPOCH, A, StatusBuilder.INCARNATION, incarnations, 1);
     }
 
+    public TestCluster policy(ClusterSettings policy) {
+        settings = policy;
+        return this;
+    }
+
     /** Switches to asynchronous replication, in which a failover loses at most one segment. */
     public TestCluster async() {
         settings = ClusterStates.ASYNC;
