@@ -492,6 +492,12 @@ public enum ProblemCode {
     FORMAT_HELD(ProblemSeverity.NOTE, "an operator holds back newer storage formats", Hint.NONE),
     DATABASE_NOT_DUMPED(ProblemSeverity.NOTE, "the newest dump omits a database", Hint.NONE),
     EXTERNAL_BACKUPS(ProblemSeverity.NOTE, "backups are started on the repository host", Hint.NONE),
+    VERIFICATION_POSTPONED(
+            ProblemSeverity.NOTE,
+            "a backup verification was not possible",
+            Hint.of(
+                    "the agent retries after the next backup; if the cause is gone, run 'clusterctl backup verify'",
+                    "clusterctl backup verify")),
     ARCHIVE_GAP_ACKNOWLEDGED(ProblemSeverity.NOTE, "an acknowledged gap remains in the WAL archive", Hint.NONE),
 
     // Other versions
@@ -585,6 +591,7 @@ public enum ProblemCode {
                     FORMAT_HELD,
                     DATABASE_NOT_DUMPED,
                     EXTERNAL_BACKUPS,
+                    VERIFICATION_POSTPONED,
                     ARCHIVE_GAP_ACKNOWLEDGED -> true;
             default -> false;
         };

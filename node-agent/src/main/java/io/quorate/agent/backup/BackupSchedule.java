@@ -5,6 +5,7 @@ import io.quorate.agent.backup.model.DumpPlan;
 import io.quorate.agent.backup.model.FailedVerification;
 import io.quorate.agent.backup.model.KnownBackups;
 import io.quorate.agent.backup.model.RepositoryHealth;
+import io.quorate.agent.backup.model.VerificationNotPossible;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.RepositoryReport;
@@ -14,6 +15,7 @@ import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.common.OperationKind;
+import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
@@ -22,12 +24,14 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
@@ -66,6 +70,13 @@ public final class BackupSchedule implements AutoCloseable {
      * immediately.
      */
     private Optional<String> newestBackup = Optional.empty();
+
+    /** Why the last verification on this node was not possible; empty if it succeeded or failed. */
+    private volatile Optional<String> verificationObstacle = Optional.empty();
+
+    /** The listings that have not started yet. Further requests share them, so that none queue up behind a slow repository. */
+    private final Map<List<String>, CompletableFuture<ActionResult<KnownBackups>>> queuedListings =
+            new ConcurrentHashMap<>();
 
     /** A cache key. Cached repository state is discarded when it changes. */
     private volatile String cacheKey = "";
@@ -199,6 +210,10 @@ public final class BackupSchedule implements AutoCloseable {
         Optional<Instant> verifiedAt = Stream.concat(own.stream(), peerVerificationAge.map(now::minus).stream())
                 .max(Instant::compareTo);
         failures.update(assignment, plan.isPresent(), now);
+        if (verificationObstacle.isPresent() && repository.isUnavailable()) {
+            // Retry as soon as the repository is back.
+            newestBackup = Optional.empty();
+        }
         if (assignment.shouldVerifyBackups() && assignment.hasCurrentBackup()) {
             Optional<String> newest = repository.report(assignment, now).newestBackup();
             if (newest.isPresent() && !newest.equals(newestBackup)) {
@@ -214,8 +229,11 @@ public final class BackupSchedule implements AutoCloseable {
                 repository.findings(verifiedAt, backups.alarm().isPresent(), now);
         Map<BackupAlarm, String> alarms = alarms(assignment, findings, verifiedAt, now);
         alarms.putAll(dumps.alarms(dumpPlan, now));
-        List<Remark> notes =
-                Stream.concat(findings.notes().stream(), dumps.notes().stream()).toList();
+        List<Remark> notes = new ArrayList<>(findings.notes());
+        notes.addAll(dumps.notes());
+        verificationObstacle
+                .filter(why -> verifications.hasFailed() && !repository.isUnavailable())
+                .ifPresent(why -> notes.add(ProblemCode.VERIFICATION_POSTPONED.remark(why)));
         publishReport(assignment, plan.isPresent(), own, alarms, notes, now);
     }
 
@@ -244,7 +262,10 @@ public final class BackupSchedule implements AutoCloseable {
             boolean isFull = why.contains("No space left") || why.contains("quota exceeded");
             all.put(isFull ? BackupAlarm.REPOSITORY_FULL : BackupAlarm.BACKUP_FAILED, why);
         });
-        verifications.alarm().ifPresent(why -> all.put(BackupAlarm.PROOF_FAILED, why));
+        verifications
+                .alarm()
+                .filter(why -> verificationObstacle.isEmpty())
+                .ifPresent(why -> all.put(BackupAlarm.PROOF_FAILED, why));
         failures.alarm(assignment).ifPresent(why -> all.put(BackupAlarm.PROOF_FAILED, why));
         return all;
     }
@@ -266,7 +287,7 @@ public final class BackupSchedule implements AutoCloseable {
                 verifiedAt.filter(time -> areEnabled).map(age),
                 dumps.last().map(age),
                 snapshot.flatMap(RepositorySnapshot::freeBytes),
-                Stream.of(backups.progress(), verifications.progress(), dumps.progress())
+                Stream.of(backups.progress(), verifications.progress(), dumps.progress(), repository.progress())
                         .flatMap(Optional::stream)
                         .toList(),
                 alarms.keySet(),
@@ -286,10 +307,12 @@ public final class BackupSchedule implements AutoCloseable {
 
     /** Lists the backups in the repository, as seen from this node. */
     public CompletableFuture<ActionResult<KnownBackups>> list() {
-        return withPlan(plan -> CompletableFuture.supplyAsync(() -> list(plan), asker));
+        return withPlan(plan -> queuedListings.computeIfAbsent(
+                plan.locationOptions(), unused -> CompletableFuture.supplyAsync(() -> list(plan), asker)));
     }
 
     private ActionResult<KnownBackups> list(BackupPlan plan) {
+        CompletableFuture<ActionResult<KnownBackups>> unused = queuedListings.remove(plan.locationOptions());
         try {
             return ActionResult.done(server.list(plan, QUESTION));
         } catch (IOException e) {
@@ -368,7 +391,15 @@ public final class BackupSchedule implements AutoCloseable {
     }
 
     private BackgroundJob.Work verificationWork(BackupPlan plan) {
-        return phases -> Optional.of(server.verify(plan, phases, STALL_TIMEOUT));
+        return phases -> {
+            try {
+                return Optional.of(server.verify(plan, phases, STALL_TIMEOUT));
+            } catch (IOException | RuntimeException e) {
+                verificationObstacle =
+                        Optional.ofNullable(e.getMessage()).filter(why -> e instanceof VerificationNotPossible);
+                throw e;
+            }
+        };
     }
 
     @Override

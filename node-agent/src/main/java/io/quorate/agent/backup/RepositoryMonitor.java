@@ -62,6 +62,9 @@ final class RepositoryMonitor implements AutoCloseable {
 
     private Optional<String> newestOfPrimary = Optional.empty();
 
+    /** When the running inspection started. */
+    private volatile Optional<Long> startNanos = Optional.empty();
+
     RepositoryMonitor(ServerBackups server, RunningOperations operations, Runnable whenEnded) {
         this.server = server;
         this.inspections = new BackgroundJob(
@@ -108,6 +111,7 @@ final class RepositoryMonitor implements AutoCloseable {
         Optional<String> newest = primary.flatMap(RepositoryReport::newestBackup);
         if (newest.isPresent() && !newest.equals(newestOfPrimary)) {
             newestOfPrimary = newest;
+            inspections.retrySoon();
             inspectSoon();
         }
         if (System.nanoTime() - dueNanos >= 0) {
@@ -133,6 +137,7 @@ final class RepositoryMonitor implements AutoCloseable {
         Consumer<RepositoryHealth> results = receiver(wanted);
         return phases -> {
             long start = System.nanoTime();
+            startNanos = Optional.of(start);
             try {
                 if (assignment.isPrimary()) {
                     server.inspect(wanted, assignment.previousSystemIdentifiers(), results, STALL_TIMEOUT);
@@ -142,6 +147,8 @@ final class RepositoryMonitor implements AutoCloseable {
             } catch (StanzaMissing e) {
                 noteMissing(startGeneration, String.valueOf(e.getMessage()));
                 throw e;
+            } finally {
+                startNanos = Optional.empty();
             }
             scheduleNext(startGeneration, Duration.ofNanos(System.nanoTime() - start));
             return Optional.empty();
@@ -207,6 +214,18 @@ final class RepositoryMonitor implements AutoCloseable {
             boolean isUnsettled = contents.isEmpty() || difference.isPresent();
             dueNanos = System.nanoTime() + (isUnsettled ? RETRY.toNanos() : pause);
         }
+    }
+
+    synchronized boolean isUnavailable() {
+        return unavailability().isPresent();
+    }
+
+    /** Describes an inspection that has been running for a minute or more. A slow repository raises no alarm. */
+    Optional<String> progress() {
+        return startNanos
+                .map(start -> Duration.ofNanos(System.nanoTime() - start).toMinutes())
+                .filter(minutes -> minutes > 0)
+                .map(minutes -> "inspection: waiting for the repository for " + minutes + " min");
     }
 
     private synchronized Optional<String> unavailability() {

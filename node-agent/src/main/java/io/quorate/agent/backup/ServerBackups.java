@@ -10,7 +10,6 @@ import io.quorate.agent.backup.engine.PgBackRest;
 import io.quorate.agent.backup.engine.RepositoryInspection;
 import io.quorate.agent.backup.engine.StanzaRecord;
 import io.quorate.agent.backup.engine.VerificationFailures;
-import io.quorate.agent.backup.engine.VerificationPreconditions;
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.DumpPlan;
 import io.quorate.agent.backup.model.FailedVerification;
@@ -20,6 +19,7 @@ import io.quorate.agent.backup.model.RepositoryContents;
 import io.quorate.agent.backup.model.RepositoryHealth;
 import io.quorate.agent.backup.model.StanzaMissing;
 import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.backup.model.VerificationNotPossible;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -103,21 +103,29 @@ public final class ServerBackups {
     }
 
     /**
-     * Returns the problems with these settings on this node. Only changed settings are tested, so that an unavailable
-     * repository does not block other changes.
+     * Returns the problems with the repository of these settings on this node. Only a new location is tested, so that an
+     * unavailable repository does not block other changes.
      */
     public List<String> obstacles(PostgresSettings wanted, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         Map<String, String> before = context.shared().recorded().settings().parameters();
-        List<String> found = new ArrayList<>();
-        Optional<BackupPlan> plan = BackupPlan.of(wanted.parameters());
-        if (plan.isPresent() && !plan.get().hasSameLocationAs(before)) {
-            BackupPlanValidation validation = new BackupPlanValidation(context, plan.get());
-            validation.obstacle(deadline).ifPresent(found::add);
-            if (found.isEmpty()) {
-                validation.permitNewStanza(before, wanted.parameters(), deadline);
-            }
+        Optional<BackupPlan> plan = BackupPlan.atNewLocation(before, wanted.parameters());
+        if (plan.isEmpty()) {
+            return List.of();
         }
+        BackupPlanValidation validation = new BackupPlanValidation(context, plan.get());
+        Optional<String> found = validation.obstacle(before, deadline);
+        if (found.isEmpty()) {
+            validation.permitNewStanza(before, wanted.parameters(), deadline);
+        }
+        return found.stream().toList();
+    }
+
+    /** Returns the problems with the dump directory of these settings on this node, if it has changed. */
+    public List<String> dumpObstacles(PostgresSettings wanted, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Map<String, String> before = context.shared().recorded().settings().parameters();
+        List<String> found = new ArrayList<>();
         Optional<String> dumps = DumpPlan.of(wanted.parameters()).map(DumpPlan::directory);
         if (dumps.isPresent() && !dumps.get().equals(before.get(DumpPlan.DIRECTORY))) {
             BackupPlanValidation.unwritable(context, dumps.get(), deadline).ifPresent(found::add);
@@ -223,6 +231,8 @@ public final class ServerBackups {
             BackupPlan plan, Set<Long> earlier, Consumer<RepositoryHealth> result, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         synchronized (inspecting) {
+            // Another inspection of a slow repository may have held the lock for longer than the limit.
+            deadline.noteProgress();
             PgBackRest tool = new PgBackRest(context, plan);
             if (new StanzaRecord(context, plan).mayCreate(Instant.now())) {
                 if (!tool.info(deadline).hasStanza()) {
@@ -377,14 +387,19 @@ public final class ServerBackups {
         return new WalSegments(context.files().wal()).unarchived().stream().findFirst();
     }
 
-    /** Verifies the newest backup by a test restore. Returns a message that describes what was verified. */
+    /**
+     * Verifies the newest backup by a test restore. Returns a message that describes what was verified.
+     *
+     * @throws VerificationNotPossible if the backup could not be examined; that is not stored as a failure
+     */
     public String verify(BackupPlan plan, Consumer<String> phases, Duration limit)
             throws IOException, InterruptedException {
         return attempt(limit, deadline -> {
             BackupVerification.Result result;
             try {
-                new VerificationPreconditions(context, plan).require(phases, limit, deadline);
-                result = new BackupVerification(context).run(plan, phases, deadline);
+                result = new BackupVerification(context).run(plan, phases, limit, deadline);
+            } catch (VerificationNotPossible notFailed) {
+                throw notFailed;
             } catch (IOException | OperationFailed e) {
                 recordFailure(e);
                 throw e;
@@ -409,7 +424,7 @@ public final class ServerBackups {
         try {
             Optional<Long> system = DataDirectoryProbe.systemIdentifier(context.files());
             if (system.isPresent()) {
-                boolean hasBegun = !(cause instanceof OperationNotStarted || cause instanceof StanzaMissing);
+                boolean hasBegun = !(cause instanceof OperationNotStarted);
                 ownFailure.write(Optional.of(new FailedVerification(
                         context.settings().node().toString(),
                         system.get(),

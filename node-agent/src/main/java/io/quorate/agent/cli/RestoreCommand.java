@@ -6,6 +6,7 @@ import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
+import io.quorate.agent.postgres.config.RepositoryTimeout;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -56,6 +57,12 @@ final class RestoreCommand implements Callable<Integer> {
             paramLabel = "FILE",
             description = "Path of the pgBackRest configuration file. Default: pgBackRest's default file.")
     private @Nullable Path pgBackRestConfig;
+
+    @Option(
+            names = "--repository-timeout",
+            paramLabel = "DURATION",
+            description = "How long pgBackRest may wait for the repository without progress. Default: 10min.")
+    private @Nullable String repositoryTimeout;
 
     @Option(
             names = "--to",
@@ -126,6 +133,13 @@ final class RestoreCommand implements Callable<Integer> {
         if (pgBackRestConfig != null) {
             plan.put("backup.config", pgBackRestConfig.toAbsolutePath().toString());
         }
+        if (repositoryTimeout != null) {
+            plan.put(RepositoryTimeout.PARAMETER, repositoryTimeout);
+        }
+        RepositoryTimeout.error(plan).ifPresent(error -> {
+            throw new ParameterException(
+                    spec.commandLine(), error.replace(RepositoryTimeout.PARAMETER, "--repository-timeout"));
+        });
         try {
             return new RestorePoint(
                     BackupPlan.of(plan).orElseThrow(),
@@ -163,6 +177,9 @@ final class RestoreCommand implements Callable<Integer> {
         if (pgBackRestConfig != null) {
             arguments.addAll(List.of(
                     "--pgbackrest-config", pgBackRestConfig.toAbsolutePath().toString()));
+        }
+        if (repositoryTimeout != null) {
+            arguments.addAll(List.of("--repository-timeout", repositoryTimeout));
         }
         return arguments;
     }

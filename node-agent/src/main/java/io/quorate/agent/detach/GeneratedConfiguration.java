@@ -6,6 +6,7 @@ import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ConfigTree;
 import io.quorate.agent.postgres.config.HbaText;
 import io.quorate.agent.postgres.config.OwnedSettings;
+import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigLine;
 import io.quorate.agent.postgres.datadir.ConfigText;
@@ -33,7 +34,8 @@ record GeneratedConfiguration(ServerContext context, PostgresSettings settings) 
     static boolean isBackupSetting(String name) {
         return name.startsWith(BackupPlan.PREFIX)
                 || name.startsWith(DumpPlan.PREFIX)
-                || name.equals(RestoreCommand.PARAMETER);
+                || name.equals(RestoreCommand.PARAMETER)
+                || name.equals(RepositoryTimeout.PARAMETER);
     }
 
     /**

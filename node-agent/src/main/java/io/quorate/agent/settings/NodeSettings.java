@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.AppliedSettings;
 import io.quorate.agent.postgres.config.ClientRules;
 import io.quorate.agent.postgres.config.Listeners;
+import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServedTls;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsInstallation;
@@ -138,10 +139,26 @@ public final class NodeSettings {
             }
             problems.addAll(rules.dormantTrustRules(settings));
             problems.addAll(problemsFromServer(settings, deadline));
-            problems.addAll(new ServerBackups(context).obstacles(settings, deadline));
+            problems.addAll(new ServerBackups(context).dumpObstacles(settings, deadline));
             return problems;
         } catch (OperationFailed | SQLException e) {
             throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** Returns true if the settings name another backup repository or stanza than the recorded ones. */
+    boolean movesBackups(PostgresSettings settings) {
+        return BackupPlan.atNewLocation(context.shared().recorded().settings().parameters(), settings.parameters())
+                .isPresent();
+    }
+
+    /** Returns the problems with the backup repository of the settings. This blocks for as long as the repository needs. */
+    List<String> repositoryProblems(PostgresSettings settings) throws InterruptedException {
+        try {
+            return new ServerBackups(context)
+                    .obstacles(settings, Deadline.afterIdleProgram(RepositoryTimeout.of(settings.parameters())));
+        } catch (IOException | OperationFailed e) {
+            return List.of("could not test the backup repository: " + e.getMessage());
         }
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.agent.settings;
 
+import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.schedule.CronSchedule;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.OperationConflicts;
@@ -24,6 +25,7 @@ import io.quorate.proto.v1.ChangeSettingsReply;
 import io.quorate.proto.v1.ChangeSettingsRequest;
 import io.quorate.proto.v1.TrySettingsReply;
 import io.quorate.proto.v1.TrySettingsRequest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -38,6 +41,9 @@ import java.util.stream.Stream;
  * methods never block.
  */
 public final class SettingsCalls {
+    /** The most queries that the test of a backup repository runs. */
+    private static final int REPOSITORY_QUERIES = 5;
+
     private final ClusterViews views;
     private final OperatorCommands commands;
     private final SettingsValidator validator;
@@ -86,7 +92,11 @@ public final class SettingsCalls {
                 .addAllIdentLines(request.getIdentLinesList())
                 .addAllSlots(request.getSlotsList())
                 .build();
-        return validateOnAll(servers, validation).thenCompose(notes -> {
+        Duration repositoryTime = BackupPlan.atNewLocation(stored, wanted.parameters())
+                .map(plan -> plan.timeout().multipliedBy(REPOSITORY_QUERIES))
+                .orElse(Duration.ZERO);
+        Function<NodeId, Duration> extraTime = node -> view.isReachable(node) ? repositoryTime : Duration.ZERO;
+        return validateOnAll(servers, validation, extraTime).thenCompose(notes -> {
             ChangeSettingsReply reply = ChangeSettingsReply.newBuilder()
                     .setVersion(SettingsCodec.toProto(next))
                     .addAllNotes(notes)
@@ -140,23 +150,27 @@ public final class SettingsCalls {
      * Validates the settings on every server. The future completes with a note for each node that could not be reached,
      * and fails if any server rejects the settings.
      */
-    private CompletableFuture<List<String>> validateOnAll(List<NodeId> servers, TrySettingsRequest validation) {
+    private CompletableFuture<List<String>> validateOnAll(
+            List<NodeId> servers, TrySettingsRequest validation, Function<NodeId, Duration> extraTime) {
         Map<String, Set<NodeId>> problems = new TreeMap<>();
         List<String> notes = new ArrayList<>();
         List<CompletableFuture<?>> answers = new ArrayList<>();
         for (NodeId server : servers) {
-            answers.add(validator.validateOn(server, validation).handle((reply, failure) -> {
-                synchronized (problems) {
-                    if (failure == null) {
-                        reply.getProblemsList()
-                                .forEach(problem -> problems.computeIfAbsent(problem, unused -> new TreeSet<>())
-                                        .add(server));
-                    } else {
-                        notes.add(server + " could not validate the settings now, and will do so when it is running");
-                    }
-                }
-                return server;
-            }));
+            answers.add(validator
+                    .validateOn(server, validation, extraTime.apply(server))
+                    .handle((reply, failure) -> {
+                        synchronized (problems) {
+                            if (failure == null) {
+                                reply.getProblemsList()
+                                        .forEach(problem -> problems.computeIfAbsent(problem, unused -> new TreeSet<>())
+                                                .add(server));
+                            } else {
+                                notes.add(server
+                                        + " could not validate the settings now, and will do so when it is running");
+                            }
+                        }
+                        return server;
+                    }));
         }
         return CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
                 .thenApply(unused -> {

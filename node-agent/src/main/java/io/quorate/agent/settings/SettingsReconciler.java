@@ -14,6 +14,7 @@ import io.quorate.proto.v1.TrySettingsReply;
 import io.quorate.proto.v1.TrySettingsRequest;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Applies the cluster-wide settings to this node's PostgreSQL, and validates proposed settings against it. Everything
- * runs on the thread {@code settings}, independently of the control loop: neither waits for the other.
+ * but the {@link RepositoryTrial} runs on the thread {@code settings}, independently of the control loop: neither waits
+ * for the other.
  */
 public final class SettingsReconciler implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SettingsReconciler.class);
@@ -43,6 +45,7 @@ public final class SettingsReconciler implements AutoCloseable {
     private final Optional<NodeSettings> settings;
     private final PeriodicTask task = PeriodicTask.conditional("settings", this::reconcile, this::logFailure);
     private final RestartTurn turn;
+    private final RepositoryTrial repositoryTrial = new RepositoryTrial();
     private volatile SettingsVersion lastSeenVersion = SettingsVersion.NONE;
     private int olderVersionChecks;
 
@@ -123,20 +126,32 @@ public final class SettingsReconciler implements AutoCloseable {
      * this reconciler is closed.
      */
     CompletableFuture<TrySettingsReply> validateLocally(TrySettingsRequest request) {
-        CompletableFuture<TrySettingsReply> answer = new CompletableFuture<>();
+        PostgresSettings proposed;
+        try {
+            proposed = SettingsCodec.settings(
+                    request.getParametersList(),
+                    request.getHbaLinesList(),
+                    request.getIdentLinesList(),
+                    request.getSlotsList());
+        } catch (CodecException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        return serverProblems(proposed)
+                .thenCompose(
+                        problems -> problems.isEmpty() && settings.orElseThrow().movesBackups(proposed)
+                                ? repositoryTrial.start(settings.orElseThrow(), proposed)
+                                : CompletableFuture.completedFuture(problems))
+                .thenApply(problems ->
+                        TrySettingsReply.newBuilder().addAllProblems(problems).build());
+    }
+
+    private CompletableFuture<List<String>> serverProblems(PostgresSettings proposed) {
+        CompletableFuture<List<String>> answer = new CompletableFuture<>();
         boolean isAccepted = task.execute(() -> {
             try {
-                PostgresSettings proposed = SettingsCodec.settings(
-                        request.getParametersList(),
-                        request.getHbaLinesList(),
-                        request.getIdentLinesList(),
-                        request.getSlotsList());
-                answer.complete(TrySettingsReply.newBuilder()
-                        .addAllProblems(
-                                settings.orElseThrow(() -> new IOException("a witness has no PostgreSQL server"))
-                                        .problems(proposed, LIMIT))
-                        .build());
-            } catch (IOException | CodecException | RuntimeException e) {
+                answer.complete(settings.orElseThrow(() -> new IOException("a witness has no PostgreSQL server"))
+                        .problems(proposed, LIMIT));
+            } catch (IOException | RuntimeException e) {
                 answer.completeExceptionally(e);
             } catch (InterruptedException closed) {
                 Thread.currentThread().interrupt();
@@ -153,5 +168,6 @@ public final class SettingsReconciler implements AutoCloseable {
     @Override
     public void close() {
         task.close();
+        repositoryTrial.close();
     }
 }

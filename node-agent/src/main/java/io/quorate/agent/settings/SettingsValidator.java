@@ -24,8 +24,12 @@ public record SettingsValidator(
         Function<TrySettingsRequest, CompletableFuture<TrySettingsReply>> local) {
     private static final Duration LIMIT = Duration.ofSeconds(6);
 
-    /** Validates the settings on the given node. The future fails if the node does not respond. */
-    CompletableFuture<TrySettingsReply> validateOn(NodeId node, TrySettingsRequest request) {
+    /**
+     * Validates the settings on the given node. The future fails if the node does not respond.
+     *
+     * @param extraTime the additional time that the node gets for testing a backup repository
+     */
+    CompletableFuture<TrySettingsReply> validateOn(NodeId node, TrySettingsRequest request, Duration extraTime) {
         if (node.equals(self)) {
             return local.apply(request);
         }
@@ -33,7 +37,7 @@ public record SettingsValidator(
         channels.apply(node)
                 .ifPresentOrElse(
                         channel -> ClusterServiceGrpc.newStub(channel)
-                                .withDeadlineAfter(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                                .withDeadlineAfter(LIMIT.plus(extraTime).toMillis(), TimeUnit.MILLISECONDS)
                                 .trySettings(request, new Receiver(answer)),
                         () -> answer.completeExceptionally(new IllegalStateException("the node's address is unknown")));
         return answer;

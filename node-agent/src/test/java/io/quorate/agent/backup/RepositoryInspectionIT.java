@@ -13,10 +13,13 @@ import io.quorate.agent.postgres.archive.BackedUpServer;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.consensus.model.PostgresSettings;
+import io.quorate.consensus.model.SettingsVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
@@ -187,5 +190,63 @@ class RepositoryInspectionIT {
 
         assertThat(server.repository.resolve("backup/other/backup.info")).exists();
         assertThat(server.repository.resolve("backup/test")).doesNotExist();
+    }
+
+    /** Returns the parameters of a repository on a host whose stub of ssh needs two seconds to connect. */
+    private Map<String, String> slowRepository(String timeout) throws IOException {
+        Path ssh = Files.writeString(
+                server.servers.root().resolve("ssh"),
+                "#!/bin/sh\nsleep 2\nfor command; do :; done\nexec /bin/sh -c \"$command\"\n");
+        Files.setPosixFilePermissions(ssh, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Path config = Files.writeString(
+                server.servers.root().resolve("slow.conf"),
+                "[global]\nlog-level-file=off\nrepo1-host=localhost\ncmd-ssh=" + ssh + "\nrepo1-host-config="
+                        + server.config + "\n");
+        return Map.of("backup.stanza", "test", "backup.config", config.toString(), "repository.timeout", timeout);
+    }
+
+    @Test
+    void only_the_repository_timeout_limits_a_slow_repository_and_it_fails_no_verification() throws Exception {
+        server.start("");
+        BackupPlan patient = BackupPlan.of(slowRepository("1min")).orElseThrow();
+        BackupPlan impatient = BackupPlan.of(slowRepository("1s")).orElseThrow();
+
+        assertThat(server.backups().list(patient, Duration.ofSeconds(1)).all()).isEmpty();
+        assertThatThrownBy(() -> server.backups().verify(impatient, phase -> {}, LIMIT))
+                .hasMessageContainingAll("cannot be verified now", "after 1s without progress", "repository.timeout");
+        assertThat(server.backups().ownFailedVerification()).isEmpty();
+    }
+
+    @Test
+    void a_missing_stanza_or_backup_is_not_a_failed_verification() throws Exception {
+        server.start("");
+        assertThatThrownBy(server::verify).hasMessageContaining("sees no backup");
+        assertThat(unmount()).isNotEmptyDirectory();
+        assertThatThrownBy(server::verify).hasMessageContaining("does not exist");
+
+        assertThat(server.backups().ownFailedVerification()).isEmpty();
+    }
+
+    @Test
+    void an_earlier_directory_does_not_silently_override_the_repository_of_a_new_configuration_file() throws Exception {
+        server.start("");
+        Map<String, String> before = Map.of("backup.stanza", "test", "backup.repository", server.repository.toString());
+        server.primary
+                .nodeSettings()
+                .recorded(new SettingsVersion(1, new PostgresSettings(before, List.of(), List.of()), "test", 0));
+        Path other = server.directory("other");
+        Path file =
+                Files.writeString(server.servers.root().resolve("new.conf"), "[global]\nrepo1-path=" + other + "\n");
+        Map<String, String> wanted = new HashMap<>(before);
+        wanted.put("backup.config", file.toString());
+
+        assertThat(server.backups().obstacles(new PostgresSettings(wanted, List.of(), List.of()), Deadline.in(LIMIT)))
+                .singleElement()
+                .asString()
+                .contains("sets repo1-path=" + other, "backup.repository is " + server.repository, "--repository ''");
+
+        checkParameters(Map.of("backup.stanza", "test", "backup.config", file.toString()));
+        Files.writeString(file, "[global]\ncompress-type=lz4\n");
+        checkParameters(wanted);
     }
 }

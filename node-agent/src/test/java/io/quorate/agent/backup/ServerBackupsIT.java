@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -218,13 +219,58 @@ class ServerBackupsIT {
         Path location = servers.root().resolve("fast");
         TestServers.makeDirectory(location);
         a.execute("CREATE TABLESPACE fast LOCATION '" + location + "'");
-        String made = archived("CREATE TABLE f TABLESPACE fast AS SELECT generate_series(1, 10) AS id");
+        assertThat(archived("CREATE TABLE f TABLESPACE fast AS SELECT generate_series(1, 10) AS id"))
+                .isNotEmpty();
 
-        assertThatThrownBy(this::verify).hasMessageContaining(made + " creates a tablespace");
+        assertThatThrownBy(this::verify).hasMessageContaining("creates a tablespace");
 
         assertThat(backUpIfDue()).as("a backup is due for it").isPresent();
         assertThat(backUpIfDue()).isEmpty();
         assertThat(verify()).contains("read every table");
+    }
+
+    @Test
+    @Tag("slow")
+    void a_tablespace_that_was_created_and_dropped_fails_no_verification() throws Exception {
+        assertThat(backUpIfDue()).isPresent();
+        try (ServerSession session = a.openSession()) {
+            session.execute("SET allow_in_place_tablespaces = on");
+            session.execute("CREATE TABLESPACE inside LOCATION ''");
+        }
+        assertThat(archived("DROP TABLESPACE inside")).isNotEmpty();
+        assertThat(verify()).contains("read every table");
+
+        Path location = servers.root().resolve("fast");
+        TestServers.makeDirectory(location);
+        a.execute("CREATE TABLESPACE fast LOCATION '" + location + "'");
+        assertThat(archived("DROP TABLESPACE fast")).isNotEmpty();
+        assertThatThrownBy(this::verify).hasMessageContainingAll("cannot be verified now", "creates a tablespace");
+        assertThat(backups(a).ownFailedVerification()).isEmpty();
+
+        assertThat(backUpIfDue()).as("the verification needs a later backup").isPresent();
+        assertThat(backUpIfDue()).isEmpty();
+        assertThat(verify()).contains("read every table");
+    }
+
+    /** Only pgBackRest 2.56 and later lock a restore. */
+    @Test
+    @Tag("slow")
+    void a_restore_does_not_take_the_lock_of_another_restore_on_this_host() throws Exception {
+        assertThat(backUpIfDue()).isPresent();
+        Path locks = repository.resolve("locks");
+        Files.setPosixFilePermissions(locks, PosixFilePermissions.fromString("r-xr-xr-x"));
+
+        assertThat(backups(a)
+                        .verify(
+                                plan,
+                                phase -> {
+                                    if (phase.equals("replaying WAL")) {
+                                        assertThat(locks.toFile().setWritable(true))
+                                                .isTrue();
+                                    }
+                                },
+                                LIMIT))
+                .contains("read every table");
     }
 
     @Test

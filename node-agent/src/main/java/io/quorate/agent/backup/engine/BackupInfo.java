@@ -54,6 +54,9 @@ public record BackupInfo(
      */
     static final String FAILED = "quorate-failed";
 
+    /** The annotation of an intact backup whose subsequent WAL a verification cannot replay. It makes the primary take a later backup. */
+    static final String UNVERIFIABLE = "quorate-unverifiable";
+
     /**
      * The status codes for "ok", "missing stanza path", "no valid backups" and "missing stanza data". Any other code is an error, although
      * pgBackRest exits with 0.
@@ -91,6 +94,7 @@ public record BackupInfo(
      * @param references the labels of the prior backups that hold some of its files
      * @param pageErrors the files with invalid page checksums; known only for the one backup that was requested
      * @param markedFiles the files of this backup in which verification has found invalid page checksums
+     * @param isUnverifiable whether the backup has the annotation {@link #UNVERIFIABLE}
      */
     public record Details(
             Optional<String> startSegment,
@@ -98,11 +102,13 @@ public record BackupInfo(
             List<String> references,
             List<String> pageErrors,
             List<String> markedFiles,
+            boolean isUnverifiable,
             Set<Damage> damage) {
         Details with(Damage more) {
             Set<Damage> all = new HashSet<>(damage);
             all.add(more);
-            return new Details(startSegment, stopSegment, references, pageErrors, markedFiles, Set.copyOf(all));
+            return new Details(
+                    startSegment, stopSegment, references, pageErrors, markedFiles, isUnverifiable, Set.copyOf(all));
         }
     }
 
@@ -269,7 +275,14 @@ public record BackupInfo(
                 texts(backup.path("reference")),
                 texts(backup.path("error-list")),
                 marked.isEmpty() ? List.of() : List.of(marked.split(" +", -1)),
+                backup.path("annotation").has(UNVERIFIABLE),
                 Set.copyOf(damage));
+    }
+
+    boolean isUnverifiable(String label) {
+        return Optional.ofNullable(details.get(label))
+                .filter(Details::isUnverifiable)
+                .isPresent();
     }
 
     private static List<String> texts(JsonNode array) {

@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.format.MajorVersions;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -35,15 +36,18 @@ public final class BackupPlanValidation {
      * Returns the problem with the plan, including a hint, or empty if this host can take and restore backups with it.
      */
     public Optional<String> obstacle(Deadline deadline) throws InterruptedException {
+        return obstacle(Map.of(), deadline);
+    }
+
+    /** Works like {@link #obstacle(Deadline)} for a plan that is to replace that of the given cluster-wide parameters. */
+    public Optional<String> obstacle(Map<String, String> before, Deadline deadline) throws InterruptedException {
         Optional<String> programProblem = programProblem(deadline);
         if (programProblem.isPresent()) {
             return programProblem;
         }
         try {
-            Optional<String> directoryProblem = plan.repository().isPresent()
-                            && new PgBackRest(context, plan).host(deadline).isEmpty()
-                    ? unwritable(context, plan.repository().get(), deadline)
-                    : Optional.empty();
+            Optional<String> overridden = overriddenRepository(before, deadline);
+            Optional<String> directoryProblem = overridden.isPresent() ? overridden : directoryProblem(deadline);
             return directoryProblem.isPresent() ? directoryProblem : stanzaProblem(deadline);
         } catch (IOException | OperationFailed e) {
             String message = String.valueOf(e.getMessage());
@@ -52,6 +56,52 @@ public final class BackupPlanValidation {
                             ? "an SFTP repository needs pgBackRest " + WITH_SFTP + " or later (" + message + ")"
                             : message);
         }
+    }
+
+    private Optional<String> directoryProblem(Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        PgBackRest tool = new PgBackRest(context, plan);
+        if (plan.repository().isEmpty() || tool.host(deadline).isPresent()) {
+            return Optional.empty();
+        }
+        Optional<String> conflict = tool.directoryConflict(deadline);
+        if (conflict.isPresent()) {
+            // Earlier versions have created stanzas under such a prefix, and those remain usable.
+            return tool.info(deadline).hasStanza() ? Optional.empty() : conflict;
+        }
+        return unwritable(context, plan.repository().get(), deadline);
+    }
+
+    /**
+     * Returns a problem if the change names a configuration file that defines a repository, but the directory of the
+     * previous plan would silently override that.
+     *
+     * @param before the cluster-wide parameters that are in effect
+     */
+    private Optional<String> overriddenRepository(Map<String, String> before, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        boolean isDirectoryInherited = plan.repository().isPresent()
+                && plan.config().isPresent()
+                && validPlan(before)
+                        .filter(previous -> previous.repository().equals(plan.repository())
+                                && !previous.config().equals(plan.config()))
+                        .isPresent();
+        if (!isDirectoryInherited) {
+            return Optional.empty();
+        }
+        PgBackRest tool = new PgBackRest(context, plan);
+        Optional<RepositoryHost> host = tool.host(deadline);
+        if (host.isPresent() && !tool.info(deadline).hasStanza()) {
+            return Optional.of(tool.conflict("repo1-host=" + host.get().name()));
+        }
+        return new PgBackRest(context, plan.withoutDirectory())
+                .repositoryPath(deadline)
+                .filter(path -> !Path.of(path).equals(Path.of(plan.repository().orElseThrow())))
+                .map(path -> tool.conflict("repo1-path=" + path));
+    }
+
+    private static Optional<BackupPlan> validPlan(Map<String, String> parameters) {
+        return BackupPlan.errors(parameters).isEmpty() ? BackupPlan.of(parameters) : Optional.empty();
     }
 
     /**
@@ -68,7 +118,7 @@ public final class BackupPlanValidation {
             stanza.noteExisting(Optional.empty(), Instant.now());
             return;
         }
-        Optional<BackupPlan> previous = BackupPlan.errors(before).isEmpty() ? BackupPlan.of(before) : Optional.empty();
+        Optional<BackupPlan> previous = validPlan(before);
         // "backup setup --off" leaves archive_command in place.
         boolean isResumed = previous.isEmpty()
                 && before.containsKey(ARCHIVE_COMMAND)

@@ -2,7 +2,9 @@ package io.quorate.agent.backup.engine;
 
 import io.quorate.agent.backup.engine.BackupInfo.Damage;
 import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.backup.model.StanzaMissing;
 import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.backup.model.VerificationNotPossible;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -12,6 +14,7 @@ import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,13 +42,44 @@ public final class BackupVerification {
         this.server = new ScratchServer(context, directory, ScratchServer.Use.PROOF);
     }
 
-    public Result run(BackupPlan plan, Consumer<String> phases, Deadline deadline)
+    /**
+     * Checks the preconditions, and verifies the newest backup.
+     *
+     * @param limit shortens the wait for an archive that does not advance
+     * @throws VerificationNotPossible if the cause of a failure is not the backup or its WAL
+     */
+    public Result run(BackupPlan plan, Consumer<String> phases, Duration limit, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         PgBackRest tool = new PgBackRest(context, plan);
+        try {
+            new VerificationPreconditions(context, plan).require(phases, limit, deadline);
+            return restoreAndCheck(plan, tool, phases, deadline);
+        } catch (CorruptBackup | DamagedData | OperationNotStarted | VerificationNotPossible explained) {
+            throw explained;
+        } catch (StanzaMissing | RepositoryTimedOut e) {
+            throw new VerificationNotPossible(String.valueOf(e.getMessage()));
+        } catch (IOException | OperationFailed e) {
+            requireReadableRepository(tool, deadline);
+            throw e;
+        }
+    }
+
+    /** Fails if the repository is unavailable, which has its own alarm and explains a failure of any step. */
+    private static void requireReadableRepository(PgBackRest tool, Deadline deadline)
+            throws VerificationNotPossible, InterruptedException {
+        try {
+            BackupInfo unused = tool.infoOfExistingStanza(deadline);
+        } catch (IOException | OperationFailed e) {
+            throw new VerificationNotPossible(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private Result restoreAndCheck(BackupPlan plan, PgBackRest tool, Consumer<String> phases, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
         BackupInfo info = tool.info(deadline);
         StoredBackup newest = info.newest()
                 .orElseThrow(
-                        () -> new OperationNotStarted(
+                        () -> new VerificationNotPossible(
                                 "this node finds no backup in the repository: either none exists yet, or the nodes do not share the repository"));
         String last = info.lastSegment()
                 .orElseThrow(() -> new OperationNotStarted("the archive has no WAL for " + newest.label()));
@@ -83,16 +117,24 @@ public final class BackupVerification {
                         failure.getMessage() + "; could not mark the backup as damaged in the repository", e);
             }
             throw failure;
+        } catch (OperationFailed e) {
+            if (!server.hasRefusedTablespace()) {
+                throw e;
+            }
+            tool.annotate(newest.label(), BackupInfo.UNVERIFIABLE, "tablespace", deadline);
+            throw new VerificationNotPossible("the WAL after backup " + newest.label()
+                    + " creates a tablespace, which cannot be replayed next to live data. The primary takes a later"
+                    + " backup; to take it now, run 'clusterctl backup now'");
         } finally {
             cleanUp();
         }
     }
 
     /** Fails if there is not enough disk space for the copy. The space reserved for the Raft log stays free. */
-    private void requireDiskSpace(StoredBackup backup) throws OperationNotStarted {
+    private void requireDiskSpace(StoredBackup backup) throws VerificationNotPossible {
         long needed = backup.databaseBytes() + context.settings().reserved().bytes();
         if (Volume.freeBytes(directory).orElse(0L) < needed) {
-            throw new OperationNotStarted("not enough disk space for a copy of the data in " + directory + ": "
+            throw new VerificationNotPossible("not enough disk space for a copy of the data in " + directory + ": "
                     + (needed >> 20) + " MB are needed");
         }
     }

@@ -4,6 +4,7 @@ import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.StanzaMissing;
 import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -47,7 +48,9 @@ public final class PgBackRest {
 
     static final String PROGRAM = "pgbackrest";
 
-    private static final Duration QUERY_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration CONNECT = Duration.ofMinutes(1);
+    private static final Set<String> LONG_COMMANDS = Set.of("backup", "expire", "restore");
+
     /** The exit code of pgBackRest when it cannot find a server that it needs. */
     private static final int NO_SERVER = 56;
 
@@ -91,11 +94,7 @@ public final class PgBackRest {
             throws IOException, OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(more);
         all.add("--output=json");
-        return query(
-                "info",
-                all,
-                outputFile -> BackupInfo.parse(Files.readString(outputFile)),
-                deadline.atMost(QUERY_TIMEOUT));
+        return query("info", all, outputFile -> BackupInfo.parse(Files.readString(outputFile)), deadline);
     }
 
     /** Returns the contents of the repository, and throws {@link StanzaMissing} if the stanza does not exist. */
@@ -103,7 +102,8 @@ public final class PgBackRest {
             throws IOException, OperationFailed, InterruptedException {
         BackupInfo info = info(deadline);
         if (!info.hasStanza()) {
-            throw new StanzaMissing(plan);
+            Optional<String> conflict = directoryConflict(deadline);
+            throw conflict.isPresent() ? new StanzaMissing(plan, conflict.get()) : new StanzaMissing(plan);
         }
         return info;
     }
@@ -174,7 +174,7 @@ public final class PgBackRest {
         command.addAll(List.of("--repo=1", "--log-level-console=off", "--log-level-stderr=warn"));
         command.addAll(options(name, more));
         try {
-            require(name, context.programs().runExternal(command, deadline, line -> {}));
+            require(name, execute(name, command, line -> {}, deadline));
             return reader.read(outputFile);
         } finally {
             Files.deleteIfExists(outputFile);
@@ -365,6 +365,29 @@ public final class PgBackRest {
         return RepositoryHost.of(name -> option(Optional.empty(), "info", name, deadline));
     }
 
+    /** Returns a message if the plan names a directory, which pgBackRest would use as a prefix in remote storage. */
+    Optional<String> directoryConflict(Deadline deadline) throws IOException, InterruptedException {
+        return plan.repository().isEmpty()
+                ? Optional.empty()
+                : option(Optional.empty(), "info", "repo-type", deadline)
+                        .filter(type -> !type.equals("posix") && !type.equals("cifs"))
+                        .map(type -> conflict("repo1-type=" + type));
+    }
+
+    /** Returns the path of the repository; empty if it is pgBackRest's default. */
+    Optional<String> repositoryPath(Deadline deadline) throws IOException, InterruptedException {
+        return option(Optional.empty(), "info", "repo-path", deadline);
+    }
+
+    /** Describes that an option of pgBackRest's configuration file contradicts the plan's directory. */
+    String conflict(String option) {
+        return plan.config().orElse("pgBackRest's configuration file") + " sets " + option
+                + ", but backup.repository is " + plan.repository().orElseThrow()
+                + ". To use the file's repository, run 'clusterctl backup setup' with --repository ''."
+                + " To use the directory, remove that option from the file"
+                + (plan.config().isPresent() ? ", or pass --pgbackrest-config ''" : "");
+    }
+
     /** Returns the name of the repository host if the agent cannot start backups there. */
     public Optional<String> externalHost(Deadline deadline) throws IOException, InterruptedException {
         return host(deadline).filter(host -> !host.acceptsCommands()).map(RepositoryHost::name);
@@ -378,7 +401,7 @@ public final class PgBackRest {
             throws IOException, InterruptedException {
         try {
             List<String> help = command(host, "help", List.of(command, name));
-            ProgramRun run = context.programs().runExternal(help, deadline.atMost(QUERY_TIMEOUT), line -> {});
+            ProgramRun run = execute("help", help, line -> {}, deadline);
             require("help", run);
             return currentValue(run.output());
         } catch (OperationFailed e) {
@@ -430,8 +453,11 @@ public final class PgBackRest {
         }
         all.addAll(more);
         all.add("--log-level-console=detail");
-        ProgramRun run = context.programs().runExternal(command(Optional.empty(), "restore", all), deadline, reader);
-        if (!run.isTimedOut() && CORRUPT_FILE.contains(run.exitCode())) {
+        // From version 2.56 on, a restore locks its stanza on this host, which would block restores into other
+        // directories.
+        all.add("--lock-path=" + context.files().state().resolve("pgbackrest-lock-" + directory.getFileName()));
+        ProgramRun run = execute("restore", command(Optional.empty(), "restore", all), reader, deadline);
+        if (CORRUPT_FILE.contains(run.exitCode())) {
             throw new CorruptBackup(failure("restore", run));
         }
         require("restore", run);
@@ -440,15 +466,13 @@ public final class PgBackRest {
     /** Returns whether a restore fails for a backup with invalid page checksums, as it does from pgBackRest 2.60 on. */
     private boolean refusesPageErrors(Deadline deadline) throws OperationFailed, InterruptedException {
         List<String> help = command(Optional.empty(), "help", List.of("restore", "checksum-page-error"));
-        return context.programs()
-                .runExternal(help, deadline.atMost(QUERY_TIMEOUT), line -> {})
-                .isSuccess();
+        return execute("help", help, line -> {}, deadline).isSuccess();
     }
 
     private List<String> server(Deadline deadline) throws OperationFailed {
         String database;
         // The database postgres, which is pgBackRest's default, may have been dropped or may refuse connections.
-        try (ServerSession session = context.sessions().open(deadline.atMost(QUERY_TIMEOUT))) {
+        try (ServerSession session = context.sessions().open(deadline.atMost(CONNECT))) {
             database = session.text("SELECT current_database()");
         } catch (SQLException e) {
             throw new OperationFailed("could not connect to PostgreSQL", e);
@@ -480,8 +504,28 @@ public final class PgBackRest {
             throws OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(more);
         all.add("--log-level-console=detail");
-        return context.programs()
-                .runExternal(command(host, command, all), deadline, new CopyProgress(phases, System::nanoTime));
+        return execute(command, command(host, command, all), new CopyProgress(phases, System::nanoTime), deadline);
+    }
+
+    /**
+     * Runs pgBackRest. It seems idle while it waits for a slow repository, so the plan's timeout replaces the caller's
+     * limit for the time without progress. A command that copies or removes data keeps a longer limit of the caller.
+     *
+     * @throws RepositoryTimedOut if the program was killed at that limit
+     */
+    private ProgramRun execute(String name, List<String> command, Consumer<String> reader, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        boolean keepsLimit = LONG_COMMANDS.contains(name) && deadline.length().compareTo(plan.timeout()) > 0;
+        Deadline own = deadline.withStallLimit(keepsLimit ? deadline.length() : plan.timeout());
+        ProgramRun run = context.programs().runExternal(command, own, reader);
+        deadline.noteProgress();
+        if (run.isTimedOut()) {
+            throw new RepositoryTimedOut(
+                    own.isFixed()
+                            ? failure(name, run)
+                            : "pgbackrest " + name + ": " + RepositoryTimeout.exceeded(own.length()));
+        }
+        return run;
     }
 
     private List<String> command(Optional<RepositoryHost> host, String command, List<String> more) {

@@ -188,7 +188,9 @@ public final class RepositoryInspection {
         boolean isRepeated = withoutWal.size() > 1
                 && withoutWal.contains(newest.label())
                 && newest.end().plus(RETRY_AFTER_LOST_WAL).isAfter(now);
-        return (isInterrupted && !isRepeated) || !coverage.canRecoverToPresent(newest)
+        return (isInterrupted && !isRepeated)
+                        || info.isUnverifiable(newest.label())
+                        || !coverage.canRecoverToPresent(newest)
                 ? Optional.of(BackupPlan.INCREMENTAL)
                 : Optional.empty();
     }

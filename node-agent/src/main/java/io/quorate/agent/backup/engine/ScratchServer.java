@@ -261,6 +261,11 @@ final class ScratchServer {
         return WalSupply.isReplayed(work);
     }
 
+    /** Returns true if recovery was aborted because the WAL creates a tablespace. */
+    boolean hasRefusedTablespace() {
+        return WalSupply.hasRefusedTablespace(work);
+    }
+
     /** Returns the ID of the first transaction after the start of the backup. */
     String firstTransaction() {
         String next = first.orElseThrow().fields().getOrDefault("Latest checkpoint's NextXID", "");

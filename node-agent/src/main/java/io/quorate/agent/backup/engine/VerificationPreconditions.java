@@ -2,6 +2,7 @@ package io.quorate.agent.backup.engine;
 
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.backup.model.VerificationNotPossible;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -17,9 +18,12 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Refuses a verification that could succeed although the cluster's current data cannot be restored. */
-public final class VerificationPreconditions {
+final class VerificationPreconditions {
     /** PostgreSQL's archiver pauses for a minute after repeated failures. */
     private static final Duration ARCHIVER_STALL = Duration.ofSeconds(75);
+
+    /** The archiver needs about as long for a file as a query takes, so a slow repository also gets this many queries. */
+    private static final int MIN_QUERIES = 4;
 
     private static final Duration POLL = Duration.ofSeconds(1);
     private static final Duration CONNECT = Duration.ofSeconds(10);
@@ -29,7 +33,7 @@ public final class VerificationPreconditions {
     private final ServerContext context;
     private final PgBackRest tool;
 
-    public VerificationPreconditions(ServerContext context, BackupPlan plan) {
+    VerificationPreconditions(ServerContext context, BackupPlan plan) {
         this.context = context;
         this.tool = new PgBackRest(context, plan);
     }
@@ -40,14 +44,14 @@ public final class VerificationPreconditions {
      *
      * @param limit shortens the wait for an archive that does not advance
      */
-    public void require(Consumer<String> phases, Duration limit, Deadline deadline)
+    void require(Consumer<String> phases, Duration limit, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         ControlData control = context.programs().controlData(context.files().data(), deadline);
         BackupInfo info = tool.infoWithFileCheck(deadline);
         StoredBackup newest = info.newest()
                 .filter(backup -> backup.system() == control.systemIdentifier())
                 .orElseThrow(
-                        () -> new OperationNotStarted(
+                        () -> new VerificationNotPossible(
                                 "this node sees no backup in the repository for the current data: there is none yet, or the nodes do not share the repository"));
         if (info.damage(newest.label())
                 .filter(damage -> !damage.isClearedByVerification())
@@ -59,15 +63,17 @@ public final class VerificationPreconditions {
         Duration stall = limit.compareTo(ARCHIVER_STALL) < 0 ? limit : ARCHIVER_STALL;
         Deadline stallDeadline = Deadline.in(stall);
         Optional<String> last = info.lastSegment();
+        int queries = 0;
         while (!reaches(last, position, segmentBytes)) {
-            if (stallDeadline.hasPassed()) {
+            if (stallDeadline.hasPassed() && queries >= MIN_QUERIES) {
                 throw new OperationNotStarted("the archive ends with " + last.orElse("no segment")
                         + ", but the server's WAL is at " + position
                         + ", so recent transactions cannot be restored. Check archive_command on the primary");
             }
             phases.accept("waiting for the archive to reach " + position);
             Thread.sleep(POLL.toMillis());
-            Optional<String> next = tool.info(Deadline.in(ARCHIVER_STALL)).lastSegment();
+            Optional<String> next = tool.info(deadline).lastSegment();
+            queries = next.equals(last) ? queries + 1 : 0;
             stallDeadline = next.equals(last) ? stallDeadline : Deadline.in(stall);
             last = next;
         }
@@ -80,14 +86,15 @@ public final class VerificationPreconditions {
                 .isPresent();
     }
 
-    private Lsn position(ControlData control, Deadline deadline) throws OperationNotStarted {
+    private Lsn position(ControlData control, Deadline deadline) throws VerificationNotPossible {
         if (context.processes().postmaster().isEmpty()) {
             return control.checkpoint().lsn();
         }
         try (ServerSession session = context.sessions().open(deadline.atMost(CONNECT))) {
             return Lsn.parse(session.text(POSITION));
         } catch (SQLException e) {
-            throw new OperationNotStarted("could not read the WAL position of this node's server: " + e.getMessage());
+            throw new VerificationNotPossible(
+                    "could not read the WAL position of this node's server: " + e.getMessage());
         }
     }
 }

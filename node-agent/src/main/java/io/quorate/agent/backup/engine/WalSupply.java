@@ -61,6 +61,10 @@ record WalSupply(BackupPlan plan, Optional<String> last, Optional<Path> localWal
         return Files.exists(work.resolve("replayed"));
     }
 
+    static boolean hasRefusedTablespace(Path work) {
+        return Files.exists(work.resolve("tablespace"));
+    }
+
     /** Returns the reason why the script aborted the recovery, or empty if it did not. */
     static Optional<String> refusal(Path work) throws IOException {
         Path note = work.resolve("refusal");

@@ -1,7 +1,9 @@
 package io.quorate.agent.backup.model;
 
 import io.quorate.agent.backup.schedule.CronSchedule;
+import io.quorate.agent.postgres.config.RepositoryTimeout;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
@@ -27,6 +29,7 @@ import java.util.function.Predicate;
  * @param keep the number of full backups to keep, with the backups that depend on them; empty if it is not set
  * @param isFromStandby whether the pgBackRest configuration file lists the other nodes, and the backup should copy from
  *     a standby
+ * @param timeout how long a query of the repository may make no progress
  */
 public record BackupPlan(
         String stanza,
@@ -36,7 +39,8 @@ public record BackupPlan(
         Optional<CronSchedule> incremental,
         Optional<CronSchedule> verification,
         Optional<Integer> keep,
-        boolean isFromStandby) {
+        boolean isFromStandby,
+        Duration timeout) {
     public static final String PREFIX = "backup.";
     public static final String INCREMENTAL = "incr";
 
@@ -73,7 +77,8 @@ public record BackupPlan(
                         schedule(parameters, INCREMENTALS),
                         schedule(parameters, VERIFICATION),
                         Optional.ofNullable(parameters.get(KEEP)).map(Integer::valueOf),
-                        "on".equals(parameters.get(FROM_STANDBY))));
+                        "on".equals(parameters.get(FROM_STANDBY)),
+                        RepositoryTimeout.of(parameters)));
     }
 
     /** Returns true if the cluster-wide parameters enable backups, whether or not they are valid. */
@@ -90,6 +95,7 @@ public record BackupPlan(
         List<String> found = new ArrayList<>();
         parameters.keySet().forEach(name -> unknownName(name).ifPresent(found::add));
         found.addAll(invalidValues(parameters));
+        RepositoryTimeout.error(parameters).ifPresent(found::add);
         return found;
     }
 
@@ -158,6 +164,17 @@ public record BackupPlan(
         return stanza.equals(parameters.get(STANZA))
                 && repository.equals(Optional.ofNullable(parameters.get(REPOSITORY)))
                 && config.equals(Optional.ofNullable(parameters.get(CONFIG)));
+    }
+
+    /** Returns the wanted plan if it enables backups or moves them, so that its repository has to be tested. */
+    public static Optional<BackupPlan> atNewLocation(Map<String, String> before, Map<String, String> wanted) {
+        return of(wanted).filter(plan -> !plan.hasSameLocationAs(before));
+    }
+
+    /** Returns this plan with the repository that pgBackRest's configuration file defines. */
+    public BackupPlan withoutDirectory() {
+        return new BackupPlan(
+                stanza, Optional.empty(), config, full, incremental, verification, keep, isFromStandby, timeout);
     }
 
     /** Identifies the stanza and its repository among the nodes, without disclosing a path. */

@@ -12,4 +12,9 @@ public final class StanzaMissing extends IOException {
                         + plan.repository().orElse("the repository")
                         + ". Mount the repository; if it is lost or was never created, run 'clusterctl backup setup --create-stanza'");
     }
+
+    /** Creates the exception for a known cause, which replaces the usual hint. */
+    public StanzaMissing(BackupPlan plan, String cause) {
+        super("stanza \"" + plan.stanza() + "\" does not exist: " + cause);
+    }
 }

@@ -11,6 +11,7 @@ import io.quorate.agent.os.FileTree;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -49,7 +50,8 @@ public final class FreshRestore {
         try {
             return ActionResult.done(restore(phases, Deadline.afterIdleProgram(LONGEST_STALL)));
         } catch (OperationFailed e) {
-            return ActionResult.failed("restore: " + e.getMessage());
+            return ActionResult.failed(
+                    ("restore: " + e.getMessage()).replace(RepositoryTimeout.HOW_TO_RAISE, "--repository-timeout"));
         } catch (StanzaMissing e) {
             return ActionResult.failed("restore: stanza \"" + point.plan().stanza() + "\" does not exist in "
                     + point.plan().repository().orElse("the repository")

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.archive;
 
 import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -15,7 +16,9 @@ import java.util.Optional;
  * file does not distinguish that from an outage. The checks change nothing in the archive, and run as PostgreSQL's user.
  */
 final class ArchiveProbe {
+    /** The time limit for reading one file in an archive directory. */
     private static final Duration LIMIT = Duration.ofSeconds(20);
+
     private static final int ABSENT = 10;
     private static final int DIFFERENT = 11;
 
@@ -75,7 +78,7 @@ final class ArchiveProbe {
             return Result.UNKNOWN;
         }
         try {
-            return result(run(fetch.get()), NOT_IN_REPOSITORY);
+            return result(run(fetch.get(), RepositoryTimeout.of(context)), NOT_IN_REPOSITORY);
         } finally {
             Files.deleteIfExists(copy);
         }
@@ -92,8 +95,12 @@ final class ArchiveProbe {
     }
 
     private ProgramRun run(String script) throws IOException, InterruptedException {
+        return run(script, LIMIT);
+    }
+
+    private ProgramRun run(String script, Duration limit) throws IOException, InterruptedException {
         try {
-            return context.programs().archive(script, Deadline.in(LIMIT));
+            return context.programs().archive(script, Deadline.in(limit));
         } catch (OperationFailed e) {
             throw new IOException(e.getMessage(), e);
         }

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.archive;
 
 import io.quorate.agent.postgres.archive.ArchiveProbe.Result;
+import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.ServerFiles;
@@ -13,7 +14,6 @@ import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -35,9 +35,6 @@ public final class ArchiveTakeover {
     private static final String ARCHIVING_QUERY = "SELECT current_setting('archive_mode') <> 'off'"
             + " AND (current_setting('archive_command') <> '' OR COALESCE(current_setting('archive_library', true), '') <> ''),"
             + " CASE WHEN NOT pg_is_in_recovery() THEN pg_walfile_name(pg_current_wal_lsn()) END";
-
-    /** The time limit for searching the archive for segments that this node does not have. */
-    private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(30);
 
     private final ServerContext context;
     private final WalSegments wal;
@@ -242,7 +239,7 @@ public final class ArchiveTakeover {
      */
     private Optional<String> findGap(ServerSession session, Inheritance takeover, Optional<Lsn> firstMissing)
             throws IOException, SQLException, InterruptedException {
-        Deadline deadline = Deadline.in(SEARCH_TIMEOUT);
+        Deadline deadline = Deadline.in(RepositoryTimeout.of(context));
         Optional<Lsn> missing = firstMissing;
         while (missing.isPresent()) {
             String name = InheritedWal.nameOf(takeover.own, missing.get(), takeover.segmentBytes);

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.archive;
 
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.archive.ArchiveProbe.Result;
+import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -36,7 +37,6 @@ final class InheritedFiles {
 
     private static final String TOPIC = "inherited WAL";
     private static final String CONSEQUENCE = "Recovery from an earlier base backup may end there. ";
-    private static final Duration COMMAND_LIMIT = Duration.ofMinutes(1);
     private static final Duration RETRY = Duration.ofSeconds(5);
 
     private final ServerContext context;
@@ -240,7 +240,9 @@ final class InheritedFiles {
     private ProgramRun run(String command, String name) throws IOException, InterruptedException {
         try {
             return context.programs()
-                    .archive(ArchiveCommand.expand(command, path(name).toString(), name), Deadline.in(COMMAND_LIMIT));
+                    .archive(
+                            ArchiveCommand.expand(command, path(name).toString(), name),
+                            Deadline.in(RepositoryTimeout.of(context)));
         } catch (OperationFailed e) {
             throw new IOException(e.getMessage(), e);
         }

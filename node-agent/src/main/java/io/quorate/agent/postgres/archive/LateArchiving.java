@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.archive;
 
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.archive.ArchiveProbe.Result;
+import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -9,6 +10,7 @@ import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.common.ProblemCode;
+import io.quorate.common.Quantities;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
@@ -17,6 +19,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +34,7 @@ import java.util.Optional;
 public final class LateArchiving {
     private static final String TOPIC = "late archiving";
 
-    /** The time limit for one file, and for all files in one pass. */
+    /** How long one pass waits for archive_command. The next pass continues to wait for a command that is still running. */
     private static final Duration LIMIT = Duration.ofMinutes(1);
 
     /** The delay after a failure, which matches that of PostgreSQL's archiver. */
@@ -55,6 +58,9 @@ public final class LateArchiving {
     private final RescuedWal rescued;
     private Optional<Deadline> pause = Optional.empty();
 
+    /** The command that had not finished when the last pass ended. */
+    private Optional<ArchiveRun> unfinished = Optional.empty();
+
     /**
      * The timeline of the archive mark when the pause began. A change ends the pause: once the next primary has
      * archived what it inherited, a refusal can be explained.
@@ -67,7 +73,11 @@ public final class LateArchiving {
     }
 
     /** A file that is waiting to be archived. */
-    private record Waiting(Path directory, String name, boolean isRescued) {}
+    private record Waiting(Path directory, String name, boolean isRescued) {
+        Path path() {
+            return directory.resolve(name);
+        }
+    }
 
     /**
      * Archives the pending files. Blocks while archive_command runs, for at most a minute, and leaves any remaining
@@ -79,12 +89,13 @@ public final class LateArchiving {
             throws IOException, SQLException, OperationFailed, InterruptedException {
         new UnconfirmedWal(context).report();
         List<Waiting> waiting = waiting(session);
+        putUnfinishedFirst(session, waiting);
         if (waiting.isEmpty()) {
             context.problems().report(TOPIC, List.of());
             return List.of();
         }
         Optional<Timeline> marked = new ArchiveMark(context).read().map(WalPosition::timeline);
-        if (pause.filter(each -> !each.hasPassed()).isPresent() && marked.equals(pausedAt)) {
+        if (unfinished.isEmpty() && pause.filter(each -> !each.hasPassed()).isPresent() && marked.equals(pausedAt)) {
             return List.of();
         }
         Deadline deadline = Deadline.in(LIMIT);
@@ -96,6 +107,9 @@ public final class LateArchiving {
                 break;
             }
             Optional<String> failure = archive(session, file, deadline);
+            if (unfinished.isPresent()) {
+                break;
+            }
             failure.ifPresent(reason -> failures.put(file, reason));
             done += failure.isEmpty() ? 1 : 0;
         }
@@ -111,6 +125,21 @@ public final class LateArchiving {
                                 .map(first -> problem(left, first.getKey(), first.getValue()))
                                 .toList());
         return eventsFor(done);
+    }
+
+    /** Moves the file of an unfinished command to the front, or kills the command if that file is no longer wanted. */
+    private void putUnfinishedFirst(ServerSession session, List<Waiting> waiting) throws SQLException {
+        if (unfinished.isEmpty()) {
+            return;
+        }
+        ArchiveRun run = unfinished.get();
+        waiting.sort(Comparator.comparing(file -> !file.path().equals(run.file())));
+        if (waiting.isEmpty()
+                || !waiting.get(0).path().equals(run.file())
+                || !isWanted(session, waiting.get(0).isRescued())) {
+            run.kill();
+            unfinished = Optional.empty();
+        }
     }
 
     /** Returns the files to archive. Rescued files come first, because they are older. */
@@ -144,21 +173,31 @@ public final class LateArchiving {
 
     /**
      * Archives one file, and returns the reason if that fails. The command's output is not reported, because it may
-     * contain a password.
+     * contain a password. A command that is still running at the deadline is stored in {@link #unfinished}.
      */
     private Optional<String> archive(ServerSession session, Waiting file, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         List<Optional<String>> settings = session.row(ARCHIVING_QUERY);
         String command = settings.get(1).orElse("");
-        if (!settings.get(2).orElse("").isEmpty() || command.isEmpty()) {
+        if (unfinished.isEmpty() && (!settings.get(2).orElse("").isEmpty() || command.isEmpty())) {
             return Optional.of("archiving these files on a standby requires an archive_command, but none is in use");
         }
         String name = file.name();
-        Path path = file.directory().resolve(name);
-        ProgramRun run = context.programs().archive(ArchiveCommand.expand(command, path.toString(), name), deadline);
+        Path path = file.path();
+        ArchiveRun started = unfinished.orElseGet(() -> ArchiveRun.start(context, command, path));
+        unfinished = Optional.empty();
+        Optional<ProgramRun> result = started.await(deadline);
+        if (result.isEmpty()) {
+            unfinished = Optional.of(started);
+            return Optional.empty();
+        }
+        ProgramRun run = result.get();
         if (!run.isSuccess() && (run.isTimedOut() || !isUnnecessary(session, path, command, run.exitCode()))) {
-            return Optional.of("archive_command "
-                    + (run.isTimedOut() ? "timed out for " : "exited with code " + run.exitCode() + " for ") + name);
+            return Optional.of(
+                    run.isTimedOut()
+                            ? "archive_command timed out for " + name + " after " + Quantities.of(started.limit())
+                                    + " (" + RepositoryTimeout.PARAMETER + ")"
+                            : "archive_command exited with code " + run.exitCode() + " for " + name);
         }
         WalSegments segments = new WalSegments(file.directory());
         if (file.isRescued()) {

@@ -86,6 +86,30 @@ public final class Deadline {
                 Optional.empty());
     }
 
+    /**
+     * Returns a deadline for one step that measures the same progress, but tolerates its absence for another time. Call {@link #noteProgress}
+     * after the step. A fixed deadline limits the total time, and is returned unchanged.
+     */
+    public Deadline withStallLimit(Duration limit) {
+        return isFixed() ? this : new Deadline(limit, progress, onProgramStart, Optional.empty());
+    }
+
+    /** Counts a completed step as progress. This has no effect on a fixed deadline. */
+    public void noteProgress() {
+        if (!isFixed()) {
+            extendTo(System.nanoTime() + length.toNanos());
+        }
+    }
+
+    public boolean isFixed() {
+        return progress.isEmpty();
+    }
+
+    /** Returns the total time of a fixed deadline, and otherwise the time for which there may be no progress. */
+    public Duration length() {
+        return length;
+    }
+
     /** Applies this deadline to a program that has just started. */
     Supplier<Duration> limit(ProcessHandle program) {
         onProgramStart.accept(program);

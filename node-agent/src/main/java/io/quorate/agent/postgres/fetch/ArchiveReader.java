@@ -4,6 +4,7 @@ import io.quorate.agent.os.FileTree;
 import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.ServerError;
+import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -36,7 +37,6 @@ public final class ArchiveReader {
     public static final long READ_AHEAD_BYTES = 128 << 20;
 
     private static final String TEMPORARY_PREFIX = "quorate_fetch.";
-    private static final Duration COMMAND_STALL = Duration.ofMinutes(1);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
     /** How long a segment may be missing or invalid. After a failover, another node may still be archiving it. */
@@ -148,14 +148,18 @@ public final class ArchiveReader {
         List<String> arguments = new ArrayList<>(List.of(
                 "/bin/sh", "-c", "umask 077 && cd \"$0\" && export PGDATA=\"$0\" && exec \"$@\"", data.toString()));
         arguments.addAll(command.arguments(data, name, data.relativize(file).toString()));
+        Duration stall = RepositoryTimeout.of(context);
         ProgramRun run = context.programs()
                 .runExternal(
                         arguments,
                         Deadline.afterStall(
-                                COMMAND_STALL, () -> Optional.of(file.toFile().length())),
+                                stall, () -> Optional.of(file.toFile().length())),
                         line -> {});
+        if (run.isTimedOut()) {
+            return Optional.of(new Failure("the command " + RepositoryTimeout.exceeded(stall), ERROR_TIMEOUT));
+        }
         if (!run.isSuccess()) {
-            boolean isMissing = !run.isTimedOut() && command.meansMissing(run.exitCode());
+            boolean isMissing = command.meansMissing(run.exitCode());
             String summary = ServerError.brief("the command " + run.summary());
             return Optional.of(
                     isMissing

@@ -28,7 +28,8 @@ makes_tablespace() {
         [ -z "$before" ] || "$waldump" -r Tablespace -p "$work/wal" "$before" "$name"
     } >"$work/records" 2>/dev/null
     mv "$work/wal/$name" "$work/before" && place "$name" >"$work/before.place" && rm -r "$work/wal"
-    grep -q 'desc: CREATE' "$work/records"
+    # An in-place tablespace has an empty location, and is created inside the restored data.
+    grep 'desc: CREATE' "$work/records" | grep -qv 'desc: CREATE [0-9]* ""'
 }
 
 is_after() { expr "x$1" \> "x$2" >/dev/null; }
@@ -57,6 +58,7 @@ if [ -n "$segment" ] && [ -n "$waldump" ]; then
     # Its exit code says nothing later: it fails at the end of every segment.
     "$waldump" --version >/dev/null 2>&1 || refuse "could not run $waldump to check whether $name creates a tablespace"
     if makes_tablespace; then
+        : >"$work/tablespace"
         refuse "$name creates a tablespace, so replaying it could write into a tablespace of the current or a retained data directory. Use a later backup or another host."
     fi
 fi

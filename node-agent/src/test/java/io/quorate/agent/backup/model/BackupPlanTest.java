@@ -150,4 +150,14 @@ class BackupPlanTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("expected latest");
     }
+
+    @Test
+    void an_invalid_repository_timeout_is_an_error_but_does_not_stop_backups() {
+        Map<String, String> parameters = Map.of("backup.stanza", "demo", "repository.timeout", "30");
+
+        assertThat(BackupPlan.errors(parameters))
+                .containsExactly(
+                        "invalid value \"30\" for repository.timeout: expected a duration from 1s to 24h, such as 30min");
+        assertThat(BackupPlan.of(parameters).orElseThrow().timeout()).hasMinutes(10);
+    }
 }

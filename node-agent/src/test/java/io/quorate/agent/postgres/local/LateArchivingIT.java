@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.agent.reconcile.ServerRepair;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -15,6 +16,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a primary whose archive rejects all files, and which then becomes a standby. */
@@ -95,5 +97,22 @@ class LateArchivingIT {
                 .anySatisfy(problem -> assertThat(problem)
                         .contains("could not archive", "the first is 00000002.history", "exited with code 1"));
         assertThat(wal().unarchived()).isEqualTo(left);
+    }
+
+    @Test
+    @Tag("slow")
+    void a_command_that_needs_more_than_a_minute_is_not_killed_and_does_not_hold_up_the_repairs() throws Exception {
+        TestServers.makeDirectory(archive);
+        a.execute(
+                "ALTER SYSTEM SET archive_command = 'case %f in *.history) sleep 65;; esac; cp %p " + archive + "/%f'");
+        a.execute("SELECT pg_reload_conf()");
+        servers.await(() -> a.query("SHOW archive_command").get(0).contains("sleep"), () -> "the command is in effect");
+        ServerRepair upkeep = a.upkeep();
+
+        assertThat(upkeep.reconcile(false, TestServers.OPERATION_LIMIT)).isEmpty();
+        assertThat(a.server().problems()).noneMatch(problem -> problem.contains("could not archive"));
+
+        assertThat(upkeep.reconcile(false, TestServers.OPERATION_LIMIT)).isNotEmpty();
+        assertThat(wal().unarchived()).isEmpty();
     }
 }
