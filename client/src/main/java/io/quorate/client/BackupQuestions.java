@@ -5,11 +5,15 @@ import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.GetBackupsReply;
 import io.quorate.proto.v1.GetBackupsRequest;
+import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.RunBackupRequest;
 import io.quorate.proto.v1.UpgradeProgress;
 import java.time.Duration;
+import java.util.List;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -29,6 +33,39 @@ public final class BackupQuestions {
                 GetBackupsRequest.getDefaultInstance(),
                 MemberRequests.addresses(status, nodes),
                 after(timeout));
+    }
+
+    /**
+     * Returns the same as {@link #list}, but waits for a slow repository without waiting for a node that hangs. Once a node
+     * has listed the backups, the others get as much time again, and at least {@code patience} in all.
+     */
+    public SortedMap<String, Outcome<GetBackupsReply>> listPatiently(
+            ClusterStatus status, Set<String> nodes, Duration patience, Duration timeout) {
+        long start = System.nanoTime();
+        Deadline earliest = after(patience);
+        Deadline latest = after(timeout);
+        NavigableMap<String, Endpoint> members = new TreeMap<>(MemberRequests.addresses(status, nodes));
+        List<String> reachable = status.getMembersList().stream()
+                .filter(MemberStatus::getReachable)
+                .map(member -> member.getMember().getName())
+                .filter(members::containsKey)
+                .toList();
+        return MemberRequests.ask(
+                channels,
+                ClusterServiceGrpc.getGetBackupsMethod(),
+                GetBackupsRequest.getDefaultInstance(),
+                members,
+                latest,
+                soFar -> {
+                    if (soFar.keySet().containsAll(reachable)) {
+                        return earliest;
+                    }
+                    if (soFar.values().stream().noneMatch(Outcome.Done.class::isInstance)) {
+                        return latest;
+                    }
+                    Deadline again = after(Duration.ofNanos(System.nanoTime() - start));
+                    return again.isBefore(earliest) ? earliest : again;
+                });
     }
 
     /**

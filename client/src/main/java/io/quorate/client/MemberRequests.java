@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Sends the same request to several members in parallel. The outcome on each member is independent of the others. */
 final class MemberRequests {
@@ -22,12 +23,26 @@ final class MemberRequests {
             Q request,
             SortedMap<String, Endpoint> members,
             Deadline deadline) {
+        return ask(channels, method, request, members, deadline, soFar -> deadline);
+    }
+
+    /**
+     * Returns the outcome on every given member, and may stop waiting before the deadline.
+     *
+     * @param patience returns until when to wait for the next reply, given the outcomes so far
+     */
+    static <Q, P> SortedMap<String, Outcome<P>> ask(
+            Channels channels,
+            MethodDescriptor<Q, P> method,
+            Q request,
+            SortedMap<String, Endpoint> members,
+            Deadline deadline,
+            Function<SortedMap<String, Outcome<P>>, Deadline> patience) {
         SortedMap<String, Outcome<P>> outcomes = new TreeMap<>();
-        members.keySet().forEach(name -> outcomes.put(name, new Outcome.Unknown<>(CallResult.TIMED_OUT)));
         try (ParallelCall<Q, P> inquiry = new ParallelCall<>(channels, method, request, deadline)) {
             members.values().forEach(inquiry::ask);
             while (!inquiry.outstanding().isEmpty()) {
-                Optional<ParallelCall.Reply<P>> reply = inquiry.next(deadline);
+                Optional<ParallelCall.Reply<P>> reply = inquiry.next(deadline.minimum(patience.apply(outcomes)));
                 if (reply.isEmpty()) {
                     break;
                 }
@@ -37,6 +52,7 @@ final class MemberRequests {
                         .forEach(name -> outcomes.put(name, outcomeOf(reply.get())));
             }
         }
+        members.keySet().forEach(name -> outcomes.putIfAbsent(name, new Outcome.Unknown<>(CallResult.TIMED_OUT)));
         return outcomes;
     }
 

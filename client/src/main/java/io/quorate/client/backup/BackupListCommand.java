@@ -6,9 +6,11 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.TimeOfDay;
 import io.quorate.client.model.DataNodes;
+import io.quorate.client.settings.SettingsChange;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.GetBackupsReply;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
@@ -43,7 +45,11 @@ final class BackupListCommand implements Callable<Integer> {
     /** Shows the primary's view, because a standby may see another repository. Each node knows only its own verifications. */
     private ExitCode list(ClusterClient client, ClusterStatus status) {
         SortedMap<String, Outcome<GetBackupsReply>> answers = client.backups()
-                .list(status, new TreeSet<>(DataNodes.names(status)), invocation.atLeast(QUERY_TIMEOUT));
+                .listPatiently(
+                        status,
+                        new TreeSet<>(DataNodes.names(status)),
+                        invocation.atLeast(QUERY_TIMEOUT),
+                        Collections.max(List.of(QUERY_TIMEOUT, invocation.timeout(SettingsChange.REPOSITORY_WAIT))));
         List<GetBackupsReply> known = answers.values().stream()
                 .filter(Outcome.Done.class::isInstance)
                 .map(done -> ((Outcome.Done<GetBackupsReply>) done).value())

@@ -1,75 +1,72 @@
 package io.quorate.client.backup;
 
+import static io.quorate.client.settings.BackupLocation.ARCHIVE_COMMAND;
+import static io.quorate.client.settings.BackupLocation.ARCHIVE_MODE;
+
+import io.quorate.client.settings.BackupLocation;
 import io.quorate.client.settings.SettingsDraft;
 import io.quorate.proto.v1.SettingsVersion;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Edits the cluster-wide settings that configure backups and dumps. */
 public record BackupSettings(SettingsDraft settings) {
-    public static final String REPOSITORY = "backup.repository";
-    public static final String STANZA = "backup.stanza";
+    public static final String REPOSITORY = BackupLocation.REPOSITORY;
+    public static final String STANZA = BackupLocation.STANZA;
     public static final String FULL = "backup.full";
     public static final String INCREMENTAL = "backup.incremental";
     public static final String VERIFICATION = "backup.proof";
     public static final String KEEP = "backup.keep";
-    public static final String CONFIG = "backup.config";
+    public static final String CONFIG = BackupLocation.CONFIG;
     public static final String FROM_STANDBY = "backup.from_standby";
     /** The prefix of the dump settings. Dumps need no other settings. */
     public static final String DUMPS = "dump.";
 
     private static final String PREFIX = "backup.";
-    private static final String ARCHIVE_MODE = "archive_mode";
-    private static final String ARCHIVE_COMMAND = "archive_command";
     /** This parameter limits how much recent WAL is lost if all nodes are lost. */
     private static final String ARCHIVE_TIMEOUT = "archive_timeout";
 
     private static final Map<String, String> DEFAULTS =
-            Map.of(FULL, "0 1 * * 0", INCREMENTAL, "0 1 * * 1-6", VERIFICATION, "0 4 * * 0");
+            Map.of(FULL, "0 1 * * 0", INCREMENTAL, "0 1 * * 1-6", VERIFICATION, "0 4 * * 0", ARCHIVE_TIMEOUT, "60s");
 
-    /**
-     * The shell expression for the data directory. PostgreSQL runs archive_command in that directory, but an agent does
-     * not.
-     */
-    private static final String DATA = "\"${PGDATA:-$(pwd -P)}\"";
+    private static final Set<String> LOCATION = Set.of(STANZA, REPOSITORY, CONFIG);
 
     public static BackupSettings of(SettingsVersion version) {
         return new BackupSettings(SettingsDraft.of(version));
     }
 
     /**
-     * Returns the settings with backups enabled.
+     * Returns the settings with backups enabled. The operator's archive_command stays, unless the backups move.
      *
-     * @param requested the requested values by setting name; a setting that is neither present nor requested gets its
-     *     default
+     * @param requested the requested values by setting name; an empty path removes that setting. When backups are first
+     *     enabled, a setting that is neither present nor requested gets its default
      * @param cluster the cluster name, which is the default stanza name
      */
     public SettingsDraft with(Map<String, String> requested, String cluster) {
         NavigableMap<String, String> changed = new TreeMap<>(settings.parameters());
+        BackupLocation before = BackupLocation.of(changed);
+        String command = changed.getOrDefault(ARCHIVE_COMMAND, "");
         changed.putAll(requested);
+        changed.remove(REPOSITORY, "");
+        changed.remove(CONFIG, "");
         changed.putIfAbsent(STANZA, cluster);
-        DEFAULTS.forEach(changed::putIfAbsent);
-        changed.put(ARCHIVE_MODE, "on");
-        changed.put(ARCHIVE_COMMAND, archiveCommand(changed));
-        changed.putIfAbsent(ARCHIVE_TIMEOUT, "60s");
+        if (!before.isSet() || !changed.containsKey(ARCHIVE_MODE)) {
+            DEFAULTS.forEach(changed::putIfAbsent);
+        }
+        if (!"always".equalsIgnoreCase(changed.get(ARCHIVE_MODE))) {
+            changed.put(ARCHIVE_MODE, "on");
+        }
+        BackupLocation after = BackupLocation.of(changed);
+        // A setup without options for the schedule or the retention repairs a command that does not run pgBackRest.
+        boolean mayServe = command.contains("archive-push") || !LOCATION.containsAll(requested.keySet());
+        boolean isKept =
+                command.contains(after.archiveCommand()) || (after.equals(before) && !command.isEmpty() && mayServe);
+        if (!isKept) {
+            changed.put(ARCHIVE_COMMAND, after.archiveCommand());
+        }
         return draft(changed);
-    }
-
-    private static String archiveCommand(Map<String, String> parameters) {
-        String repository = parameters.getOrDefault(REPOSITORY, "");
-        String config = parameters.getOrDefault(CONFIG, "");
-        return "pgbackrest --stanza=" + quoted(parameters.getOrDefault(STANZA, ""))
-                + (config.isEmpty() ? "" : " --config=" + quoted(config))
-                + (repository.isEmpty() ? "" : " --repo1-path=" + quoted(repository))
-                + " --pg1-path=" + DATA + " archive-push \"%p\"";
-    }
-
-    /** Quotes the text for the shell, and escapes percent signs for PostgreSQL, which replaces %p with a file name. */
-    private static String quoted(String text) {
-        return text.matches("[A-Za-z0-9_./-]+")
-                ? text
-                : "'" + text.replace("'", "'\\''").replace("%", "%%") + "'";
     }
 
     /**

@@ -37,7 +37,6 @@ import picocli.CommandLine.Spec;
 public final class BackupSetupCommand implements Callable<Integer> {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration LISTING = Duration.ofSeconds(10);
-    private static final Duration CREATION = Duration.ofMinutes(2);
 
     private final Invocation invocation;
 
@@ -49,7 +48,7 @@ public final class BackupSetupCommand implements Callable<Integer> {
             paramLabel = "DIRECTORY",
             description = {
                 "Directory for the backups. It must be shared by all nodes and writable by the PostgreSQL user.",
-                "Without this option, the pgBackRest configuration file on each node defines the repository."
+                "Without a directory, the pgBackRest configuration file on each node defines the repository. An empty value removes an earlier directory."
             })
     private @Nullable String repository;
 
@@ -63,7 +62,7 @@ public final class BackupSetupCommand implements Callable<Integer> {
             names = "--pgbackrest-config",
             paramLabel = "FILE",
             description =
-                    "pgBackRest configuration file on each node, for S3, SFTP, keys and encryption. Default: pgBackRest's default.")
+                    "pgBackRest configuration file on each node, for S3, SFTP, keys and encryption. Default, or if empty: pgBackRest's default.")
     private @Nullable String config;
 
     @Option(
@@ -173,7 +172,7 @@ public final class BackupSetupCommand implements Callable<Integer> {
                                         invocation.progress(status.getPrimary() + " " + progress.getPhase());
                                     }
                                 },
-                                invocation.timeout(CREATION)),
+                                invocation.timeout(SettingsChange.REPOSITORY_WAIT)),
                 end -> ExitCode.OK);
     }
 
@@ -182,6 +181,11 @@ public final class BackupSetupCommand implements Callable<Integer> {
      * repository is not a failure.
      */
     private void reportRepository(Outcome<GetBackupsReply> answer) {
+        if (answer instanceof Outcome.Unknown) {
+            invocation.progress("clusterctl: the primary has not listed the repository yet; to wait for that, run"
+                    + " 'clusterctl backup list'");
+            return;
+        }
         answer.obstacle()
                 .ifPresent(why -> invocation.progress("clusterctl: warning: could not read the repository: " + why));
         if (answer instanceof Outcome.Done<GetBackupsReply> done

@@ -2,6 +2,7 @@ package io.quorate.client.invocation;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import picocli.CommandLine;
@@ -26,6 +27,17 @@ public final class Confirmation {
             throw new ParameterException(command, "cannot ask for confirmation without a terminal: add --yes");
         }
         return true;
+    }
+
+    /**
+     * Prints the warnings, and returns true if the command may continue. Only a terminal gets a prompt, so that existing
+     * scripts keep working.
+     *
+     * @param mayAsk false with {@code --yes} or {@code --dry-run}
+     */
+    public static boolean acceptsWarnings(Invocation invocation, List<String> warnings, boolean mayAsk) {
+        warnings.forEach(warning -> invocation.progress("clusterctl: warning: " + warning));
+        return warnings.isEmpty() || !mayAsk || !invocation.shell().canPrompt() || isGiven(invocation, "Continue?");
     }
 
     /** Prompts the user, and returns true for a positive answer. Otherwise prints that nothing was done. */

@@ -3,6 +3,7 @@ package io.quorate.client.settings;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.NodeAnswer;
 import io.quorate.client.Outcome;
+import io.quorate.client.invocation.Confirmation;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.ProgressWait;
@@ -29,6 +30,9 @@ import picocli.CommandLine.ParameterException;
  * change, and waits for the nodes to apply it.
  */
 public final class SettingsChange {
+    /** How long a command waits for a request that reads the backup repository. The agents limit that with {@code repository.timeout}. */
+    public static final Duration REPOSITORY_WAIT = Duration.ofDays(5);
+
     private static final char UNREADABLE = '\uFFFD';
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration CHANGE = Duration.ofSeconds(20);
@@ -56,6 +60,12 @@ public final class SettingsChange {
         @Option(names = "--dry-run", description = "Only validate the settings on every server.")
         boolean isDryRun;
 
+        @Option(
+                names = {"-y", "--yes"},
+                description =
+                        "Do not prompt before a slot is dropped, backups end or archive_command is replaced. Without a terminal, the command only warns.")
+        boolean isConfirmed;
+
         public boolean isDryRun() {
             return isDryRun;
         }
@@ -81,11 +91,23 @@ public final class SettingsChange {
             return ExitCode.REFUSED;
         }
         SettingsDraft draft = edited(kept, edit);
-        SettingsDifference difference = SettingsDifference.between(SettingsDraft.of(last), draft);
+        SettingsDraft before = SettingsDraft.of(last);
+        SettingsDifference difference = SettingsDifference.between(before, draft);
         requireReadable(difference);
         if (difference.isEmpty()) {
             printResult(last, difference, new TreeMap<>());
             return ExitCode.OK;
+        }
+        List<String> warnings = SettingsLosses.between(before, draft).stream()
+                .map(loss -> "this change " + loss)
+                .toList();
+        if (!Confirmation.acceptsWarnings(invocation, warnings, !options.isConfirmed && !options.isDryRun)) {
+            return ExitCode.REFUSED;
+        }
+        BackupLocation location = BackupLocation.of(draft.parameters());
+        boolean testsRepository = location.isSet() && !location.equals(BackupLocation.of(before.parameters()));
+        if (testsRepository) {
+            invocation.progress("testing the backup repository on every data node");
         }
         ChangeSettingsRequest request = ChangeSettingsRequest.newBuilder()
                 .setAfter(last.getNumber())
@@ -97,7 +119,8 @@ public final class SettingsChange {
                 .setDryRun(options.isDryRun)
                 .build();
         return invocation.report(
-                client.changeSettings(request, invocation.timeout(CHANGE)), reply -> done(client, reply, difference));
+                client.changeSettings(request, invocation.timeout(testsRepository ? REPOSITORY_WAIT : CHANGE)),
+                reply -> done(client, reply, difference));
     }
 
     /**

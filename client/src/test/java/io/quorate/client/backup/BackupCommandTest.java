@@ -3,9 +3,12 @@ package io.quorate.client.backup;
 import static io.quorate.client.FakeClusterService.failing;
 import static io.quorate.client.FakeClusterService.with;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import io.grpc.Status;
+import io.quorate.client.ClusterClient;
 import io.quorate.client.FakeAgent;
+import io.quorate.client.Outcome;
 import io.quorate.client.Statuses;
 import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
@@ -17,7 +20,12 @@ import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.RunBackupRequest;
 import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -182,5 +190,24 @@ class BackupCommandTest {
         assertThat(result.err()).contains("not enough disk space");
         assertThat(primary.service().commands()).hasSize(1);
         assertThat(run("restore", "--to", "yesterday").status()).isEqualTo(ExitCode.USAGE.number());
+    }
+
+    @Test
+    void a_listing_waits_for_a_slow_repository_but_not_for_a_node_that_hangs() {
+        primary.service()
+                .backups(observer -> CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
+                        .execute(() -> with(ONE).accept(observer)));
+        standby.service().backups(observer -> {});
+
+        try (ClusterClient client = new ClusterClient(List.of(primary.endpoint()))) {
+            ClusterStatus status = ((Outcome.Done<ClusterStatus>) client.status(Duration.ofSeconds(10))).value();
+            Map<String, Outcome<GetBackupsReply>> answers = assertTimeout(
+                    Duration.ofSeconds(30),
+                    () -> client.backups()
+                            .listPatiently(status, Set.of("n1", "n2"), Duration.ofMillis(100), Duration.ofMinutes(1)));
+
+            assertThat(answers.get("n1")).isEqualTo(new Outcome.Done<>(ONE));
+            assertThat(answers.get("n2")).isInstanceOf(Outcome.Unknown.class);
+        }
     }
 }

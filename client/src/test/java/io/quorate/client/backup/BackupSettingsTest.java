@@ -70,4 +70,52 @@ class BackupSettingsTest {
         assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                 .contains("--repo1-path=" + path + "\n", "archive-push\npg_wal/1\n");
     }
+
+    private static SettingsDraft enabled() {
+        return BackupSettings.of(BEFORE).with(Map.of(BackupSettings.REPOSITORY, "/srv/backup"), "shop");
+    }
+
+    @Test
+    void a_change_of_the_retention_changes_nothing_else() {
+        SettingsDraft own = enabled()
+                .with("archive_command=/usr/local/bin/archive %p")
+                .with("archive_mode=always")
+                .without("backup.incremental")
+                .without("archive_timeout");
+
+        assertThat(new BackupSettings(own).with(Map.of(BackupSettings.KEEP, "3"), "shop"))
+                .isEqualTo(own.with("backup.keep=3"));
+    }
+
+    @Test
+    void an_extended_archive_command_is_replaced_only_when_the_backups_move() {
+        String extended = "cp %p /srv/second/%f && " + enabled().parameters().get("archive_command");
+        BackupSettings own = new BackupSettings(enabled().with("archive_command=" + extended));
+        Map<String, String> same = Map.of(BackupSettings.REPOSITORY, "/srv/backup");
+
+        assertThat(own.with(same, "shop")).isEqualTo(own.settings());
+        assertThat(new BackupSettings(own.off()).with(same, "shop")).isEqualTo(own.settings());
+        assertThat(own.with(Map.of(BackupSettings.STANZA, "main"), "shop")
+                        .parameters()
+                        .get("archive_command"))
+                .startsWith("pgbackrest --stanza=main ");
+    }
+
+    @Test
+    void a_setup_without_options_repairs_a_command_that_does_not_run_pgbackrest() {
+        assertThat(new BackupSettings(enabled().with("archive_command=/bin/true")).with(Map.of(), "shop"))
+                .isEqualTo(enabled());
+    }
+
+    @Test
+    void an_empty_path_removes_the_directory() {
+        Map<String, String> moved = new BackupSettings(enabled())
+                .with(Map.of(BackupSettings.REPOSITORY, "", BackupSettings.CONFIG, "/etc/s3.conf"), "shop")
+                .parameters();
+
+        assertThat(moved).doesNotContainKey("backup.repository");
+        assertThat(moved.get("archive_command"))
+                .contains("--config=/etc/s3.conf")
+                .doesNotContain("--repo1-path");
+    }
 }

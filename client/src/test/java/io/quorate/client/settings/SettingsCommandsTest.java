@@ -9,20 +9,25 @@ import io.quorate.client.FakeAgent;
 import io.quorate.client.NodeAnswers;
 import io.quorate.client.SettingsVersions;
 import io.quorate.client.Statuses;
+import io.quorate.client.backup.BackupSettings;
 import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.ChangeSettingsReply;
 import io.quorate.proto.v1.ChangeSettingsRequest;
 import io.quorate.proto.v1.CheckNodeReply;
+import io.quorate.proto.v1.GetBackupsReply;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SettingsCommandsTest {
@@ -190,5 +195,73 @@ class SettingsCommandsTest {
                 .contains("max_connections, pg_hba.conf, pg_ident.conf, slots, work_mem");
         assertThat(run("settings", "show").out()).contains("version 2", "n1", "AFTER A RESTART");
         assertThat(run("-o", "json", "settings", "show").out()).contains("\"work_mem\": \"64MB\"");
+    }
+
+    private void enableBackups(String commandPrefix) {
+        SettingsDraft draft = BackupSettings.of(SettingsVersions.second())
+                .with(Map.of("backup.repository", "/srv/it's", "dump.directory", "/srv/dumps"), "demo");
+        draft = draft.with(
+                "archive_command=" + commandPrefix + draft.parameters().get("archive_command"));
+        agent.service()
+                .settings(with(SettingsVersions.history().toBuilder()
+                        .setVersions(
+                                1,
+                                SettingsVersions.second().toBuilder()
+                                        .clearParameters()
+                                        .addAllParameters(draft.toParameters()))
+                        .build()));
+    }
+
+    private ClusterctlRunner.Result atTerminal(String answer, String command) {
+        return new ClusterctlRunner()
+                .endpoints(agent.endpoint())
+                .atTerminal(answer)
+                .run(command.split(" ", -1));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "''|settings restore 1|drops replication slot changes",
+                "''|settings set --remove-slot changes --add-slot changes|drops replication slot changes",
+                "''|backup setup --off|ends the scheduled backups",
+                "''|backup dumps --off|ends the scheduled dumps",
+                "''|settings set archive_mode=off|ends WAL archiving",
+                "''|settings set --reset archive_command|ends WAL archiving",
+                "''|settings set backup.stanza=other|may leave the backups without WAL",
+                "''|settings set archive_library=basic_archive|leaves the backups without WAL",
+                "cp %p /second/%f;|backup setup --stanza other|replaces an archive_command that Quorate did not write"
+            })
+    void a_loss_needs_a_confirmation_on_a_terminal_and_is_a_warning_in_a_script(
+            String commandPrefix, String command, String loss) {
+        enableBackups(commandPrefix);
+        agent.service().backups(with(GetBackupsReply.getDefaultInstance()));
+
+        ClusterctlRunner.Result declined = atTerminal("n", command);
+        assertThat(declined.err()).contains(loss, "[y/N]");
+        assertThat(declined.status()).isEqualTo(ExitCode.REFUSED.number());
+        assertThat(agent.service().commands()).isEmpty();
+
+        assertThat(atTerminal("y", command).status()).isZero();
+        for (ClusterctlRunner.Result result : List.of(
+                run(command.split(" ", -1)),
+                atTerminal("", command + " --yes"),
+                atTerminal("", command + " --dry-run"))) {
+            assertThat(result.err()).contains("warning: this change " + loss).doesNotContain("[y/N]");
+            assertThat(result.status()).isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"settings set work_mem=1MB", "backup setup --keep 3", "backup setup --stanza other"})
+    void a_change_without_a_loss_needs_no_confirmation(String command) {
+        enableBackups("");
+        agent.service().backups(with(GetBackupsReply.getDefaultInstance()));
+
+        ClusterctlRunner.Result result = atTerminal("", command);
+
+        assertThat(result.err()).doesNotContain("this change", "[y/N]");
+        assertThat(result.status()).isZero();
     }
 }

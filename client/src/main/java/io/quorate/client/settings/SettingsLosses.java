@@ -1,0 +1,78 @@
+package io.quorate.client.settings;
+
+import static io.quorate.client.settings.BackupLocation.ARCHIVE_COMMAND;
+import static io.quorate.client.settings.BackupLocation.ARCHIVE_MODE;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Finds the effects of a settings change that lose data or its protection, and that a later change cannot fully undo. */
+final class SettingsLosses {
+    private static final String DUMP_DIRECTORY = "dump.directory";
+    private static final String ARCHIVE_LIBRARY = "archive_library";
+    private static final Set<String> OFF = Set.of("off", "false", "no", "0");
+
+    private SettingsLosses() {}
+
+    /** Returns a description of each such effect, to follow the words "this change". */
+    static List<String> between(SettingsDraft before, SettingsDraft after) {
+        List<String> losses = new ArrayList<>();
+        before.slots().forEach((name, definition) -> {
+            if (!definition.equals(after.slots().get(name))) {
+                losses.add("drops replication slot " + name + ": its consumer loses the changes that it has not read");
+            }
+        });
+        Map<String, String> old = before.parameters();
+        Map<String, String> next = after.parameters();
+        if (BackupLocation.of(old).isSet() && !BackupLocation.of(next).isSet()) {
+            losses.add("ends the scheduled backups and their verification");
+        }
+        if (old.containsKey(DUMP_DIRECTORY) && !next.containsKey(DUMP_DIRECTORY)) {
+            losses.add("ends the scheduled dumps");
+        }
+        archiveLoss(old, next).ifPresent(losses::add);
+        return losses;
+    }
+
+    private static Optional<String> archiveLoss(Map<String, String> old, Map<String, String> next) {
+        // A node's own configuration file may have the command, so the mode counts by itself.
+        if ((isModeOn(old) && !isModeOn(next)) || (isModeOn(next) && hasArchiver(old) && !hasArchiver(next))) {
+            return Optional.of("ends WAL archiving: no backup can be restored to a later point in time");
+        }
+        String oldCommand = old.getOrDefault(ARCHIVE_COMMAND, "");
+        String nextCommand = next.getOrDefault(ARCHIVE_COMMAND, "");
+        boolean isOwn = BackupLocation.isGenerated(oldCommand);
+        if (!isOwn && !nextCommand.contains(oldCommand)) {
+            return Optional.of("replaces an archive_command that Quorate did not write: " + oldCommand);
+        }
+        if (!BackupLocation.of(next).isSet()) {
+            return Optional.empty();
+        }
+        if (usesLibrary(next) && !(usesLibrary(old) && BackupLocation.of(old).isSet())) {
+            return Optional.of("leaves the backups without WAL: PostgreSQL does not run archive_command while "
+                    + ARCHIVE_LIBRARY + " is set");
+        }
+        boolean wasInLine = oldCommand.contains(BackupLocation.of(old).archiveCommand());
+        boolean isInLine = nextCommand.contains(BackupLocation.of(next).archiveCommand());
+        return wasInLine && !isInLine
+                ? Optional.of("may leave the backups without WAL: archive_command no longer contains the command that"
+                        + " 'clusterctl backup setup' writes for their repository")
+                : Optional.empty();
+    }
+
+    private static boolean isModeOn(Map<String, String> parameters) {
+        return !OFF.contains(parameters.getOrDefault(ARCHIVE_MODE, "off").toLowerCase(Locale.ROOT));
+    }
+
+    private static boolean hasArchiver(Map<String, String> parameters) {
+        return !parameters.getOrDefault(ARCHIVE_COMMAND, "").isEmpty() || usesLibrary(parameters);
+    }
+
+    private static boolean usesLibrary(Map<String, String> parameters) {
+        return !parameters.getOrDefault(ARCHIVE_LIBRARY, "").isEmpty();
+    }
+}
