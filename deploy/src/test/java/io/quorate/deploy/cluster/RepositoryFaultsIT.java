@@ -97,6 +97,8 @@ class RepositoryFaultsIT {
                         .stderr())
                 .contains("--create-stanza");
         assertThat(cluster.run("clusterctl", "backup", "now").exitCode()).isNotZero();
+        assertThat(cluster.run("clusterctl", "backup", "verify").exitCode()).isNotZero();
+        assertThat(cluster.status().problems()).noneMatch(problem -> problem.contains("failed verification"));
         assertThat(mountPoint).isEmptyDirectory();
 
         Files.delete(mountPoint);
@@ -145,8 +147,10 @@ class RepositoryFaultsIT {
         Path repository = ServerAccount.newDirectory(folder);
         Path stale = ServerAccount.newDirectory(folder);
         Path marker = folder.resolve("stale-node");
+        Path slow = Files.createFile(folder.resolve("slow"));
         Path ssh = Files.writeString(folder.resolve("ssh"), """
                 #!/bin/sh
+                [ ! -e %3$s ] || sleep 11
                 for command; do :; done
                 process=$$
                 while [ -e %1$s ] && [ "$process" -gt 1 ]; do
@@ -154,7 +158,7 @@ class RepositoryFaultsIT {
                     process=$(sed -n 's/^PPid:\\s*//p' "/proc/$process/status")
                 done
                 exec /bin/sh -c "$command"
-                """.formatted(marker, stale));
+                """.formatted(marker, stale, slow));
         Files.setPosixFilePermissions(ssh, PosixFilePermissions.fromString("rwxr-xr-x"));
         StringBuilder host = new StringBuilder("[global]\nlog-level-file=off\nlock-path="
                 + ServerAccount.newDirectory(folder) + "\nrepo1-path=" + repository + "\n[" + stanza + "]\n");
@@ -172,6 +176,12 @@ class RepositoryFaultsIT {
                 folder.resolve("node.conf"),
                 "[global]\nlog-level-file=off\ncmd-ssh=" + ssh + "\nrepo1-host=localhost\nrepo1-host-config="
                         + hostConfig + "\n");
+        // The test of a slow repository takes longer than any other change of the settings may.
+        assertThat(cluster.succeed(
+                                "clusterctl", "backup", "setup", "--stanza=" + stanza, "--pgbackrest-config=" + config)
+                        .stderr())
+                .doesNotContain("could not");
+        Files.delete(slow);
         turnOn("--pgbackrest-config=" + config);
 
         assertThat(new ProcessBuilder("cp", "-a", repository + "/.", stale.toString())
