@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.client.Statuses;
+import io.quorate.common.status.ProblemList;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
 import io.quorate.proto.v1.Lease;
@@ -197,5 +198,15 @@ class UnmetConditionsTest {
 
     private static List<String> missing(String state, ClusterStatus.Builder status) {
         return UnmetConditions.of(status.build(), AwaitedState.parse(state));
+    }
+
+    @Test
+    void the_hint_for_commits_that_lack_standbys_names_the_policy_change() {
+        assertThat(ProblemList.all(strict(3).build()))
+                .filteredOn(problem -> problem.getCode().equals("writes_blocked"))
+                .singleElement()
+                .satisfies(problem -> assertThat(problem.getRemedy())
+                        .contains("'clusterctl policy set acknowledgements=2'")
+                        .doesNotContain("wait"));
     }
 }
