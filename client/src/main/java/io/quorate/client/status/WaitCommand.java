@@ -5,14 +5,18 @@ import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Candidates;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.model.AwaitedState;
+import io.quorate.client.model.AwaitedState.Kind;
+import io.quorate.client.model.Reports;
 import io.quorate.client.model.UnmetConditions;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.StatusSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -42,8 +46,11 @@ public final class WaitCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
     private static final List<String> NO_RESPONSE = List.of("no agent is responding");
+    private static final String NO_NEW_REPORT = " has not reported since the wait began";
+    private static final Set<Kind> NEED_PRIMARY = Set.of(Kind.HEALTHY, Kind.PRIMARY, Kind.EPOCH);
 
     private final Invocation invocation;
+    private Observation latest = new Observation(Optional.empty(), NO_RESPONSE);
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -70,18 +77,13 @@ public final class WaitCommand implements Callable<Integer> {
     }
 
     private ExitCode await(ClusterClient client, Timeouts waiting) {
-        Observation seen = new Observation(Optional.empty(), NO_RESPONSE);
-        List<String> printed = List.of();
-        do {
-            Observation now = poll(client, waiting);
-            // Ignore an unconfirmed poll that the deadline cut short, because it may have missed the decisive
-            // responses.
-            seen = now.isConfirmed() || !waiting.left().isZero() ? now : seen;
-            if (!seen.missing().isEmpty() && !seen.missing().equals(printed)) {
-                printed = seen.missing();
-                invocation.progress(WaitText.progress(waiting.elapsed().toMillis(), printed));
-            }
-        } while (!seen.missing().isEmpty() && waiting.pauseBeforeRetry());
+        Observation seen = invocation
+                .fixedWait(waiting.left())
+                .until(() -> poll(client, waiting), now -> ProgressWait.anyOf(now.missing()), reason -> {
+                    if (!reason.endsWith(NO_NEW_REPORT)) {
+                        invocation.progress(WaitText.progress(waiting.elapsed().toMillis(), List.of(reason)));
+                    }
+                });
         printResult(seen, waiting);
         return seen.missing().isEmpty() ? ExitCode.OK : ExitCode.NOT_REACHED;
     }
@@ -99,6 +101,14 @@ public final class WaitCommand implements Callable<Integer> {
     }
 
     private Observation poll(ClusterClient client, Timeouts waiting) {
+        Observation now = observe(client, waiting);
+        // Ignore an unconfirmed poll that the deadline cut short, because it may have missed the decisive responses.
+        latest = now.isConfirmed() || !waiting.left().isZero() ? now : latest;
+        return latest;
+    }
+
+    private Observation observe(ClusterClient client, Timeouts waiting) {
+        long waitedMs = waiting.elapsed().toMillis();
         Outcome<ClusterStatus> outcome = client.status(waiting.requestTimeout(QUERY_TIMEOUT));
         if (outcome instanceof Outcome.Unreached<ClusterStatus> unreached) {
             return new Observation(Optional.empty(), List.of(unreached.reason()));
@@ -107,7 +117,15 @@ public final class WaitCommand implements Callable<Integer> {
             return new Observation(Optional.empty(), NO_RESPONSE);
         }
         awaited.validationError(done.value()).ifPresent(this::rejectState);
-        return new Observation(Optional.of(done.value()), UnmetConditions.of(done.value(), awaited));
+        ClusterStatus status = done.value();
+        List<String> missing = UnmetConditions.of(status, awaited);
+        // A primary that failed just before this command still looks writable in its last report.
+        if (missing.isEmpty()
+                && NEED_PRIMARY.contains(awaited.kind())
+                && !Reports.hasReportedWithin(status, status.getPrimary(), waitedMs)) {
+            missing = List.of(status.getPrimary() + NO_NEW_REPORT);
+        }
+        return new Observation(Optional.of(status), missing);
     }
 
     private void rejectState(String error) {

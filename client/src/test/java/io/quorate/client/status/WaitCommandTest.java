@@ -61,6 +61,16 @@ class WaitCommandTest {
     }
 
     @Test
+    void does_not_match_a_primary_whose_last_report_is_older_than_the_command() {
+        ClusterStatus.Builder justFailed = Statuses.healthy();
+        justFailed.getMembersBuilder(0).setAgeMs(1900);
+
+        ClusterctlRunner.Result result = withStatuses(justFailed).run("wait", "--for", "primary", "--timeout", "1");
+
+        assertThat(result.status()).isEqualTo(ExitCode.NOT_REACHED.number());
+    }
+
+    @Test
     void prints_an_unmet_condition_only_when_it_changes() {
         ClusterctlRunner.Result result = withStatuses(
                         Statuses.partial(), Statuses.degraded(), Statuses.degraded(), Statuses.healthy())
