@@ -41,6 +41,10 @@ public final class LegacyText {
     public static final String LACKS_JOIN_DATA = "lacks what a new node needs: ";
     public static final String SWITCHOVER_POSTPONED = "switchover: waiting, because ";
 
+    /** Matches the refusals of a membership change that end soon after the member has stopped. */
+    public static final Pattern NEEDS_STOPPED_MEMBER =
+            Pattern.compile(" is still reachable| is a synchronous standby|the primary is suspected to have failed");
+
     // Released clients add a problem of their own unless a problem of the cluster starts with one of these.
     public static final String NO_PRIMARY = "no primary";
     public static final String NO_KNOWN_PRIMARY = "no known primary";

@@ -141,7 +141,7 @@ final class MemberAddCommand implements Callable<Integer> {
 
     private ExitCode add(ClusterClient client) {
         AddMemberRequest request = request(raft, api, kind.postgres);
-        return invocation.report(client.addMember(request, invocation.timeout(TIMEOUT)), member -> {
+        return invocation.report(send(client, request), member -> {
             invocation.result(
                     () -> MemberText.json(member, isDryRun, source.read(false)),
                     () -> MemberText.added(member, isDryRun, source.read(false)));
@@ -156,8 +156,7 @@ final class MemberAddCommand implements Callable<Integer> {
                     raft.isEmpty() ? ports.raft(host) : raft,
                     api.isEmpty() ? ports.api(host) : api,
                     kind.isWitness ? "" : kind.postgres.isEmpty() ? ports.postgres(host) : kind.postgres);
-            return invocation.report(
-                    client.addMember(request, invocation.timeout(TIMEOUT)), member -> invite(client, member));
+            return invocation.report(send(client, request), member -> invite(client, member));
         });
     }
 
@@ -196,5 +195,10 @@ final class MemberAddCommand implements Callable<Integer> {
                 .setDryRun(isDryRun)
                 .setNeedsInvitation(!host.isEmpty())
                 .build();
+    }
+
+    private Outcome<Member> send(ClusterClient client, AddMemberRequest request) {
+        return StoppedMemberWait.send(
+                invocation, client, request.getInPlaceOf(), TIMEOUT, timeout -> client.addMember(request, timeout));
     }
 }

@@ -86,7 +86,8 @@ final class MemberMoveCommand implements Callable<Integer> {
                 .build();
         try (ClusterClient client = invocation.connect()) {
             Outcome<MoveMemberReply> outcome = FormatWait.await(invocation, client)
-                    .then(status -> client.moveMember(request, invocation.timeout(TIMEOUT)));
+                    .then(status -> StoppedMemberWait.send(
+                            invocation, client, node, TIMEOUT, timeout -> client.moveMember(request, timeout)));
             return invocation.report(outcome, this::print).number();
         }
     }

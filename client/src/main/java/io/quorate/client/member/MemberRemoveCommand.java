@@ -1,10 +1,12 @@
 package io.quorate.client.member;
 
 import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
+import io.quorate.proto.v1.RemoveMemberReply;
 import io.quorate.proto.v1.RemoveMemberRequest;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -44,8 +46,10 @@ final class MemberRemoveCommand implements Callable<Integer> {
                 .setDryRun(isDryRun)
                 .build();
         try (ClusterClient client = invocation.connect()) {
+            Outcome<RemoveMemberReply> outcome = StoppedMemberWait.send(
+                    invocation, client, node, TIMEOUT, timeout -> client.removeMember(request, timeout));
             return invocation
-                    .report(client.removeMember(request, invocation.timeout(TIMEOUT)), done -> {
+                    .report(outcome, done -> {
                         invocation.result(
                                 () -> MemberText.removedJson(node, isDryRun), () -> MemberText.removed(node, isDryRun));
                         return ExitCode.OK;

@@ -85,7 +85,8 @@ final class MemberReplaceCommand implements Callable<Integer> {
                 .setDryRun(isDryRun)
                 .build();
         Outcome<Member> outcome = source.checkForJoin(client, status, node, isWitness, invocation.timeout(TIMEOUT))
-                .then(options -> client.addMember(request, invocation.timeout(TIMEOUT)));
+                .then(options -> StoppedMemberWait.send(
+                        invocation, client, node, TIMEOUT, timeout -> client.addMember(request, timeout)));
         return invocation.report(outcome, member -> {
             invocation.result(
                     () -> MemberText.json(member, isDryRun, source.read(false)),

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status;
 import io.quorate.client.FakeAgent;
+import io.quorate.client.FakeClusterService;
 import io.quorate.client.Statuses;
 import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
@@ -21,6 +22,7 @@ import io.quorate.proto.v1.RemoveMemberReply;
 import io.quorate.proto.v1.SettingsHistory;
 import io.quorate.proto.v1.SettingsVersion;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,6 +32,8 @@ class MemberCommandsTest {
     private static final AddMemberReply ADDED = AddMemberReply.newBuilder()
             .setMember(Member.newBuilder().setName("n4").setRaftIncarnation(2))
             .build();
+    private static final Status SYNCHRONOUS =
+            Status.FAILED_PRECONDITION.withDescription("n3 is a synchronous standby: stop its agent");
 
     private final FakeAgent agent = new FakeAgent();
 
@@ -49,6 +53,28 @@ class MemberCommandsTest {
 
     private AddMemberRequest sent() {
         return (AddMemberRequest) agent.service().commands().get(0);
+    }
+
+    @Test
+    void remove_waits_until_the_cluster_has_noticed_a_stopped_node() {
+        AtomicInteger requests = new AtomicInteger();
+        agent.service().status(with(Statuses.degraded().build())).removed(observer -> {
+            FakeClusterService.Answer<RemoveMemberReply> answer = requests.incrementAndGet() < 3
+                    ? failing(SYNCHRONOUS)
+                    : with(RemoveMemberReply.getDefaultInstance());
+            answer.accept(observer);
+        });
+
+        assertThat(run("member", "remove", "n3").status()).isEqualTo(ExitCode.OK.number());
+        assertThat(requests).hasValue(3);
+    }
+
+    @Test
+    void remove_does_not_wait_for_a_running_node() {
+        agent.service().removed(failing(SYNCHRONOUS));
+
+        assertThat(run("member", "remove", "n3").status()).isEqualTo(ExitCode.REFUSED.number());
+        assertThat(agent.service().commands()).hasSizeLessThan(4);
     }
 
     @Test

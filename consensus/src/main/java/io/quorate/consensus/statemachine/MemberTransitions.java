@@ -71,8 +71,7 @@ final class MemberTransitions {
 
     private static Optional<Rejection> isNotSuspected(ClusterState state) {
         return state.suspectedAtRenewal()
-                .map(renewal -> new Rejection(
-                        Code.LEASE_IS_DOUBTED, "the primary is suspected to have failed: try again in a few seconds"));
+                .map(renewal -> new Rejection(Code.LEASE_IS_DOUBTED, "the primary is suspected to have failed"));
     }
 
     private static Optional<SyncReplication> nextRevision(ClusterState state) {
@@ -192,7 +191,8 @@ final class MemberTransitions {
                 ? CommandPreconditions.refuse(
                         Code.QUORUM_NOT_SAFE,
                         node
-                                + " is a synchronous standby: stop its agent and its PostgreSQL server, and the primary will stop waiting for it within seconds")
+                                + " is a synchronous standby: stop its agent and its PostgreSQL server; if they are stopped and no other standby can replace it, run 'clusterctl member set "
+                                + node + " --no-sync --few-standbys'")
                 : Optional.empty();
     }
 

@@ -123,9 +123,6 @@ class ManualPagesIT {
         private static final Pattern HOST = Pattern.compile("\\bdb(\\d)\\b");
         private static final String JOIN = "quorate-agent join ";
 
-        /** The refusals for which members.md recommends repeating the command. */
-        private static final Pattern TRY_AGAIN = Pattern.compile("is still reachable|is a synchronous standby");
-
         private final FreshHosts hosts;
         private final Deque<String> joinCommands = new ArrayDeque<>();
 
@@ -178,13 +175,7 @@ class ManualPagesIT {
         }
 
         String succeed(String host, String line) {
-            Deque<ProgramRun> runs = new ArrayDeque<>();
-            hosts.awaitThat(line, TIMEOUT, () -> {
-                ProgramRun run = hosts.type(host, line);
-                runs.push(run);
-                return run.exitCode() == 0 || !TRY_AGAIN.matcher(run.output()).find();
-            });
-            ProgramRun last = runs.element();
+            ProgramRun last = hosts.type(host, line);
             assertThat(last.exitCode()).as(line + ": " + last.output()).isZero();
             last.stdout().lines().filter(each -> each.startsWith(JOIN)).forEach(joinCommands::add);
             return last.stdout();

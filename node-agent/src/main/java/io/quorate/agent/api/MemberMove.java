@@ -53,8 +53,7 @@ record MemberMove(NodeId self, ClusterView view, OperatorCommands commands, Move
         }
         if (node.equals(self) || view.isReachable(node)) {
             throw Refusals.refused(
-                    node
-                            + " is still reachable: stop the node with 'systemctl stop quorate-agent', wait a few seconds, and try again");
+                    node + " is still reachable: stop the node with 'systemctl stop quorate-agent' first");
         }
         Refusals.require(OperationConflicts.refusals(view, OperationKind.MEMBER_MOVE, node));
         Refusals.require(new MemberRemoval(view, self, node, Optional.of(after)).refusals());
