@@ -47,8 +47,7 @@ public enum ProblemCode {
     NO_LEASE_HOLDER(
             ProblemSeverity.NO_PRIMARY,
             "no node holds the lease",
-            Hint.of("wait for the election; if this persists, the problems of the nodes show why none can be"
-                    + " promoted")),
+            Hint.of("an election takes a few seconds; if no node is promoted, follow the hints for the nodes")),
     DETACHING(
             ProblemSeverity.NO_PRIMARY,
             "the data is being detached from Quorate",
@@ -70,7 +69,8 @@ public enum ProblemCode {
     WRITES_BLOCKED(
             ProblemSeverity.WRITES_WAIT,
             "the primary does not accept writes",
-            Hint.of("wait a few seconds; if this persists, see the problems of the nodes")),
+            Hint.of(
+                    "a new primary needs its standbys to confirm its WAL: start or repair any standby that has a problem")),
     SWITCHOVER_PENDING(
             ProblemSeverity.WRITES_WAIT,
             "a switchover or failover is taking unusually long",
@@ -94,7 +94,7 @@ public enum ProblemCode {
             ProblemSeverity.ADVICE,
             "a change of the policy is not active yet",
             Hint.of(
-                    "wait, and follow the progress with 'clusterctl policy show'; until the primary activates the change, failover follows the previous policy and is never eager",
+                    "'clusterctl policy show' names what delays the change, and 'clusterctl policy set' with the previous values withdraws it; until the primary activates the change, failover follows the previous policy and is never eager",
                     "clusterctl policy show")),
     SCHEDULED_OPERATION_FAILED(
             ProblemSeverity.ADVICE,
@@ -138,8 +138,10 @@ public enum ProblemCode {
     MAINTENANCE_PENDING(
             ProblemSeverity.NODE,
             "the node is entering maintenance",
-            Hint.of("wait a few seconds until the primary no longer depends on this node; do not touch its"
-                    + " PostgreSQL before then")),
+            Hint.of(
+                    "do not touch its PostgreSQL yet; if the primary has no other standby to rely on, repair one, or"
+                            + " cancel with 'clusterctl member set NODE --maintenance off'",
+                    "clusterctl member set NODE --maintenance off")),
     NODE_STOPPING(ProblemSeverity.NODE, "the node is being stopped", Hints.AGENT_LOG),
     NODE_FENCED(ProblemSeverity.NODE, "PostgreSQL is fenced and does not stream", Hints.AGENT_LOG),
     PRIMARY_WITHOUT_LEASE(
@@ -188,7 +190,9 @@ public enum ProblemCode {
     DATA_REPLACED(
             ProblemSeverity.NODE,
             "the node has data that the cluster has replaced",
-            Hint.of("wait: the node is rebuilt as soon as there is a primary")),
+            Hint.of(
+                    "the agent rebuilds the node when there is a primary; if it cannot, its log gives the reason",
+                    Hint.SHOW_AGENT_LOG)),
     DATA_FOREIGN(
             ProblemSeverity.NODE,
             "the node has data of another database system",
@@ -222,7 +226,10 @@ public enum ProblemCode {
     NOT_STREAMING(
             ProblemSeverity.NODE,
             "the standby does not stream",
-            Hint.of("wait; if this persists, see the agent log and the server log", Hint.SHOW_AGENT_LOG)),
+            Hint.of(
+                    "the agent log and the server log give the reason; if the agent cannot repair the standby, run 'clusterctl reinit NODE'",
+                    Hint.SHOW_AGENT_LOG,
+                    "clusterctl reinit NODE")),
     WRONG_UPSTREAM(
             ProblemSeverity.NODE,
             "the standby streams from a node that is not the primary",

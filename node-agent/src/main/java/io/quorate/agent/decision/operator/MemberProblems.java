@@ -163,8 +163,8 @@ final class MemberProblems {
         return switch (status.state()) {
             case CLONING, REWINDING -> Hint.of("wait: the standby is rejoining the cluster");
             case STARTING, CATCHING_UP, FENCED, STREAMING ->
-                Hint.of(
-                        "wait: the standby is rejoining the cluster; if this persists, the PostgreSQL server log shows what it is waiting for");
+                Hint.of("the standby is rejoining the cluster; if it makes no progress, the PostgreSQL server log shows"
+                        + " why, and 'clusterctl reinit " + status.node() + "' rebuilds it");
             case RUNNING, STOPPED ->
                 ProblemCode.NOT_STREAMING.hint(status.node().name());
         };

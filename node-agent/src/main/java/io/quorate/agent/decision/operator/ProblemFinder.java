@@ -14,6 +14,7 @@ public final class ProblemFinder {
 
     public static List<Finding> find(ClusterView view, AnswerSource source) {
         return Stream.concat(ClusterProblems.find(view, source), MemberProblems.find(view))
+                .map(finding -> LastingStates.withWayOut(view, finding))
                 .sorted(Comparator.comparing(Finding::severity))
                 .toList();
     }

@@ -18,6 +18,7 @@ import io.quorate.common.Remark;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.util.List;
@@ -63,6 +64,24 @@ final class ProblemOrderTest {
         assertThat(Remedies.forStandby(C, NodeState.REWINDING, ProblemCode.REWIND_FAILED.remark(lost))
                         .text())
                 .contains("retries the rewind", "clusterctl reinit node-c");
+    }
+
+    @Test
+    void does_not_advise_waiting_for_an_action_that_a_pause_prevents() {
+        TestCluster paused = healthy().pause(PauseState.Kind.PAUSED).reports(StatusBuilder.standby("node-c", "node-b"));
+
+        assertThat(find(paused))
+                .filteredOn(finding -> finding.code().equals(ProblemCode.WRONG_UPSTREAM.id()))
+                .singleElement()
+                .satisfies(finding -> assertThat(finding.hint().commands()).containsExactly("clusterctl resume"));
+    }
+
+    @Test
+    void does_not_advise_waiting_for_an_election_that_needs_a_stopped_node() {
+        Finding first = find(healthy().withoutHolder(false).silent(A).silent(B)).get(0);
+
+        assertThat(first.code()).isEqualTo(ProblemCode.NO_LEASE_HOLDER.id());
+        assertThat(first.remedy()).startsWith("start the agent on node-a").contains("node-b");
     }
 
     @Test
