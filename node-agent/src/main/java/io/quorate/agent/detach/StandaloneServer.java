@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
+import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,7 +16,6 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Prepares a data directory that is being detached to run as a standalone server, and reports the next steps. */
 final class StandaloneServer {
@@ -89,14 +89,10 @@ final class StandaloneServer {
     }
 
     private void reportRetainedData() throws IOException {
-        Path prefix = context.files().sibling(".moved-");
-        Path parent = prefix.resolveSibling("");
-        if (Files.isReadable(parent)) {
-            try (Stream<Path> siblings = Files.list(parent)) {
-                siblings.filter(path -> path.toString().startsWith(prefix.toString()))
-                        .sorted()
-                        .forEach(path -> report.add(path + " holds older data that a clone, restore or upgrade"
-                                + " retained; delete it when you no longer need it"));
+        if (Files.isReadable(context.files().data().resolveSibling(""))) {
+            for (Path path : new RetainedDirectories(context.files()).moved()) {
+                report.add(path + " holds older data that a clone, restore or upgrade"
+                        + " retained; delete it when you no longer need it");
             }
         }
     }

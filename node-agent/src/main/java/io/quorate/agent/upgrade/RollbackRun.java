@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.Staging;
+import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import io.quorate.agent.upgrade.check.UpgradeCheck;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.Replacement;
@@ -38,7 +39,7 @@ final class RollbackRun extends ReplacementRun {
 
     @Override
     Created create(Findings prepared, Deadline deadline) throws IOException, OperationFailed {
-        Path kept = ReplacementDirectories.retained(context, order.system())
+        Path kept = new RetainedDirectories(context.files()).replaced(order.system())
                 .orElseThrow(() ->
                         new OperationNotStarted("the data of database system " + Long.toUnsignedString(order.system())
                                 + " no longer exists next to " + context.files().data()));

@@ -210,6 +210,6 @@ public final class RestoreRun {
     private Optional<ServerFiles> dataOf(long system, ServerFiles present) throws IOException {
         return DataDirectoryProbe.systemIdentifier(present).equals(Optional.of(system))
                 ? Optional.of(present)
-                : ReplacementDirectories.retained(context, system).map(this::at);
+                : new RetainedDirectories(context.files()).replaced(system).map(this::at);
     }
 }

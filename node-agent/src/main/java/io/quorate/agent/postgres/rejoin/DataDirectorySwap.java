@@ -62,7 +62,7 @@ public final class DataDirectorySwap {
             Files.deleteIfExists(data);
             return Optional.empty();
         }
-        Path retained = context.files().sibling(".moved-" + timestamp());
+        Path retained = new RetainedDirectories(context.files()).nameAfterClone();
         context.writer().rename(data, retained);
         return Optional.of(retained);
     }

@@ -18,9 +18,13 @@ import java.util.stream.Stream;
 /**
  * Lists the data directories of this node that must stay intact, and the tablespace and WAL directories that they own.
  * These are the current data directory and those that a restore, an upgrade or a clone has retained. Every operation
- * that deletes or writes outside a data directory consults this class first.
+ * that deletes or writes outside a data directory consults this class first. No other class knows their names.
  */
 public final class RetainedDirectories {
+    private static final String MOVED = ".moved-";
+    private static final String VERSION_INFIX = "-postgresql-";
+    private static final String BY_RESTORE = "-before-restore";
+
     private final ServerFiles files;
 
     public RetainedDirectories(ServerFiles files) {
@@ -86,18 +90,58 @@ public final class RetainedDirectories {
         return Optional.empty();
     }
 
+    /** Returns the name under which a clone retains the data that it replaces. */
+    Path nameAfterClone() {
+        return files.sibling(MOVED + DataDirectorySwap.timestamp());
+    }
+
+    /** Returns the name under which an upgrade, a restore or a rollback retains the given data. */
+    public Path nameAfterReplacement(Path data, boolean isRestore) {
+        String version = DataDirectoryProbe.majorVersion(data)
+                .map(number -> VERSION_INFIX + number)
+                .orElse("");
+        return files.sibling(MOVED + DataDirectorySwap.timestamp() + (isRestore ? BY_RESTORE : "") + version);
+    }
+
+    /** Returns true if a restore has retained the directory. Earlier agent versions did not record that. */
+    public static boolean isRetainedByRestore(Path retained) {
+        return String.valueOf(retained.getFileName()).contains(BY_RESTORE + VERSION_INFIX);
+    }
+
     /** Returns the retained data directories, oldest first. */
     public List<Path> moved() throws IOException {
-        String prefix = String.valueOf(files.sibling(".moved-").getFileName());
-        return siblings(sibling -> String.valueOf(sibling.getFileName()).startsWith(prefix));
+        return siblings(sibling -> suffix(sibling).startsWith(MOVED) && Files.isDirectory(sibling));
     }
 
     /** Returns the newest retained data directory of a database system. */
     public Optional<Path> copyOf(long system) throws IOException {
-        return moved().stream()
+        return newestOf(system, moved());
+    }
+
+    /**
+     * Returns the data of a database system to which the cluster can return. Data that a clone has retained is
+     * excluded, because it may lack the last writes.
+     */
+    public Optional<Path> replaced(long system) throws IOException {
+        return newestOf(system, moved().stream().filter(this::isReplaced).toList());
+    }
+
+    private Optional<Path> newestOf(long system, List<Path> directories) {
+        return directories.stream()
                 .filter(copy -> DataDirectoryProbe.systemIdentifier(new ServerFiles(copy, files.state()))
                         .equals(Optional.of(system)))
                 .reduce((earlier, later) -> later);
+    }
+
+    private boolean isReplaced(Path retained) {
+        return suffix(retained).contains(VERSION_INFIX);
+    }
+
+    /** Returns the part of the name that follows the data directory's name, or an empty text for an unrelated name. */
+    private String suffix(Path sibling) {
+        String data = String.valueOf(files.data().getFileName());
+        String name = String.valueOf(sibling.getFileName());
+        return name.startsWith(data) ? name.substring(data.length()) : "";
     }
 
     private List<Path> all() throws IOException {
@@ -113,9 +157,7 @@ public final class RetainedDirectories {
      */
     private List<Path> includingCopies() throws IOException {
         List<Path> known = all();
-        List<Path> working =
-                new ArrayList<>(List.of(files.cloning(), files.sibling(".proving"), files.sibling(".restoring")));
-        Stream.of(Staging.values()).forEach(staging -> working.add(staging.incoming(files)));
+        List<Path> working = working();
         String name = String.valueOf(files.data().getFileName());
         List<Path> copies =
                 siblings(sibling -> String.valueOf(sibling.getFileName()).startsWith(name)
@@ -125,12 +167,19 @@ public final class RetainedDirectories {
         return Stream.concat(known.stream(), copies.stream()).toList();
     }
 
+    private List<Path> working() {
+        List<Path> working =
+                new ArrayList<>(List.of(files.cloning(), files.sibling(".proving"), files.sibling(".restoring")));
+        Stream.of(Staging.values()).forEach(staging -> working.add(staging.incoming(files)));
+        return working;
+    }
+
     private List<Path> siblings(Predicate<Path> wanted) throws IOException {
         List<Path> found = new ArrayList<>();
         try (DirectoryStream<Path> entries =
                 Files.newDirectoryStream(Objects.requireNonNull(files.data().getParent()))) {
             for (Path entry : entries) {
-                if (wanted.test(entry) && Files.isDirectory(entry)) {
+                if (wanted.test(entry)) {
                     found.add(entry);
                 }
             }

@@ -84,7 +84,7 @@ public final class RetainedRejoinData {
      *
      * @param bytes its size; empty if it has not been measured
      */
-    public record RetainedDirectory(Path path, Optional<Long> bytes) {}
+    record RetainedDirectory(Path path, Optional<Long> bytes) {}
 
     long quota() {
         return quota;
@@ -106,13 +106,10 @@ public final class RetainedRejoinData {
     }
 
     /** Returns the retained data directories, oldest first. */
-    public List<RetainedDirectory> movedDirectories() throws IOException {
+    List<RetainedDirectory> movedDirectories() throws IOException {
         Map<String, Long> sizes = index.movedBytes();
-        String prefix = files.sibling(".moved-").getFileName() + "";
-        Path parent = files.data().getParent();
-        return parent == null
-                ? List.of()
-                : directories(parent, name -> name.startsWith(prefix)).stream()
+        return new RetainedDirectories(files)
+                .moved().stream()
                         .map(path -> new RetainedDirectory(
                                 path, Optional.ofNullable(sizes.get(String.valueOf(path.getFileName())))))
                         .toList();

@@ -8,7 +8,6 @@ import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.Replacement;
-import io.quorate.agent.upgrade.staging.ReplacementDirectories;
 import io.quorate.agent.upgrade.staging.RetainedData;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,7 +50,7 @@ final class RollbackCheck {
     }
 
     Findings checkPrimary(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException {
-        Optional<Path> found = ReplacementDirectories.retained(context, system);
+        Optional<Path> found = new RetainedDirectories(context.files()).replaced(system);
         if (found.isEmpty()) {
             return Findings.of(List.of("the retained data (system identifier " + Long.toUnsignedString(system)
                     + ") was not found next to " + context.files().data() + ": it was removed"
@@ -60,7 +59,7 @@ final class RollbackCheck {
         Path path = found.get();
         int version = DataDirectoryProbe.majorVersion(path)
                 .orElseThrow(() -> new OperationFailed("the retained data in " + path + " has no PG_VERSION"));
-        if (isUndo && version < present && !ReplacementDirectories.isRetainedByRestore(path)) {
+        if (isUndo && version < present && !RetainedDirectories.isRetainedByRestore(path)) {
             return Findings.of(List.of("there is no restore to undo: the current data comes from the upgrade from"
                     + " PostgreSQL " + version + " to " + present
                     + ". Use 'clusterctl upgrade-server --back' to roll back an upgrade"));

@@ -7,7 +7,6 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.Staging;
 import io.quorate.agent.postgres.rejoin.CloneLayout;
-import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
 import io.quorate.agent.postgres.rejoin.LinkedDirectories;
 import io.quorate.agent.postgres.rejoin.RetainedDataReport;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
@@ -15,7 +14,6 @@ import io.quorate.agent.postgres.rejoin.RetainedRejoinData;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,8 +31,6 @@ public final class ReplacementDirectories {
     private static final String MADE = "made ";
     private static final String BACK = "back";
     private static final String CONTROL = "pg_control";
-    private static final String VERSION_INFIX = "-postgresql-";
-    private static final String BY_RESTORE = "-before-restore";
 
     private final ServerContext context;
     private final Staging staging;
@@ -169,7 +165,7 @@ public final class ReplacementDirectories {
             context.writer()
                     .rename(
                             context.files().data(),
-                            retainedPathFor(context.files().data(), ""));
+                            retainedPathFor(context.files().data(), false));
         }
         new StandingFence(fresh.data()).restore();
         context.incarnation().transferTo(fresh);
@@ -213,7 +209,7 @@ public final class ReplacementDirectories {
 
     private void retainOld() throws IOException {
         boolean isRestore = staging == Staging.RESTORE && Files.exists(progress) && !read().endsWith(BACK);
-        Path retained = retainedPathFor(old.data(), isRestore ? BY_RESTORE : "");
+        Path retained = retainedPathFor(old.data(), isRestore);
         context.writer().rename(old.data(), retained);
         logInfo("the previous data is retained in " + retained);
         RetainedRejoinData.of(context).index().moved(retained, RetainedRejoinData.bytesBelow(retained));
@@ -221,11 +217,8 @@ public final class ReplacementDirectories {
         new RetainedData(context, retained).recordInventory();
     }
 
-    private Path retainedPathFor(Path data, String cause) {
-        String version = DataDirectoryProbe.majorVersion(data)
-                .map(number -> VERSION_INFIX + number)
-                .orElse("");
-        return context.files().sibling(".moved-" + DataDirectorySwap.timestamp() + cause + version);
+    private Path retainedPathFor(Path data, boolean isRestore) {
+        return new RetainedDirectories(context.files()).nameAfterReplacement(data, isRestore);
     }
 
     /**
@@ -236,7 +229,7 @@ public final class ReplacementDirectories {
         String made = Files.exists(progress) ? read() : "";
         if (Files.exists(fresh.data())) {
             if (made.endsWith(BACK)) {
-                context.writer().rename(fresh.data(), retainedPathFor(fresh.data(), ""));
+                context.writer().rename(fresh.data(), retainedPathFor(fresh.data(), false));
             } else {
                 removeLinkedDirectories();
                 RetainedRejoinData.remove(fresh.data());
@@ -268,27 +261,6 @@ public final class ReplacementDirectories {
                 retained.removeUnlessOwned(location);
             }
         }
-    }
-
-    /** Returns true if a restore has retained the directory. Earlier agent versions did not record that. */
-    public static boolean isRetainedByRestore(Path retained) {
-        return String.valueOf(retained.getFileName()).contains(BY_RESTORE + VERSION_INFIX);
-    }
-
-    /**
-     * Returns the data of the given database system that an upgrade or a restore has retained on this node, if it is
-     * still usable. Data retained by a clone is excluded, because it may lack the last writes.
-     */
-    public static Optional<Path> retained(ServerContext context, long system) throws IOException {
-        List<RetainedRejoinData.RetainedDirectory> moved =
-                RetainedRejoinData.of(context).movedDirectories();
-        return moved.stream()
-                .map(RetainedRejoinData.RetainedDirectory::path)
-                .filter(path -> String.valueOf(path.getFileName()).contains(VERSION_INFIX))
-                .filter(place -> DataDirectoryProbe.systemIdentifier(
-                                new ServerFiles(place, context.files().state()))
-                        .equals(Optional.of(system)))
-                .reduce((earlier, later) -> later);
     }
 
     private String read() throws IOException {

@@ -318,7 +318,7 @@ class ReplacementDirectoriesTest {
 
         assertThat(DataDirectoryProbe.systemIdentifier(context.files())).contains(NEW);
         assertThat(kept()).singleElement().asString().endsWith("-before-restore-postgresql-15");
-        assertThat(ReplacementDirectories.retained(context, OLD)).isPresent();
+        assertThat(new RetainedDirectories(context.files()).replaced(OLD)).isPresent();
     }
 
     @Test
@@ -386,7 +386,7 @@ class ReplacementDirectoriesTest {
     @Test
     void retained_data_is_kept_when_a_rollback_to_it_does_not_complete() throws Exception {
         Path kept = system(directory.resolve("data.moved-20260101T000000.000Z-postgresql-13"), "13", 13_000);
-        assertThat(ReplacementDirectories.retained(context, 13_000)).contains(kept);
+        assertThat(new RetainedDirectories(context.files()).replaced(13_000)).contains(kept);
         places.begin(Optional.empty());
         places.moveOld();
         Files.move(kept, context.files().upgrading());
@@ -394,7 +394,7 @@ class ReplacementDirectoriesTest {
         settle(OLD, true);
 
         assertInUse("15");
-        assertThat(ReplacementDirectories.retained(context, 13_000)).isPresent();
+        assertThat(new RetainedDirectories(context.files()).replaced(13_000)).isPresent();
     }
 
     @Test
