@@ -32,7 +32,7 @@ public final class AgentCli {
             CommandGroup.of("Running a node", "run", "stop", "reload", "check", "hold-format"),
             CommandGroup.of("Creating and joining a cluster", "init", "join", "secrets", "access"),
             CommandGroup.of("Migrating to and from Quorate", "import", "adopt-check", "detach-data", "detach-copy"),
-            CommandGroup.of("Disaster recovery", "restore", "recover-quorum"),
+            CommandGroup.of("Disaster recovery", "restore", "restore-copy", "recover-quorum"),
             CommandGroup.of("Other commands", "version"));
 
     private final CommandLine commands;
@@ -90,6 +90,7 @@ public final class AgentCli {
                 .addSubcommand(new DetachDataCommand(context))
                 .addSubcommand(new DetachCopyCommand(context))
                 .addSubcommand(new RestoreCommand(context))
+                .addSubcommand(new RestoreCopyCommand(context))
                 .addSubcommand(new RecoverQuorumCommand(context))
                 .addSubcommand(new VersionCommand());
         HelpLayout.addHiddenAlias(commands, "found", new InitCommand(context));

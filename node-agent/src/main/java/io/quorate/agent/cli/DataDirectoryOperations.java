@@ -1,6 +1,8 @@
 package io.quorate.agent.cli;
 
 import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.backup.model.StanzaUse;
+import io.quorate.agent.backup.restore.IsolatedCopy;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.SlotLists;
@@ -59,7 +61,15 @@ public interface DataDirectoryOperations {
      *
      * @param progress receives progress messages for the operator, one line at a time
      */
-    Report restore(AgentConfig config, RestorePoint point, Consumer<String> progress) throws InterruptedException;
+    Report restore(AgentConfig config, RestorePoint point, StanzaUse use, Consumer<String> progress)
+            throws InterruptedException;
+
+    /** Restores a backup into a directory of its own, and starts an isolated server there. */
+    Report restoreCopy(IsolatedCopy.Request copy, RestorePoint point, Consumer<String> progress)
+            throws InterruptedException;
+
+    /** Stops and deletes what {@link #restoreCopy} has created. */
+    Report removeCopy(IsolatedCopy.Request copy) throws InterruptedException;
 
     /** Reverses {@link #detach}, so that the cluster uses the detached data directory again. */
     Report undoDetach(AgentConfig config);

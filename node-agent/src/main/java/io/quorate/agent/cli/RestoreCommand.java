@@ -1,22 +1,22 @@
 package io.quorate.agent.cli;
 
-import io.quorate.agent.backup.model.BackupPlan;
-import io.quorate.agent.backup.model.RecoveryTarget;
 import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.backup.model.StanzaUse;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
-import io.quorate.agent.postgres.config.RepositoryTimeout;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
         description =
                 "Restore a backup into this node's data directory before the agent's first start, so that a new cluster is created from it. Run 'quorate-agent init' with --adopt first. Run this command as the agent's user or as root. To restore a running cluster, use 'clusterctl restore'.",
         mixinStandardHelpOptions = true,
-        footer = "  quorate-agent restore --stanza shop --repository /mnt/backups")
+        footer = "  quorate-agent restore --stanza shop --repository /mnt/backups --take-over")
 final class RestoreCommand implements Callable<Integer> {
     static final String NAME = "restore";
 
@@ -39,62 +39,20 @@ final class RestoreCommand implements Callable<Integer> {
     @Mixin
     private ConfigOption config = new ConfigOption();
 
-    @Option(
-            names = "--stanza",
-            paramLabel = "NAME",
-            description = "pgBackRest stanza of the lost cluster. Default: the name of the new cluster.")
-    private @Nullable String stanza;
+    @Mixin
+    private RestorePointOptions target = new RestorePointOptions();
 
     @Option(
-            names = "--repository",
-            paramLabel = "DIRECTORY",
+            names = "--take-over",
             description =
-                    "Directory of the backup repository. Default: the repository in the pgBackRest configuration file.")
-    private @Nullable Path repository;
+                    "Let the new cluster archive WAL and take backups in the stanza, because the old cluster is lost. Without this option or --drill, the command asks on a terminal. In a script it takes over with a warning, unless the old cluster is seen running.")
+    private boolean takesOver;
 
     @Option(
-            names = "--pgbackrest-config",
-            paramLabel = "FILE",
-            description = "Path of the pgBackRest configuration file. Default: pgBackRest's default file.")
-    private @Nullable Path pgBackRestConfig;
-
-    @Option(
-            names = "--repository-timeout",
-            paramLabel = "DURATION",
-            description = "How long pgBackRest may wait for the repository without progress. Default: 10min.")
-    private @Nullable String repositoryTimeout;
-
-    @Option(
-            names = "--to",
-            paramLabel = "STATE",
-            defaultValue = "latest",
-            description = {
-                "latest: recover to the end of the WAL archive. This is the default.",
-                "A time with its UTC offset, such as 2026-12-23T07:33:11+01:00: recover all transactions that committed before that time.",
-                "A backup label: recover to the end of that backup.",
-                "lsn:LSN or xid:ID: recover to just before that WAL location, or just before that transaction committed.",
-                "name:NAME: recover to a restore point created with pg_create_restore_point."
-            })
-    private String state = "";
-
-    @Option(
-            names = "--inclusive",
-            description = "Also replay the transaction given by xid:ID, or the WAL record at lsn:LSN.")
-    private boolean isInclusive;
-
-    @Option(
-            names = "--timeline",
-            paramLabel = "NUMBER",
+            names = "--drill",
             description =
-                    "Recover along this timeline. Default: the timeline that the cluster was on at the recovery target.")
-    private @Nullable String timeline;
-
-    @Option(
-            names = "--backup",
-            paramLabel = "LABEL",
-            description =
-                    "Start from this backup, even if it is damaged. Default: the newest undamaged backup from which the recovery target can be reached.")
-    private @Nullable String backup;
+                    "Turn off WAL archiving, backups, dumps and logical subscriptions in the new cluster, because the old cluster is still in use.")
+    private boolean isDrill;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -110,13 +68,16 @@ final class RestoreCommand implements Callable<Integer> {
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
-        RestorePoint point = point(loaded.get());
+        RestorePoint point =
+                target.point(Map.of(RestorePointOptions.STANZA, loaded.get().cluster()), spec.commandLine());
         try {
-            Optional<Integer> exitCodeAsOwner = RunAsOwner.runNew(config.path(context.environment()), arguments(), err);
+            StanzaUse use = use(point, err);
+            Optional<Integer> exitCodeAsOwner =
+                    RunAsOwner.runNew(config.path(context.environment()), arguments(use), err);
             return exitCodeAsOwner.isPresent()
                     ? exitCodeAsOwner.get()
                     : context.dataDirectories()
-                            .restore(loaded.get(), point, err::println)
+                            .restore(loaded.get(), point, use, err::println)
                             .print(spec);
         } catch (IOException e) {
             err.println("run this command as the agent's user or as root (" + e + ")");
@@ -124,62 +85,38 @@ final class RestoreCommand implements Callable<Integer> {
         }
     }
 
-    private RestorePoint point(AgentConfig agent) {
-        Map<String, String> plan = new HashMap<>();
-        plan.put("backup.stanza", stanza == null ? agent.cluster() : stanza);
-        if (repository != null) {
-            plan.put("backup.repository", repository.toAbsolutePath().toString());
+    private StanzaUse use(RestorePoint point, PrintWriter err) throws IOException {
+        if (takesOver && isDrill) {
+            throw new ParameterException(spec.commandLine(), "--take-over and --drill cannot be combined");
         }
-        if (pgBackRestConfig != null) {
-            plan.put("backup.config", pgBackRestConfig.toAbsolutePath().toString());
+        if (takesOver || isDrill) {
+            return takesOver ? StanzaUse.TAKE_OVER : StanzaUse.DRILL;
         }
-        if (repositoryTimeout != null) {
-            plan.put(RepositoryTimeout.PARAMETER, repositoryTimeout);
+        if (!isTerminal(0) || !isTerminal(2)) {
+            return StanzaUse.UNSPECIFIED;
         }
-        RepositoryTimeout.error(plan).ifPresent(error -> {
-            throw new ParameterException(
-                    spec.commandLine(), error.replace(RepositoryTimeout.PARAMETER, "--repository-timeout"));
-        });
-        try {
-            return new RestorePoint(
-                    BackupPlan.of(plan).orElseThrow(),
-                    RecoveryTarget.parse(state),
-                    isInclusive,
-                    Optional.ofNullable(timeline).map(RestorePoint::parseTimeline),
-                    Optional.ofNullable(backup));
-        } catch (IllegalArgumentException wrong) {
-            throw new ParameterException(spec.commandLine(), String.valueOf(wrong.getMessage()), wrong);
-        }
+        err.print("Is the old cluster lost, so that the new one takes over stanza \""
+                + point.plan().stanza() + "\"? Answer no for a drill. [y/N] ");
+        err.flush();
+        String answer = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
+        return answer != null && answer.strip().matches("(?i)y|yes") ? StanzaUse.TAKE_OVER : StanzaUse.DRILL;
     }
 
-    private List<String> arguments() {
+    /** Does not use {@code System.console()}, whose behavior changed in JDK 22. */
+    private static boolean isTerminal(int descriptor) throws IOException {
+        Path link = Path.of("/proc/self/fd/" + descriptor);
+        return Files.isSymbolicLink(link)
+                && Files.readSymbolicLink(link).toString().matches("/dev/(pts/.*|tty.*|console)");
+    }
+
+    private List<String> arguments(StanzaUse use) {
         List<String> arguments = new ArrayList<>(List.of(
                 NAME,
                 "--config",
-                config.path(context.environment()).toAbsolutePath().toString(),
-                "--to",
-                state));
-        if (isInclusive) {
-            arguments.add("--inclusive");
-        }
-        if (timeline != null) {
-            arguments.addAll(List.of("--timeline", timeline));
-        }
-        if (backup != null) {
-            arguments.addAll(List.of("--backup", backup));
-        }
-        if (stanza != null) {
-            arguments.addAll(List.of("--stanza", stanza));
-        }
-        if (repository != null) {
-            arguments.addAll(List.of("--repository", repository.toAbsolutePath().toString()));
-        }
-        if (pgBackRestConfig != null) {
-            arguments.addAll(List.of(
-                    "--pgbackrest-config", pgBackRestConfig.toAbsolutePath().toString()));
-        }
-        if (repositoryTimeout != null) {
-            arguments.addAll(List.of("--repository-timeout", repositoryTimeout));
+                config.path(context.environment()).toAbsolutePath().toString()));
+        arguments.addAll(target.arguments());
+        if (use != StanzaUse.UNSPECIFIED) {
+            arguments.add(use == StanzaUse.DRILL ? "--drill" : "--take-over");
         }
         return arguments;
     }

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * Finds the PostgreSQL programs in PATH, or in the per-version directories of the Debian packages and the
  * postgresql.org RPMs.
  */
-final class PostgresBinaries {
+public final class PostgresBinaries {
     /** The programs that the agent runs. A directory qualifies only if it contains all of them. */
     static final List<String> PROGRAMS =
             List.of("postgres", "pg_ctl", "initdb", "pg_basebackup", "pg_rewind", "pg_controldata");
@@ -41,7 +41,7 @@ final class PostgresBinaries {
         this.roots = List.copyOf(roots);
     }
 
-    static PostgresBinaries ofThisMachine(Map<String, String> environment) {
+    public static PostgresBinaries ofThisMachine(Map<String, String> environment) {
         List<Path> searchPath = Arrays.stream(
                         environment.getOrDefault("PATH", "").split(File.pathSeparator))
                 .filter(text -> !text.isBlank())
@@ -54,7 +54,7 @@ final class PostgresBinaries {
      * Returns the directory of the programs for this data directory. It prefers the data directory's major version,
      * then the first match in PATH, and then the newest installed version that is supported.
      */
-    Optional<Path> find(Path data) {
+    public Optional<Path> find(Path data) {
         List<Path> versioned = versioned();
         Optional<String> version = versionOf(data);
         if (version.isPresent()) {

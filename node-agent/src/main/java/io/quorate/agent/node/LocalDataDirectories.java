@@ -4,7 +4,9 @@ import io.quorate.agent.adoption.AdoptionPreflight;
 import io.quorate.agent.adoption.AdoptionReport;
 import io.quorate.agent.adoption.SlotChoices;
 import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.backup.model.StanzaUse;
 import io.quorate.agent.backup.restore.FreshRestore;
+import io.quorate.agent.backup.restore.IsolatedCopy;
 import io.quorate.agent.bootstrap.BootstrapProcess;
 import io.quorate.agent.cli.DataDirectoryOperations;
 import io.quorate.agent.cli.DataDirectoryOperations.Report;
@@ -97,7 +99,7 @@ public final class LocalDataDirectories implements DataDirectoryOperations {
     }
 
     @Override
-    public Report restore(AgentConfig config, RestorePoint point, Consumer<String> progress)
+    public Report restore(AgentConfig config, RestorePoint point, StanzaUse use, Consumer<String> progress)
             throws InterruptedException {
         if (config.postgres().isEmpty()) {
             return refused(config.node() + " is a witness and has no data directory");
@@ -110,7 +112,18 @@ public final class LocalDataDirectories implements DataDirectoryOperations {
         } catch (IOException notKnown) {
             return refused("could not determine whether this node belongs to a cluster: " + notKnown.getMessage());
         }
-        return report(new FreshRestore(config.toServerSettings(), ServerAccount.ofAgent(), point).run(progress));
+        return report(new FreshRestore(config.toServerSettings(), ServerAccount.ofAgent(), point, use).run(progress));
+    }
+
+    @Override
+    public Report restoreCopy(IsolatedCopy.Request copy, RestorePoint point, Consumer<String> progress)
+            throws InterruptedException {
+        return report(new IsolatedCopy(copy, ServerAccount.ofAgent()).create(point, progress));
+    }
+
+    @Override
+    public Report removeCopy(IsolatedCopy.Request copy) throws InterruptedException {
+        return report(new IsolatedCopy(copy, ServerAccount.ofAgent()).remove());
     }
 
     @Override

@@ -39,7 +39,8 @@ final class RollbackRun extends ReplacementRun {
 
     @Override
     Created create(Findings prepared, Deadline deadline) throws IOException, OperationFailed {
-        Path kept = new RetainedDirectories(context.files()).replaced(order.system())
+        Path kept = new RetainedDirectories(context.files())
+                .replaced(order.system())
                 .orElseThrow(() ->
                         new OperationNotStarted("the data of database system " + Long.toUnsignedString(order.system())
                                 + " no longer exists next to " + context.files().data()));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.backup.model.StanzaUse;
 import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.backup.restore.FreshRestore;
 import io.quorate.agent.postgres.archive.BackedUpServer;
@@ -57,7 +58,8 @@ class RepositoryHostIT {
         assertThat(server.inspect().gaps()).isEmpty();
         assertThat(server.verify()).contains("all page checksums are valid");
         TestServer other = server.servers.node(1);
-        other.done(new FreshRestore(other.settings(), other.account(), RestorePoint.of(server.plan, "latest"))
+        other.done(new FreshRestore(
+                        other.settings(), other.account(), RestorePoint.of(server.plan, "latest"), StanzaUse.TAKE_OVER)
                 .run(phase -> {}));
         other.restartAgent();
         other.done(other.server().startFenced(LIMIT));

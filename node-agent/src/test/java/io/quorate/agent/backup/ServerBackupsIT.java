@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.KnownBackups.Verification;
 import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.backup.model.StanzaUse;
 import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.backup.restore.FreshRestore;
 import io.quorate.agent.os.FileOwner;
@@ -176,7 +177,8 @@ class ServerBackupsIT {
     }
 
     private ActionResult<List<String>> restoreOnB(String target) throws InterruptedException {
-        return new FreshRestore(b.settings(), b.account(), RestorePoint.of(plan, target)).run(phase -> {});
+        return new FreshRestore(b.settings(), b.account(), RestorePoint.of(plan, target), StanzaUse.TAKE_OVER)
+                .run(phase -> {});
     }
 
     @Test

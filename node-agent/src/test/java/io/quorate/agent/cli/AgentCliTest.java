@@ -3,6 +3,7 @@ package io.quorate.agent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.backup.model.StanzaUse;
 import io.quorate.agent.cli.DataDirectoryOperations.Report;
 import io.quorate.agent.config.ActiveSettings;
 import io.quorate.agent.config.AgentConfig;
@@ -315,11 +316,11 @@ class AgentCliTest {
                 .run(arguments);
     }
 
-    private static final class FakeDataDirectories implements DataDirectoryOperations {
+    private static final class FakeDataDirectories extends UnusedDataDirectoryWork {
         private boolean isDone = true;
 
         @Override
-        public Report restore(AgentConfig config, RestorePoint point, Consumer<String> progress) {
+        public Report restore(AgentConfig config, RestorePoint point, StanzaUse use, Consumer<String> progress) {
             return new Report(true, List.of("restored " + point + " for " + config.node()));
         }
 

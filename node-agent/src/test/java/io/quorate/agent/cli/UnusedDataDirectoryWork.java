@@ -1,6 +1,8 @@
 package io.quorate.agent.cli;
 
 import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.backup.model.StanzaUse;
+import io.quorate.agent.backup.restore.IsolatedCopy;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.SlotLists;
 import io.quorate.agent.observation.StopLimit;
@@ -35,7 +37,17 @@ class UnusedDataDirectoryWork implements DataDirectoryOperations {
     }
 
     @Override
-    public Report restore(AgentConfig config, RestorePoint point, Consumer<String> progress) {
+    public Report restore(AgentConfig config, RestorePoint point, StanzaUse use, Consumer<String> progress) {
+        throw new AssertionError("unexpected call");
+    }
+
+    @Override
+    public Report removeCopy(IsolatedCopy.Request copy) {
+        throw new AssertionError("unexpected call");
+    }
+
+    @Override
+    public Report restoreCopy(IsolatedCopy.Request copy, RestorePoint point, Consumer<String> progress) {
         throw new AssertionError("unexpected call");
     }
 

@@ -45,6 +45,9 @@ public record BackupInfo(
     /** The annotation that backups made by Quorate have. */
     static final String CREATOR_ANNOTATION = "quorate";
 
+    /** The annotation with the addresses of the cluster's PostgreSQL servers, separated by commas. */
+    static final String SERVERS = "quorate-servers";
+
     /** The annotation with which verification marks a backup. Its value lists the damaged files, separated by spaces. */
     static final String DAMAGED = "quorate-damaged";
 
@@ -103,12 +106,20 @@ public record BackupInfo(
             List<String> pageErrors,
             List<String> markedFiles,
             boolean isUnverifiable,
+            List<String> servers,
             Set<Damage> damage) {
         Details with(Damage more) {
             Set<Damage> all = new HashSet<>(damage);
             all.add(more);
             return new Details(
-                    startSegment, stopSegment, references, pageErrors, markedFiles, isUnverifiable, Set.copyOf(all));
+                    startSegment,
+                    stopSegment,
+                    references,
+                    pageErrors,
+                    markedFiles,
+                    isUnverifiable,
+                    servers,
+                    Set.copyOf(all));
         }
     }
 
@@ -209,6 +220,16 @@ public record BackupInfo(
         return backups.stream().filter(backup -> !backup.isFormer()).toList();
     }
 
+    /** Returns the addresses of the servers that the cluster had at the newest backup that records them. */
+    public List<String> servers() {
+        return labels().stream()
+                .flatMap(this::detailsOf)
+                .map(Details::servers)
+                .filter(addresses -> !addresses.isEmpty())
+                .reduce((earlier, later) -> later)
+                .orElse(List.of());
+    }
+
     /** Returns the newest backup of the stanza's current database system. */
     public Optional<StoredBackup> newest() {
         return present().stream().reduce((earlier, later) -> later);
@@ -276,6 +297,9 @@ public record BackupInfo(
                 texts(backup.path("error-list")),
                 marked.isEmpty() ? List.of() : List.of(marked.split(" +", -1)),
                 backup.path("annotation").has(UNVERIFIABLE),
+                Stream.of(backup.path("annotation").path(SERVERS).asText("").split(",", -1))
+                        .filter(address -> address.matches(".+:[0-9]{1,5}"))
+                        .toList(),
                 Set.copyOf(damage));
     }
 

@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -89,9 +88,7 @@ public final class BackupVerification {
             phases.accept("restoring " + newest.label());
             context.writer().makeDirectory(directory);
             context.writer().makeDirectory(tablespaceDirectory());
-            List<String> options = new ArrayList<>(PgBackRest.NO_LINK_OPTIONS);
-            options.add("--tablespace-map-all=" + tablespaceDirectory());
-            tool.restore(newest, directory, options, phases, deadline);
+            tool.restore(newest, directory, PgBackRest.optionsForCopy(tablespaceDirectory()), phases, deadline);
             phases.accept("replaying WAL");
             String failure = "could not replay the archived WAL up to " + last;
             server.serve(new WalSupply(plan, Optional.of(last), Optional.empty(), true), failure, deadline);

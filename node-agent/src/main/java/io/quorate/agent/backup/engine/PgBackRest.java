@@ -11,6 +11,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.Member;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -72,6 +73,16 @@ public final class PgBackRest {
     public PgBackRest(ServerContext context, BackupPlan plan) {
         this.context = context;
         this.plan = plan;
+    }
+
+    /** Returns the options for a temporary copy, which put all its tablespaces below one directory. */
+    public static List<String> optionsForCopy(Path tablespaces) {
+        List<String> options = new ArrayList<>(NO_LINK_OPTIONS);
+        // A tablespace-map in pgBackRest's configuration file would take precedence.
+        options.addAll(List.of("--reset-tablespace-map", "--tablespace-map-all=" + tablespaces));
+        // A restore clears the stanza's spool directory, which the archiver of the running server may be using.
+        options.add("--spool-path=" + tablespaces + ".spool");
+        return options;
     }
 
     /** Returns the contents of the repository. */
@@ -293,6 +304,14 @@ public final class PgBackRest {
         more.addAll(List.of("--type=" + type, "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal"));
         more.add("--annotation=" + BackupInfo.CREATOR_ANNOTATION + "="
                 + context.settings().node());
+        context.cluster()
+                .get()
+                .map(state -> state.members().values().stream()
+                        .filter(Member::isData)
+                        .map(Member::postgresAddress)
+                        .collect(Collectors.joining(",")))
+                .filter(addresses -> !addresses.isEmpty())
+                .ifPresent(addresses -> more.add("--annotation=" + BackupInfo.SERVERS + "=" + addresses));
         more.add("--no-expire-auto");
         if (plan.isFromStandby()) {
             List<String> standbyOptions = new ArrayList<>(more);

@@ -164,6 +164,22 @@ public final class RestoredData {
     }
 
     /**
+     * Makes the result of {@link #recover} a database system of its own, whose WAL no stanza or cluster accepts.
+     *
+     * @return the parameters with which it runs on a private socket, without archiving or background work
+     */
+    public Map<String, String> separate(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        Map<String, String> settings = server.isolation(server.programs(deadline), deadline);
+        long unused = new NewIdentity(context.writer(), server.programs(deadline)).assignTo(files, deadline);
+        return settings;
+    }
+
+    /** Returns a database that accepts connections. Valid after {@link #recover}. */
+    public String maintenanceDatabase() {
+        return server.maintenanceDatabase();
+    }
+
+    /**
      * Makes the recovery start a timeline that the archive does not have yet, and keeps the cluster from archiving placeholders under the
      * names of timelines that earlier restores have started.
      */

@@ -177,22 +177,31 @@ final class ScratchServer {
 
     private String configuration(PostgresPrograms programs, Deadline deadline)
             throws OperationFailed, InterruptedException {
-        ControlData control = first.isPresent() ? first.get() : programs.controlData(data, deadline);
-        first = Optional.of(control);
         String script = WalSupply.quoted(work.resolve("fetch-wal.sh").toString());
-        Map<String, String> settings = new TreeMap<>();
+        Map<String, String> settings = isolation(programs, deadline);
         settings.put("hba_file", work.resolve("hba.conf").toString());
-        settings.put("listen_addresses", "");
-        settings.put(
-                "unix_socket_directories", context.files().socketDirectory().toString());
         settings.put("port", String.valueOf(use.port));
         settings.put("restore_command", "/bin/sh " + script.replace("%", "%%") + " %f \"%p\"");
         settings.put("hot_standby", "off");
-        settings.put("archive_mode", "off");
         if (use == Use.RESTORE && DataDirectoryProbe.majorVersion(data).orElse(0) >= FIRST_WITH_PREFETCH) {
             // Prefetching would request a segment beyond the target, and that request may be refused.
             settings.put("recovery_prefetch", "off");
         }
+        StringBuilder text = new StringBuilder();
+        settings.forEach((name, value) -> text.append(ConfigText.setting(name, value)));
+        return text.toString();
+    }
+
+    /** Returns the parameters that keep a server on this data private and idle, and the limits that the data needs. */
+    Map<String, String> isolation(PostgresPrograms programs, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        ControlData control = first.isPresent() ? first.get() : programs.controlData(data, deadline);
+        first = Optional.of(control);
+        Map<String, String> settings = new TreeMap<>();
+        settings.put("listen_addresses", "");
+        settings.put(
+                "unix_socket_directories", context.files().socketDirectory().toString());
+        settings.put("archive_mode", "off");
         settings.put("autovacuum", "off");
         settings.put("max_logical_replication_workers", "0");
         boolean hasOwnLimit = DataDirectoryProbe.majorVersion(data).orElse(0) >= LIMITS_ORIGINS;
@@ -210,9 +219,7 @@ final class ScratchServer {
                 .flatMap(each -> Stream.ofNullable(each.fields().get(field)))
                 .max(Comparator.comparingInt(Integer::parseInt))
                 .ifPresent(most -> settings.put(name, most)));
-        StringBuilder text = new StringBuilder();
-        settings.forEach((name, value) -> text.append(ConfigText.setting(name, value)));
-        return text.toString();
+        return settings;
     }
 
     /**

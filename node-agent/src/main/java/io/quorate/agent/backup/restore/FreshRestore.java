@@ -5,6 +5,7 @@ import io.quorate.agent.backup.model.RecoveryPlan;
 import io.quorate.agent.backup.model.RecoveryResult;
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.backup.model.StanzaMissing;
+import io.quorate.agent.backup.model.StanzaUse;
 import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.FileTree;
@@ -36,8 +37,10 @@ public final class FreshRestore {
 
     private final ServerContext context;
     private final RestorePoint point;
+    private final StanzaUse use;
 
-    public FreshRestore(ServerConfig settings, ServerAccount account, RestorePoint point) {
+    public FreshRestore(ServerConfig settings, ServerAccount account, RestorePoint point, StanzaUse use) {
+        this.use = use;
         this.context = ServerContext.of(settings, account, new DataDirectoryProcesses(settings.data()));
         this.point = point;
     }
@@ -47,8 +50,18 @@ public final class FreshRestore {
      * beginning.
      */
     public ActionResult<List<String>> run(Consumer<String> phases) throws InterruptedException {
+        return attempt(point, deadline -> restore(phases, deadline));
+    }
+
+    /** The steps of a restore outside a cluster, which return the messages for the operator. */
+    @FunctionalInterface
+    interface Steps {
+        List<String> run(Deadline deadline) throws IOException, OperationFailed, InterruptedException;
+    }
+
+    static ActionResult<List<String>> attempt(RestorePoint point, Steps steps) throws InterruptedException {
         try {
-            return ActionResult.done(restore(phases, Deadline.afterIdleProgram(LONGEST_STALL)));
+            return ActionResult.done(steps.run(Deadline.afterIdleProgram(LONGEST_STALL)));
         } catch (OperationFailed e) {
             return ActionResult.failed(
                     ("restore: " + e.getMessage()).replace(RepositoryTimeout.HOW_TO_RAISE, "--repository-timeout"));
@@ -61,13 +74,30 @@ public final class FreshRestore {
         }
     }
 
+    static Path staging(ServerContext context) {
+        return context.files().sibling(".restoring");
+    }
+
+    /** Chooses the backup and the timeline from the repository alone, and reports the choice. */
+    static RecoveryPlan plan(RestoredData restored, Consumer<String> phases, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        RecoveryPlan plan = restored.plan(system -> Optional.empty(), List.of(), phases, deadline);
+        StoredBackup source = plan.backup();
+        phases.accept("starting from backup " + source.label() + ", which ended at " + source.end()
+                + plan.lineage()
+                        .map(lineage -> ", and following timeline " + lineage.timeline())
+                        .orElse(""));
+        plan.warnings().forEach(warning -> phases.accept("warning: " + warning));
+        return plan;
+    }
+
     private List<String> restore(Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         Path data = context.files().data();
         if (!DataDirectoryProbe.isEmpty(data)) {
             throw new OperationFailed("the data directory " + data + " is not empty; move its contents away first");
         }
-        Path staging = context.files().sibling(".restoring");
+        Path staging = staging(context);
         if (Files.exists(staging)) {
             boolean unused = new DataDirectoryProcesses(staging).killAll(KILL_TIMEOUT);
             FileTree.remove(staging);
@@ -76,18 +106,13 @@ public final class FreshRestore {
         context.writer().makeDirectory(context.files().logDirectory());
         context.writer().makeDirectory(context.files().socketDirectory());
         RestoredData restored = new RestoredData(context, point, staging);
-        RecoveryPlan plan = restored.plan(system -> Optional.empty(), List.of(), phases, deadline);
+        RecoveryPlan plan = plan(restored, phases, deadline);
         StoredBackup source = plan.backup();
-        phases.accept("starting from backup " + source.label() + ", which ended at " + source.end()
-                + plan.lineage()
-                        .map(lineage -> ", and following timeline " + lineage.timeline())
-                        .orElse(""));
-        plan.warnings().forEach(warning -> phases.accept("warning: " + warning));
+        StanzaTakeover takeover = new StanzaTakeover(context, point.plan(), use, deadline);
         restored.fetch(source, List.of(), phases, deadline);
         phases.accept("replaying WAL up to " + point);
         RecoveryResult result =
                 restored.recover(plan, new RetainedDirectories(context.files()).haveTablespaces(), deadline);
-        context.writer().rename(staging, data);
         List<String> report = new ArrayList<>();
         report.add("restored " + point + " into " + data + "; start the agent, and create the cluster from this data");
         report.add(result.summary());
@@ -95,7 +120,9 @@ public final class FreshRestore {
             report.add("the archive ends at that point: commits that the old cluster had not archived are lost");
         }
         result.warnings().forEach(warning -> report.add("warning: " + warning));
-        if (source.isFormer()) {
+        boolean takesOver = takeover.apply(staging, report::add, phases, deadline);
+        context.writer().rename(staging, data);
+        if (takesOver && source.isFormer()) {
             report.add(
                     "the stanza has since been used for other data, and does not accept WAL from the restored data; give the new cluster another stanza"
                             + " with 'clusterctl backup setup --stanza NAME'");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.RecoveryTarget;
 import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.backup.model.StanzaUse;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
@@ -158,7 +159,7 @@ class FreshRestoreIT {
         if (Files.exists(host.settings().data())) {
             FileTree.remove(host.settings().data());
         }
-        return new FreshRestore(host.settings(), host.account(), point).run(phase -> {});
+        return new FreshRestore(host.settings(), host.account(), point, StanzaUse.TAKE_OVER).run(phase -> {});
     }
 
     private String refusal(RestorePoint point) throws IOException, InterruptedException {
@@ -220,6 +221,147 @@ class FreshRestoreIT {
         awaitArchived(host, sql("SELECT pg_walfile_name(pg_switch_wal())"));
         stop();
         return between;
+    }
+
+    private List<String> filesBelow(Path directory) throws IOException {
+        try (Stream<Path> all = Files.walk(directory)) {
+            return all.filter(Files::isRegularFile)
+                    .map(file -> file + " " + file.toFile().lastModified())
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    private IsolatedCopy copyIn(Path directory) {
+        return new IsolatedCopy(
+                new IsolatedCopy.Request(
+                        directory,
+                        origin.settings().binaries(),
+                        origin.settings().superuser(),
+                        Optional.of(origin.settings())),
+                origin.account());
+    }
+
+    private String inCopy(Path copy, String query) {
+        String socket = copy.resolve("socket").toString();
+        return origin.runManually(
+                        "psql",
+                        "-AtXqc",
+                        query,
+                        "-h",
+                        socket,
+                        "-p",
+                        "5432",
+                        "-U",
+                        origin.settings().superuser(),
+                        "postgres")
+                .output()
+                .strip();
+    }
+
+    @Test
+    void an_isolated_copy_touches_neither_the_repository_nor_the_tablespace_nor_the_publisher() throws Exception {
+        Path location = servers.root().resolve("fast");
+        Path mapped = servers.root().resolve("mapped");
+        Path copy = servers.root().resolve("my copy");
+        for (Path directory : List.of(location, mapped, copy)) {
+            TestServers.makeDirectory(directory);
+        }
+        origin.execute("CREATE TABLESPACE fast LOCATION '" + location + "'");
+        origin.execute("ALTER TABLE public.t SET TABLESPACE fast");
+        origin.execute(
+                "CREATE SUBSCRIPTION s CONNECTION 'host=" + repository + "' PUBLICATION p WITH (connect = false)");
+        origin.execute("ALTER SUBSCRIPTION s ENABLE");
+        Files.writeString(origin.dataFile("more.conf"), archiving());
+        Files.writeString(origin.dataFile("postgresql.conf"), "include 'more.conf'\n", StandardOpenOption.APPEND);
+        Files.writeString(
+                origin.dataFile("postgresql.auto.conf"),
+                archiving() + "max_logical_replication_workers = 3\n",
+                StandardOpenOption.APPEND);
+        backUp("full");
+        String first = insert(1);
+        insert(2);
+        origin.execute("CHECKPOINT");
+        archive();
+        Files.writeString(ownFile, "tablespace-map=fast=" + mapped + "\n", StandardOpenOption.APPEND);
+        List<String> archive = filesBelow(repository.resolve("archive"));
+        List<String> tablespace = filesBelow(location);
+
+        for (Path used : List.of(location.resolve("copy"), origin.dataFile("copy"), repository.resolve("copy"))) {
+            assertThat(origin.failed(copyIn(used).create(to(first), phase -> {})))
+                    .contains("outside");
+        }
+        assertThat(origin.failed(copyIn(location).create(to(first), phase -> {})))
+                .contains("empty");
+        assertThat(origin.failed(
+                        copyIn(origin.settings().data().resolveSibling("")).remove()))
+                .contains("has created");
+        try {
+            assertThat(String.join("\n", origin.done(copyIn(copy).create(to(first), phase -> {}))))
+                    .contains("psql -h '" + copy + "/socket'", "restore-copy --remove '" + copy + "'");
+            assertThat(inCopy(copy, ROWS)).isEqualTo("1");
+            assertThat(inCopy(copy, "DROP SUBSCRIPTION s")).contains("read-only");
+            assertThat(inCopy(copy, "SELECT count(*) FROM pg_stat_activity WHERE backend_type ~ 'logical|archiver'"))
+                    .isEqualTo("0");
+            assertThat(inCopy(copy, "BEGIN READ WRITE; TRUNCATE public.t; COMMIT; SELECT pg_switch_wal(); CHECKPOINT"))
+                    .doesNotContain("ERROR");
+            assertThat(inCopy(copy, "SELECT system_identifier FROM pg_control_system()"))
+                    .isNotEqualTo(value("SELECT system_identifier FROM pg_control_system()"));
+            assertThat(origin.failed(copyIn(copy).create(to(first), phase -> {})))
+                    .contains("already has a copy");
+            assertThat(mapped).isEmptyDirectory();
+        } finally {
+            origin.done(copyIn(copy).remove());
+        }
+
+        assertThat(copy).doesNotExist();
+        assertThat(filesBelow(repository.resolve("archive"))).isEqualTo(archive);
+        assertThat(filesBelow(location)).isEqualTo(tablespace);
+        assertThat(value(ROWS)).isEqualTo("1 2");
+    }
+
+    @Test
+    @Tag("slow")
+    void an_isolated_copy_does_not_replay_the_creation_of_a_tablespace() throws Exception {
+        Path location = servers.root().resolve("fast");
+        Path copy = servers.root().resolve("copy");
+        TestServers.makeDirectory(location);
+        TestServers.makeDirectory(copy);
+        backUp("full");
+        origin.execute("CREATE TABLESPACE fast LOCATION '" + location + "'");
+        origin.execute("ALTER TABLE public.t SET TABLESPACE fast");
+        archive();
+
+        assertThat(origin.failed(copyIn(copy).create(to("latest"), phase -> {})))
+                .contains("creates a tablespace", "--remove");
+
+        origin.done(copyIn(copy).remove());
+        assertThat(copy).doesNotExist();
+    }
+
+    @Test
+    void a_script_does_not_take_over_a_stanza_that_receives_wal_during_the_restore() throws Exception {
+        Files.writeString(
+                origin.dataFile("quorate.settings"),
+                archiving() + "backup.stanza = 'test'\ndump.directory = '/dumps'\nwork_mem = '7MB'\n");
+        Files.writeString(origin.dataFile("postgresql.auto.conf"), archiving(), StandardOpenOption.APPEND);
+        backUp("full");
+        List<String> messages = new ArrayList<>();
+
+        host.done(new FreshRestore(host.settings(), host.account(), to("latest"), StanzaUse.UNSPECIFIED).run(phase -> {
+            messages.add(phase);
+            if (phase.startsWith("replaying WAL")) {
+                insert(1);
+                archive();
+            }
+        }));
+
+        assertThat(messages).anyMatch(line -> line.contains("does not take over") && line.contains("WAL was archived"));
+        assertThat(host.dataFile("quorate.settings"))
+                .content()
+                .contains("archive_mode = 'off'", "max_logical_replication_workers = '0'", "7MB")
+                .doesNotContain("pgbackrest", "backup.", "dump.");
+        assertThat(host.dataFile("postgresql.auto.conf")).content().doesNotContain("archive_");
     }
 
     @Test

@@ -1,0 +1,228 @@
+package io.quorate.agent.backup.restore;
+
+import io.quorate.agent.backup.engine.PgBackRest;
+import io.quorate.agent.backup.engine.RestoredData;
+import io.quorate.agent.backup.model.RecoveryPlan;
+import io.quorate.agent.backup.model.RecoveryResult;
+import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.FileTree;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.ReservedSpace;
+import io.quorate.agent.postgres.ServerAccount;
+import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.PostgresPrograms;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.rejoin.DiskSpaceCheck;
+import io.quorate.consensus.model.NodeId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Restores a backup into a directory of its own, and starts a server there that can reach neither the repository nor
+ * the cluster. All its files are in that directory, and none of the backup's configuration applies.
+ */
+public final class IsolatedCopy {
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+    private static final int PORT = 5432;
+
+    private final ServerContext context;
+    private final CopyDirectory directory;
+    private final Optional<ServerConfig> node;
+
+    /**
+     * Describes the copy.
+     *
+     * @param node the node on this host, whose files and reserved disk space the copy must not touch
+     */
+    public record Request(Path directory, Path binaries, String superuser, Optional<ServerConfig> node) {}
+
+    public IsolatedCopy(Request request, ServerAccount account) {
+        Path root = request.directory().toAbsolutePath().normalize();
+        Path data = root.resolve("data");
+        this.node = request.node();
+        this.directory = new CopyDirectory(root);
+        ServerConfig settings = new ServerConfig(
+                "copy",
+                node.map(ServerConfig::node).orElse(new NodeId("localhost")),
+                request.binaries(),
+                data,
+                root,
+                "",
+                PORT,
+                data.resolve("postgresql.conf"),
+                data.resolve("pg_hba.conf"),
+                request.superuser(),
+                root,
+                request.superuser(),
+                node.map(ServerConfig::applicationDatabase).orElse("template1"),
+                0,
+                node.map(ServerConfig::reserved).orElse(new ReservedSpace(root, 0)));
+        this.context = ServerContext.of(settings, account, new DataDirectoryProcesses(data));
+    }
+
+    /** Restores and starts the copy, and returns messages that say how to use it. An interrupted attempt is repeated. */
+    public ActionResult<List<String>> create(RestorePoint point, Consumer<String> phases) throws InterruptedException {
+        return FreshRestore.attempt(point, deadline -> {
+            directory.requireSuitable(node, point.plan());
+            if (Files.exists(context.files().data())) {
+                throw new OperationFailed(directory.path() + " already has a copy: remove it with " + removal());
+            }
+            clear();
+            directory.claim(context.writer());
+            try {
+                return restore(point, phases, deadline);
+            } catch (OperationFailed e) {
+                throw new OperationFailed(e.getMessage() + "; remove the remains with " + removal());
+            }
+        });
+    }
+
+    private List<String> restore(RestorePoint point, Consumer<String> phases, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        context.writer().makeDirectory(context.files().logDirectory());
+        context.writer().makeDirectory(context.files().socketDirectory());
+        Path tablespaces = directory.path().resolve("tablespaces");
+        context.writer().makeDirectory(tablespaces);
+        Path staging = FreshRestore.staging(context);
+        RestoredData restored = new RestoredData(context, point, staging);
+        RecoveryPlan plan = FreshRestore.plan(restored, phases, deadline);
+        requireDiskSpace(plan.backup().databaseBytes());
+        restored.fetch(plan.backup(), PgBackRest.optionsForCopy(tablespaces), phases, deadline);
+        phases.accept("replaying WAL up to " + point);
+        // Any host may have a live tablespace at the location that a CREATE TABLESPACE record names.
+        RecoveryResult result = restored.recover(plan, true, deadline);
+        configure(staging, restored.separate(deadline));
+        context.writer().rename(staging, context.files().data());
+        phases.accept("starting the copy");
+        PostgresPrograms programs = context.programs();
+        String unused = programs.output(
+                "pg_ctl",
+                List.of(
+                        "start",
+                        "-w",
+                        "-D",
+                        context.files().data().toString(),
+                        "-l",
+                        context.files().log().toString()),
+                deadline);
+        List<String> report = new ArrayList<>();
+        report.add("restored " + point + " into " + directory.path());
+        report.add(result.summary());
+        result.warnings().forEach(warning -> report.add("warning: " + warning));
+        report.add("the copy is running, and does not archive WAL or run subscriptions; connect as the owner of "
+                + directory.path() + " or as root:");
+        report.add("  psql -h " + quoted(context.files().socketDirectory().toString()) + " -p " + PORT + " -U "
+                + quoted(context.settings().superuser()) + " -d " + quoted(restored.maintenanceDatabase()));
+        report.add("to stop and delete the copy:");
+        report.add("  " + removalCommand());
+        return report;
+    }
+
+    private void requireDiskSpace(long bytes) throws IOException, OperationFailed {
+        DiskSpaceCheck space = new DiskSpaceCheck();
+        space.add(directory.path(), bytes);
+        space.add(context.settings().reserved());
+        Optional<String> shortage = space.shortage();
+        if (shortage.isPresent()) {
+            throw new OperationFailed("not enough disk space for the copy: " + shortage.get());
+        }
+    }
+
+    /** Replaces the configuration in the data directory, so that a later start by hand is isolated too. */
+    private void configure(Path data, Map<String, String> isolation) throws IOException {
+        for (String name : List.of(
+                "postgresql.conf", ServerFiles.AUTO_CONFIG, "pg_hba.conf", "pg_ident.conf", "quorate.settings")) {
+            if (Files.exists(data.resolve(name), LinkOption.NOFOLLOW_LINKS)) {
+                context.writer().rename(data.resolve(name), data.resolve(name + ".original"));
+            }
+        }
+        Map<String, String> settings = new TreeMap<>(isolation);
+        settings.put("port", String.valueOf(PORT));
+        // DROP SUBSCRIPTION and writes to foreign tables would change other servers.
+        settings.put("default_transaction_read_only", "on");
+        StringBuilder text = new StringBuilder("# An isolated copy, written by quorate-agent restore-copy.\n");
+        settings.forEach((name, value) -> text.append(ConfigText.setting(name, value)));
+        context.writer().write(data.resolve("postgresql.conf"), text.toString());
+        context.writer().write(data.resolve("pg_hba.conf"), "local all all trust\n");
+        context.writer().write(data.resolve("pg_ident.conf"), "");
+    }
+
+    /** Stops the copy's server and deletes its files. An interrupted removal can be repeated. */
+    public ActionResult<List<String>> remove() throws InterruptedException {
+        try {
+            directory.requireClaimed();
+            if (Files.exists(context.files().settingsCopy())) {
+                throw new OperationFailed(context.files().data() + " is no longer a copy: a cluster has adopted it");
+            }
+            clear();
+            return ActionResult.done(List.of(directory.release(context.writer())));
+        } catch (IOException e) {
+            return ActionResult.failed("could not remove the copy: " + e);
+        } catch (OperationFailed e) {
+            return ActionResult.failed(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void clear() throws IOException, OperationFailed, InterruptedException {
+        // An interrupted restore leaves pgBackRest running.
+        List<Long> unused = context.programs().killLeftOver();
+        for (Path data : List.of(context.files().data(), FreshRestore.staging(context))) {
+            if (Files.isSymbolicLink(data)) {
+                throw new OperationFailed(data + " is a symbolic link, so it is not the data of the copy: remove it");
+            }
+            DataDirectoryProcesses processes = new DataDirectoryProcesses(data);
+            if (processes.postmaster().isPresent()) {
+                // Unlike a kill, an immediate shutdown leaves no shared memory behind.
+                var ignored = context.programs()
+                        .run(
+                                "pg_ctl",
+                                List.of("stop", "-w", "-m", "immediate", "-D", data.toString()),
+                                Deadline.in(STOP_TIMEOUT));
+            }
+            if (!processes.killAll(STOP_TIMEOUT)) {
+                throw new OperationFailed("could not stop the server in " + data);
+            }
+            Files.deleteIfExists(new ServerFiles(data, directory.path()).control());
+        }
+        for (Path own : Stream.concat(
+                        Stream.of("data", "tablespaces", "restore").map(directory.path()::resolve),
+                        Stream.of(
+                                FreshRestore.staging(context),
+                                context.files().logDirectory(),
+                                context.files().socketDirectory()))
+                .toList()) {
+            if (DataDirectoryProbe.exists(own)) {
+                FileTree.remove(own);
+            }
+        }
+        PgBackRest.removeLeftoverOutput(context);
+    }
+
+    private String removal() {
+        return "'" + removalCommand() + "'";
+    }
+
+    private String removalCommand() {
+        return "quorate-agent restore-copy --remove " + quoted(directory.path().toString());
+    }
+
+    private static String quoted(String word) {
+        return word.matches("[A-Za-z0-9_./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    }
+}
