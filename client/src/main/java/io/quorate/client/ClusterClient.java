@@ -419,7 +419,10 @@ public final class ClusterClient implements AutoCloseable {
     public Outcome<ReinitServerReply> reinit(
             ClusterStatus status, String node, ReinitServerRequest request, Duration timeout) {
         var method = ClusterServiceGrpc.getReinitServerMethod();
-        if (request.getSource().isEmpty() && request.getMaxRate().isEmpty() && !request.getInPlace()) {
+        if (request.getSource().isEmpty()
+                && request.getMaxRate().isEmpty()
+                && !request.getInPlace()
+                && !request.getDiscardOldData()) {
             return callMember(status, node, method, request, timeout);
         }
         // An earlier agent would ignore the options and clone the primary.
@@ -434,6 +437,10 @@ public final class ClusterClient implements AutoCloseable {
                         return new Outcome.Invalid<>(
                                 "the agent of " + node
                                         + " does not support --from, --max-rate and --in-place: upgrade it, or omit these options");
+                    }
+                    if (request.getDiscardOldData() && !reply.getSupportsDiscard()) {
+                        return new Outcome.Invalid<>(
+                                "the agent of " + node + " does not support --discard-old-data: upgrade it");
                     }
                     return request.getDryRun()
                             ? new Outcome.Done<>(reply)
@@ -456,6 +463,10 @@ public final class ClusterClient implements AutoCloseable {
                 MemberRequests.addresses(status, Set.of(status.getPrimary())).values(),
                 phases,
                 after(timeout));
+    }
+
+    public RetainedRequests retained() {
+        return new RetainedRequests(channels);
     }
 
     public BackupQuestions backups() {

@@ -43,6 +43,7 @@ public final class NodeAnswers {
                 .setClockMs(1_700_000_000_000L)
                 .setRaft(RaftFigures.newBuilder().setLeader("n2").setTerm(7).setAppliedIndex(2_000))
                 .setGuards(2)
+                .setCloneShortage("")
                 .setProtection(ProtectionFigures.newBuilder()
                         .setMethod("cgroup")
                         .setProcesses(12)

@@ -10,6 +10,7 @@ import io.quorate.agent.api.ClusterService;
 import io.quorate.agent.api.JoinProvisioner;
 import io.quorate.agent.api.QueryForwarder;
 import io.quorate.agent.api.RecoveryCalls;
+import io.quorate.agent.api.RetainedService;
 import io.quorate.agent.backup.BackupSchedule;
 import io.quorate.agent.bootstrap.BootstrapResult;
 import io.quorate.agent.cli.Version;
@@ -253,7 +254,8 @@ public final class Agent implements AutoCloseable {
         announceRestart = () -> exchange.own()
                 .ifPresent(own -> restarts.announce(own.status(), log.applied().state()));
         bootstrap.stopBootstrapServer();
-        openApi(List.of(peers, restarts, images, cluster, schedule, access, clients.service()), channels);
+        var retained = opened(new RetainedService(local.context(), views, operations));
+        openApi(List.of(peers, restarts, images, cluster, schedule, access, retained, clients.service()), channels);
         openClientListeners(
                 clients,
                 () -> new NodeSnapshots(identity(), exchange, clock, log, views, clients::isLoadBalanced),

@@ -11,8 +11,9 @@ import java.util.regex.Pattern;
  * @param from {@link #BACKUP} or the name of a node; empty to let the agent choose
  * @param maxRate a size per second such as {@code 50MB}, or {@code off}; empty for the agent's setting
  * @param isInPlace whether a delta restore overwrites the existing data
+ * @param discardsOldData whether the existing data is deleted before the copy
  */
-public record CloneOptions(String from, String maxRate, boolean isInPlace) {
+public record CloneOptions(String from, String maxRate, boolean isInPlace, boolean discardsOldData) {
     public static final String BACKUP = "backup";
     public static final String RATE_RULE = "a size per second from 1MB to 1GB, such as 50MB, or off";
 
@@ -35,7 +36,14 @@ public record CloneOptions(String from, String maxRate, boolean isInPlace) {
             throw new IllegalArgumentException(
                     "invalid value \"" + from + "\" for --from: expected backup, because --in-place restores a backup");
         }
+        if (isInPlace && discardsOldData) {
+            throw new IllegalArgumentException("--in-place and --discard-old-data cannot be combined");
+        }
         from = isInPlace ? BACKUP : from;
+    }
+
+    public CloneOptions(String from, String maxRate, boolean isInPlace) {
+        this(from, maxRate, isInPlace, false);
     }
 
     /** Parses a rate limit, and returns 0 for {@code off}. */
@@ -62,6 +70,7 @@ public record CloneOptions(String from, String maxRate, boolean isInPlace) {
     public String arguments() {
         return (from.isEmpty() ? "" : " --from " + from)
                 + (maxRate.isEmpty() ? "" : " --max-rate " + maxRate)
-                + (isInPlace ? " --in-place" : "");
+                + (isInPlace ? " --in-place" : "")
+                + (discardsOldData ? " --discard-old-data" : "");
     }
 }

@@ -59,6 +59,8 @@ public final class LegacyText {
 
     // The parts of a node that "clusterctl check" examines, as named by checkFailure.
     public static final String CHECK_DISKS = "disks";
+
+    public static final String CHECK_CLONE = "clone";
     public static final String CHECK_GUARDS = "guards";
     public static final String CHECK_SERVER = "server";
     public static final String CHECK_RAFT = "raft";

@@ -2,6 +2,7 @@ package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Judgement;
 import io.quorate.client.check.Finding.Measurement;
+import io.quorate.client.model.DataNodes;
 import io.quorate.common.LegacyText;
 import io.quorate.common.status.BackupState;
 import io.quorate.proto.v1.ArchiverFigures;
@@ -167,6 +168,21 @@ final class AgentChecks {
         }
         DiskFigures fullest = reply.getDisksList().get(verdicts.indexOf(Verdict.worst(verdicts)));
         return new Judgement(Verdict.worst(verdicts), text(fullest), figures);
+    }
+
+    static Judgement cloneSpace(ClusterStatus status, CheckNodeReply reply) {
+        if (reply.getWitness()) {
+            return WITNESS;
+        }
+        if (!reply.hasCloneShortage()) {
+            return unknown(reply, LegacyText.CHECK_CLONE);
+        }
+        if (reply.getCloneShortage().isEmpty()) {
+            return Judgement.ok("a clone would fit next to the current data");
+        }
+        return DataNodes.names(status).size() == 1
+                ? Judgement.ok("the only data node is never cloned")
+                : Judgement.warning("an automatic clone would not fit: " + reply.getCloneShortage());
     }
 
     private static String text(DiskFigures disk) {

@@ -38,7 +38,9 @@ public enum Check {
     /** Checks the offset of the node's wall clock from those of the other nodes. */
     CLOCK(Source.AGENT, Unit.MILLISECONDS, 1_000, 60_000),
     /** Checks that the agent and its guards get CPU time when PostgreSQL is overloaded. */
-    LOAD(Source.AGENT);
+    LOAD(Source.AGENT),
+    /** Checks that a clone would fit next to the node's current data. */
+    CLONE(Source.AGENT);
 
     /** The source of the data that a check evaluates. */
     private enum Source {

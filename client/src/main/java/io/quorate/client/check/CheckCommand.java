@@ -51,7 +51,7 @@ public final class CheckCommand implements Callable<Integer> {
             completionCandidates = Names.class,
             description =
                     "Checks to run. Default: all. For the cluster: quorum, primary, sync, pause, lease, backup, access. For each node: role, lag, guard, raft,"
-                            + " slots, archive, disk, clock, load.")
+                            + " slots, archive, disk, clock, load, clone.")
     private List<String> names = new ArrayList<>();
 
     @Option(

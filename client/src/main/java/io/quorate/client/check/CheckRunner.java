@@ -48,19 +48,21 @@ public final class CheckRunner {
                 .filter(member -> node.map(nameOf(member)::equals).orElse(true))
                 .flatMap(member -> checks.stream()
                         .filter(check -> !check.isClusterWide())
-                        .filter(check -> check != Check.LOAD || checks.size() == 1 || !omitsProtection(member))
+                        .filter(check -> checks.size() == 1 || !isOmitted(check, member))
                         .map(check -> new Finding(check, Optional.of(nameOf(member)), judge(check, member))));
         return Stream.concat(ofCluster, ofNodes).toList();
     }
 
     /**
-     * Returns true if the member's agent does not report its load protection, as is the case for older agents. Such a
+     * Returns true if the member's agent does not report a newer check, as is the case for older agents. Such a
      * node must not turn the overall result into UNKNOWN during a rolling upgrade.
      */
-    private boolean omitsProtection(MemberStatus member) {
+    private boolean isOmitted(Check check, MemberStatus member) {
         return Optional.ofNullable(answers.get(nameOf(member)))
                 .flatMap(CheckRunner::replyOf)
-                .filter(reply -> !reply.getWitness() && !reply.hasProtection())
+                .filter(reply -> check == Check.LOAD
+                        ? !reply.getWitness() && !reply.hasProtection()
+                        : check == Check.CLONE && !reply.hasCloneShortage())
                 .isPresent();
     }
 
@@ -86,6 +88,7 @@ public final class CheckRunner {
             case ARCHIVE -> fromAgentReport(member, reply -> AgentChecks.archive(status, reply, limits.of(check)));
             case DISK -> fromAgentReport(member, reply -> AgentChecks.disk(reply, limits.of(check)));
             case LOAD -> fromAgentReport(member, AgentChecks::protection);
+            case CLONE -> fromAgentReport(member, reply -> AgentChecks.cloneSpace(status, reply));
             case CLOCK ->
                 fromAgentReport(
                         member,

@@ -16,6 +16,7 @@ import io.quorate.client.primary.PauseCommand;
 import io.quorate.client.primary.ResumeCommand;
 import io.quorate.client.primary.SwitchoverCommand;
 import io.quorate.client.recovery.RecoverQuorumCommand;
+import io.quorate.client.retained.RetainedCommand;
 import io.quorate.client.schedule.ScheduleCommand;
 import io.quorate.client.server.ReinitCommand;
 import io.quorate.client.server.ReloadCommand;
@@ -56,7 +57,7 @@ final class CommandSet {
                     "restart",
                     "upgrade-server"),
             CommandGroup.of("Cluster membership", "member", "reinit", "detach"),
-            CommandGroup.of("Backup and recovery", "backup", "restore", "recover-quorum"),
+            CommandGroup.of("Backup and recovery", "backup", "restore", "retained", "recover-quorum"),
             CommandGroup.of("Client connections", "pgbouncer", "haproxy", "uri", "follow"),
             CommandGroup.of("Other commands", "completion", "version"));
 
@@ -136,6 +137,7 @@ final class CommandSet {
             case "upgrade-server" -> new UpgradeServerCommand(invocation);
             case "backup" -> new BackupCommand();
             case "restore" -> new RestoreCommand(invocation);
+            case "retained" -> new RetainedCommand();
             case "pause" -> new PauseCommand(invocation);
             case "resume" -> new ResumeCommand(invocation);
             case "history" -> new HistoryCommand(invocation);

@@ -34,8 +34,13 @@ public final class SourceOptions {
 
     /** Returns the options, or reports a usage error. */
     public CloneOptions read(boolean isInPlace) {
+        return read(isInPlace, false);
+    }
+
+    /** Works like {@link #read(boolean)} for a node that may have data to discard. */
+    public CloneOptions read(boolean isInPlace, boolean discardsOldData) {
         try {
-            return new CloneOptions(from, maxRate, isInPlace);
+            return new CloneOptions(from, maxRate, isInPlace, discardsOldData);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }

@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Rebuild a standby from a backup or from another node.",
-            "Without --in-place, the old data directory is retained next to the new one until you remove it."
+            "By default, the old data directory is retained until you run 'clusterctl retained delete'."
         },
         footer = {
             "  clusterctl reinit n3",
@@ -83,6 +83,11 @@ public final class ReinitCommand implements Callable<Integer> {
                     "Overwrite the data with a delta restore of a backup, which copies only the files that differ. The old data is not retained.")
     private boolean isInPlace;
 
+    @Option(
+            names = "--discard-old-data",
+            description = "Delete the old data before the copy, for a volume that has no space for two copies.")
+    private boolean discardsOldData;
+
     @Mixin
     private final ConfirmationOptions steps = new ConfirmationOptions();
 
@@ -92,7 +97,7 @@ public final class ReinitCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        CloneOptions unused = source.read(isInPlace);
+        CloneOptions unused = source.read(isInPlace, discardsOldData);
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
             return invocation
@@ -121,7 +126,8 @@ public final class ReinitCommand implements Callable<Integer> {
                                 () -> ReinitText.possible(node));
                         return ExitCode.OK;
                     }
-                    String question = ReinitText.question(status.getCluster(), node, source.read(isInPlace));
+                    String question =
+                            ReinitText.question(status.getCluster(), node, source.read(isInPlace, discardsOldData));
                     if (mustAsk && !Confirmation.isGiven(invocation, question)) {
                         return ExitCode.REFUSED;
                     }
@@ -133,11 +139,12 @@ public final class ReinitCommand implements Callable<Integer> {
     }
 
     private ReinitServerRequest request(boolean isDryRun) {
-        CloneOptions options = source.read(isInPlace);
+        CloneOptions options = source.read(isInPlace, discardsOldData);
         return ReinitServerRequest.newBuilder()
                 .setSource(options.from())
                 .setMaxRate(options.maxRate())
                 .setInPlace(isInPlace)
+                .setDiscardOldData(discardsOldData)
                 .setDryRun(isDryRun)
                 .setLastCopy(mayBeLastCopy)
                 .setRequestedBy(Requester.name())

@@ -14,7 +14,10 @@ public final class ReinitText {
         if (options.isInPlace()) {
             return "Overwrite" + data + "a backup, without retaining the old data?";
         }
-        return "Replace" + data
+        return (options.discardsOldData()
+                        ? "Delete all data of " + node + " in cluster " + cluster
+                                + " permanently, and then replace it with "
+                        : "Replace" + data)
                 + (options.isFromBackup()
                         ? "a backup"
                         : "a new clone"

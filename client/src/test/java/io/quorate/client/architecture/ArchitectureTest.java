@@ -37,6 +37,7 @@ class ArchitectureTest {
             "io.quorate.client.server",
             "io.quorate.client.upgrade",
             "io.quorate.client.backup",
+            "io.quorate.client.retained",
             "io.quorate.client.pool",
             "io.quorate.client.cli",
             "io.quorate.client.view");

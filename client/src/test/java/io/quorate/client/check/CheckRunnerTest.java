@@ -48,7 +48,7 @@ class CheckRunnerTest {
                 .run(List.of(Check.values()), Optional.empty());
 
         assertThat(findings)
-                .hasSize(7 + 3 * 9)
+                .hasSize(7 + 3 * 10)
                 .allSatisfy(finding -> assertThat(finding.judgement().verdict())
                         .as(finding.toString())
                         .isEqualTo(OK));
@@ -332,6 +332,20 @@ class CheckRunnerTest {
         assertThat(judge("load", Statuses.healthy().build(), answers, DEFAULT_LIMITS)
                         .verdict())
                 .isEqualTo(UNKNOWN);
+    }
+
+    @Test
+    void a_clone_that_would_not_fit_is_a_warning_and_an_earlier_agent_has_no_such_check() {
+        SortedMap<String, NodeAnswer> answers = NodeAnswers.healthy();
+        answers.put("n3", NodeAnswers.answered(reply("n3").setCloneShortage("9 GB are needed")));
+        answers.put("n2", NodeAnswers.answered(reply("n2").clearCloneShortage()));
+        CheckRunner checkup = new CheckRunner(Statuses.healthy().build(), answers, DEFAULT_LIMITS, 0);
+
+        assertThat(judge("clone", Statuses.healthy().build(), answers, DEFAULT_LIMITS))
+                .isEqualTo(Judgement.warning("an automatic clone would not fit: 9 GB are needed"));
+        assertThat(checkup.run(List.of(Check.GUARD, Check.CLONE), Optional.of("n2")))
+                .extracting(Finding::check)
+                .containsExactly(Check.GUARD);
     }
 
     @Test

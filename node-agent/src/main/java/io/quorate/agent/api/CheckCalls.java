@@ -3,7 +3,9 @@ package io.quorate.agent.api;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.fencing.LoadReport;
 import io.quorate.agent.os.scheduling.ProtectionMethod;
+import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ServerStatistics;
+import io.quorate.agent.postgres.rejoin.CloneSpace;
 import io.quorate.common.LegacyText;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Leadership;
@@ -38,6 +40,7 @@ public final class CheckCalls {
     private final Optional<SharedProbe<Integer>> guards;
     private final Optional<SharedProbe<ServerStatistics>> server;
     private final SharedProbe<List<DiskFigures>> disks;
+    private final Optional<SharedProbe<Optional<String>>> cloneSpace;
 
     /**
      * Creates the handler for this node.
@@ -45,7 +48,17 @@ public final class CheckCalls {
      * @param watched the statistics of the local server; empty on a witness
      */
     public CheckCalls(AgentConfig config, ClusterLog log, Optional<WatchedServer> watched) {
-        this(config.node(), log, watched, new DiskSpaceProbe(config)::measure);
+        this(
+                config.node(),
+                log,
+                watched,
+                new DiskSpaceProbe(config)::measure,
+                config.postgres()
+                        .map(postgres -> new CloneSpace(
+                                postgres.data(),
+                                new ReservedSpace(
+                                        config.directories().raft(),
+                                        config.raft().minFreeSpaceBytes()))));
     }
 
     /**
@@ -54,6 +67,16 @@ public final class CheckCalls {
      * @param disks reads the disk usage; it may block, and fails with a message for the operator
      */
     CheckCalls(NodeId self, ClusterLog log, Optional<WatchedServer> watched, Callable<List<DiskFigures>> disks) {
+        this(self, log, watched, disks, Optional.empty());
+    }
+
+    private CheckCalls(
+            NodeId self,
+            ClusterLog log,
+            Optional<WatchedServer> watched,
+            Callable<List<DiskFigures>> disks,
+            Optional<CloneSpace> cloneSpace) {
+        this.cloneSpace = cloneSpace.map(space -> new SharedProbe<>("check-clone", space::shortage));
         this.self = self;
         this.log = log;
         this.watched = watched;
@@ -74,6 +97,11 @@ public final class CheckCalls {
         watched.flatMap(each -> each.load().get()).map(CheckCalls::toProto).ifPresent(reply::setProtection);
         return CompletableFuture.allOf(
                         collect(Optional.of(disks), LegacyText.CHECK_DISKS, reply, reply::addAllDisks),
+                        collect(
+                                cloneSpace,
+                                LegacyText.CHECK_CLONE,
+                                reply,
+                                shortage -> reply.setCloneShortage(shortage.orElse(""))),
                         collect(guards, LegacyText.CHECK_GUARDS, reply, reply::setGuards),
                         collect(server, LegacyText.CHECK_SERVER, reply, figures -> addServerStatistics(figures, reply)))
                 .thenApply(all -> reply.setTookMs(

@@ -109,6 +109,7 @@ final class ServerCalls {
         require(OperatorRule.REINIT, refusals, request.getDryRun(), requestedBy);
         ReinitServerReply reply = ReinitServerReply.newBuilder()
                 .setSupportsOptions(true)
+                .setSupportsDiscard(true)
                 .setIncarnation(view.fresh(self)
                         .flatMap(NodeStatus::incarnation)
                         .map(Incarnation::toString)
@@ -119,7 +120,8 @@ final class ServerCalls {
         }
         commands.recordRequest(
                 "rebuilding this standby" + (options.equals(CloneOptions.DEFAULT) ? "" : " with" + options.arguments())
-                        + "; the old data directory is " + (options.isInPlace() ? "overwritten" : "retained"),
+                        + "; the old data directory is "
+                        + (options.isInPlace() ? "overwritten" : options.discardsOldData() ? "deleted" : "retained"),
                 requestedBy);
         return done(OperationKind.REINIT, ServerRequest.REINIT, options, requestedBy)
                 .thenApply(begun -> reply);
@@ -127,7 +129,8 @@ final class ServerCalls {
 
     private static CloneOptions options(ReinitServerRequest request) {
         try {
-            return new CloneOptions(request.getSource(), request.getMaxRate(), request.getInPlace());
+            return new CloneOptions(
+                    request.getSource(), request.getMaxRate(), request.getInPlace(), request.getDiscardOldData());
         } catch (IllegalArgumentException e) {
             throw Refusals.invalid(String.valueOf(e.getMessage()));
         }

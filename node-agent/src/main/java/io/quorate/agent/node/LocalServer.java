@@ -14,6 +14,8 @@ import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.archive.ServerArchive;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.reconcile.ServerRepair;
 import io.quorate.agent.settings.NodeSettings;
 import io.quorate.agent.upgrade.model.MajorUpgrade;
@@ -79,6 +81,11 @@ public record LocalServer(
      */
     public Optional<AdoptionObstacle> adoptionObstacle() {
         return adopted.flatMap(AdoptedServer::obstacle);
+    }
+
+    /** Returns the files and settings of the server, or empty on a witness. */
+    public Optional<ServerContext> context() {
+        return server instanceof LocalPostgresServer local ? Optional.of(local.context()) : Optional.empty();
     }
 
     /** Returns the server's WAL archive, or empty on a witness. */

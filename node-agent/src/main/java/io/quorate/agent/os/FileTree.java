@@ -16,15 +16,27 @@ public final class FileTree {
 
     private FileTree() {}
 
+    /** Is notified of each removed file, and can end the removal by throwing an exception. */
+    @FunctionalInterface
+    public interface Listener {
+        void removed() throws IOException;
+    }
+
     /** Removes the directory and everything in it. Symbolic links are removed but not followed. */
     public static void remove(Path directory) throws IOException {
+        remove(directory, () -> {});
+    }
+
+    /** Works like {@link #remove(Path)}, and reports each file. */
+    public static void remove(Path directory, Listener listener) throws IOException {
         if (!Files.readAttributes(directory, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
                 .isDirectory()) {
             Files.deleteIfExists(directory);
+            listener.removed();
             return;
         }
         for (int pass = 1; ; pass++) {
-            removeEntries(directory);
+            removeEntries(directory, listener);
             try {
                 Files.deleteIfExists(directory);
                 return;
@@ -36,13 +48,14 @@ public final class FileTree {
         }
     }
 
-    private static void removeEntries(Path directory) throws IOException {
+    private static void removeEntries(Path directory, Listener listener) throws IOException {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
             for (Path entry : entries) {
                 if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
-                    remove(entry);
+                    remove(entry, listener);
                 } else {
                     Files.deleteIfExists(entry);
+                    listener.removed();
                 }
             }
         } catch (DirectoryIteratorException e) {

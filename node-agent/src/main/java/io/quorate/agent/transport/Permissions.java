@@ -11,6 +11,7 @@ import io.quorate.proto.v1.AgentRestartServiceGrpc;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.PoolServiceGrpc;
+import io.quorate.proto.v1.RetainedServiceGrpc;
 import io.quorate.proto.v1.ScheduleServiceGrpc;
 import io.quorate.proto.v1.StandbyImageServiceGrpc;
 import java.util.EnumSet;
@@ -47,6 +48,8 @@ final class Permissions {
                         "GetVersion",
                         "CheckNode",
                         "GetBackups"));
+        allow(EnumSet.of(OPERATOR, VIEWER), RetainedServiceGrpc.SERVICE_NAME, List.of("GetRetained"));
+        allow(EnumSet.of(OPERATOR), RetainedServiceGrpc.SERVICE_NAME, List.of("DeleteRetained"));
         allow(EnumSet.of(NODE, INVITED), ClusterServiceGrpc.SERVICE_NAME, List.of("Join"));
         // The coordinator also calls this method on each node.
         allow(EnumSet.of(NODE, OPERATOR), ClusterServiceGrpc.SERVICE_NAME, List.of("TrySettings"));

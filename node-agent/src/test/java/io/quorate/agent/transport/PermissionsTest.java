@@ -10,6 +10,7 @@ import io.quorate.proto.v1.AgentRestartServiceGrpc;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.PoolServiceGrpc;
+import io.quorate.proto.v1.RetainedServiceGrpc;
 import io.quorate.proto.v1.ScheduleServiceGrpc;
 import io.quorate.proto.v1.StandbyImageServiceGrpc;
 import java.util.List;
@@ -25,8 +26,15 @@ class PermissionsTest {
             AgentRestartServiceGrpc.getServiceDescriptor(),
             AccessServiceGrpc.getServiceDescriptor(),
             PeerServiceGrpc.getServiceDescriptor(),
+            RetainedServiceGrpc.getServiceDescriptor(),
             StandbyImageServiceGrpc.getServiceDescriptor(),
             PoolServiceGrpc.getServiceDescriptor());
+
+    @Test
+    void only_an_operator_may_delete_retained_data() {
+        assertThat(Permissions.of(RetainedServiceGrpc.getDeleteRetainedMethod().getFullMethodName()))
+                .containsExactly(Role.OPERATOR);
+    }
 
     @Test
     void only_a_node_may_read_the_standby_image() {

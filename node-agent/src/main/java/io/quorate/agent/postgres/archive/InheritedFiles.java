@@ -232,7 +232,7 @@ final class InheritedFiles {
             report(
                     name,
                     refusal + CONSEQUENCE + "No more copies can be kept in " + copies.directory()
-                            + ": check that the archive has the files in that directory, then remove them");
+                            + ": check that the archive has the files in that directory, then delete them with 'clusterctl retained delete'");
         }
     }
 

@@ -27,7 +27,7 @@ final class UnconfirmedWal {
 
     UnconfirmedWal(ServerContext context) {
         this.context = context;
-        this.directory = context.files().state().resolve("unconfirmed");
+        this.directory = context.files().unconfirmedWal();
     }
 
     Path directory() {
@@ -54,7 +54,7 @@ final class UnconfirmedWal {
     void report() throws IOException {
         int count = count();
         String note = directory + " holds copies of WAL segments that archive_command refused (segments: " + count
-                + "). Check that the archive has them, then remove the directory";
+                + "). Check that the archive has them, then delete them with 'clusterctl retained delete'";
         context.problems().note(TOPIC, ProblemCode.UNCONFIRMED_WAL_RETAINED, count == 0 ? List.of() : List.of(note));
     }
 

@@ -205,6 +205,16 @@ public record ServerFiles(Path data, Path state) {
         return state.resolve("divergent");
     }
 
+    /** Returns the directory with copies of the segments that {@code archive_command} has refused. */
+    public Path unconfirmedWal() {
+        return state.resolve("unconfirmed");
+    }
+
+    /** Returns the directory with the {@code pg_wal} link of data that was discarded before its clone. */
+    public Path discarded() {
+        return state.resolve("discarded");
+    }
+
     Path unfinished() {
         return state.resolve("unfinished");
     }

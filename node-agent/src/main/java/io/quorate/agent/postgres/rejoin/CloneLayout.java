@@ -53,7 +53,7 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
      * the old data directory and installing the new one.
      */
     private static Optional<Path> walLink(ServerFiles files) throws IOException {
-        for (Path data : List.of(files.data(), files.rebuilding(), files.cloning())) {
+        for (Path data : List.of(files.data(), files.rebuilding(), files.cloning(), files.discarded())) {
             Path wal = data.resolve(ServerFiles.WAL);
             if (Files.isSymbolicLink(wal)) {
                 return Optional.of(data.resolve(Files.readSymbolicLink(wal)).normalize());

@@ -39,14 +39,18 @@ final class ClonePreflight {
     private final ServerContext context;
     private final Upstream upstream;
     private final Optional<Long> system;
+    private final boolean discards;
     private final Deadline deadline;
 
     /**
      * Creates the check for a clone from the given upstream.
      *
      * @param system the system identifier that the clone must have; empty while it is unknown
+     * @param discards true if the current data is deleted before the copy
      */
-    ClonePreflight(ServerContext context, Upstream upstream, Optional<Long> system, Deadline deadline) {
+    ClonePreflight(
+            ServerContext context, Upstream upstream, Optional<Long> system, boolean discards, Deadline deadline) {
+        this.discards = discards;
         this.context = context;
         this.upstream = upstream;
         this.system = system;
@@ -109,6 +113,10 @@ final class ClonePreflight {
 
     private void requireDiskSpace(Upstream measured, Path target, CloneLayout layout)
             throws IOException, OperationNotStarted {
+        DiskSpaceCheck space = new DiskSpaceCheck();
+        if (discards) {
+            new OldDataDiscard(context).prepare(space);
+        }
         Map<String, Long> sizes;
         long wal;
         Deadline counting = deadline.atMost(SIZE_QUERY_TIMEOUT);
@@ -124,7 +132,6 @@ final class ClonePreflight {
                     .log("could not determine how much disk space the clone needs: {}", e.getMessage());
             return;
         }
-        DiskSpaceCheck space = new DiskSpaceCheck();
         addGrowth(space, target, sizes.getOrDefault(SourceSize.MAIN, 0L));
         space.add(layout.wal().orElse(target.resolve(ServerFiles.WAL)), wal);
         for (Map.Entry<String, Path> tablespace : layout.tablespaces().entrySet()) {
@@ -133,8 +140,13 @@ final class ClonePreflight {
         space.add(context.settings().reserved());
         Optional<String> shortage = space.shortage();
         if (shortage.isPresent()) {
-            throw new OperationNotStarted(
-                    "not enough disk space for a clone in addition to the current data: " + shortage.get());
+            // The hint comes first, because the status truncates long messages.
+            String beside =
+                    discards || DataDirectoryProbe.isEmpty(context.files().data())
+                            ? ""
+                            : " in addition to the current data ('clusterctl reinit "
+                                    + context.settings().node() + " --discard-old-data' deletes that first)";
+            throw new OperationNotStarted("not enough disk space for a clone" + beside + ": " + shortage.get());
         }
     }
 

@@ -69,7 +69,7 @@ public final class CloneRun {
      */
     public void run(Upstream upstream, Runnable onStart, Duration stallLimit)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        run(new BaseBackup(context, upstream, upstream, 0), upstream, onStart::run, stallLimit);
+        run(new BaseBackup(context, upstream, upstream, 0), upstream, false, onStart::run, stallLimit);
     }
 
     /** Is notified when all checks have passed. */
@@ -78,18 +78,25 @@ public final class CloneRun {
         void run() throws IOException;
     }
 
-    /** Runs a clone from any source. The upstream is the primary. */
-    void run(CloneSource source, Upstream upstream, Start onStart, Duration stallLimit)
+    /**
+     * Runs a clone from any source. The upstream is the primary.
+     *
+     * @param discards true to delete the existing data before the copy, instead of retaining it
+     */
+    void run(CloneSource source, Upstream upstream, boolean discards, Start onStart, Duration stallLimit)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         Deadline deadline = Deadline.in(stallLimit);
-        CloneLayout layout =
-                new ClonePreflight(context, upstream, ownership.system(), deadline).run(source, Optional.empty());
+        CloneLayout layout = new ClonePreflight(context, upstream, ownership.system(), discards, deadline)
+                .run(source, Optional.empty());
         RewindRun.abandon(context);
         onStart.run();
         InPlaceRebuild.abandon(context);
         ServerSnapshot before = stopStandby(deadline);
         ReplacedDirectory replaced = new ReplacedDirectory(context);
-        if (isSameSystem()) {
+        if (discards) {
+            replaced.forget();
+            new OldDataDiscard(context).run(upstream, before, isSameSystem(), ownership, Deadline.in(stallLimit));
+        } else if (isSameSystem()) {
             replaced.describe(upstream, before, Deadline.in(stallLimit));
         } else {
             replaced.forget();
@@ -114,6 +121,7 @@ public final class CloneRun {
         context.rejoin().reached(Boundary.INCARNATION_WRITTEN);
         context.rejoin().end();
         incomplete.end();
+        new OldDataDiscard(context).end();
         new SlotCopies(context).stage(upstream, Deadline.in(SLOT_COPY_TIMEOUT));
         replaced.report(upstream, retained);
     }

@@ -9,12 +9,17 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Replaces the data directory with a new directory. The previous contents are retained next to it under another name.
  */
 public final class DataDirectorySwap {
+    static final Pattern TIMESTAMP = Pattern.compile("[0-9]{8}T[0-9]{6}\\.[0-9]{3}Z");
+
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
 
@@ -27,6 +32,16 @@ public final class DataDirectorySwap {
     /** Returns the current UTC time, formatted for the names of retained directories. */
     public static String timestamp() {
         return TIME.format(Instant.now());
+    }
+
+    /** Returns the time in a name that contains a {@link #timestamp}. */
+    static Optional<Instant> timeIn(String name) {
+        Matcher time = TIMESTAMP.matcher(name);
+        try {
+            return time.find() ? Optional.of(TIME.parse(time.group(), Instant::from)) : Optional.empty();
+        } catch (DateTimeParseException notATime) {
+            return Optional.empty();
+        }
     }
 
     /**

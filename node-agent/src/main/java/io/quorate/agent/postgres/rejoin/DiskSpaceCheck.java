@@ -55,7 +55,7 @@ public final class DiskSpaceCheck {
                 return Optional.of(
                         WalDescriptions.size(volume.bytes) + " are needed in " + volume.directory + ", but only "
                                 + WalDescriptions.size(free)
-                                + " are free; remove unneeded files there, such as retained data directories, or enlarge the volume");
+                                + " are free; delete unneeded data there ('clusterctl retained list' shows it), or enlarge the volume");
             }
         }
         return Optional.empty();

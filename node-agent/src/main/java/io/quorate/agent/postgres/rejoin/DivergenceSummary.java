@@ -38,7 +38,7 @@ record DivergenceSummary(
     private static final String HEAD =
             "# WAL that only this node had, and that is no longer part of the cluster. Complete records run from fork to end:\n# ";
     private static final String ADVICE =
-            "\n# Recover any needed changes manually. Remove the directory when it is no longer needed.\n";
+            "\n# Recover any needed changes manually. Then delete this WAL with 'clusterctl retained delete'.\n";
 
     /** Returns true if this summary covers all WAL that the other one describes. */
     boolean covers(DivergenceSummary other) {

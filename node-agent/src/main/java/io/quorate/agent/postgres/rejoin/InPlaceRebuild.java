@@ -76,7 +76,7 @@ final class InPlaceRebuild {
         if (!isResumed) {
             requireOverwritable();
         }
-        CloneLayout layout = new ClonePreflight(context, primary, ownership.system(), Deadline.in(stallLimit))
+        CloneLayout layout = new ClonePreflight(context, primary, ownership.system(), false, Deadline.in(stallLimit))
                 .run(backup, Optional.of(isResumed ? work : data));
         RewindRun.abandon(context);
         onStart.run();

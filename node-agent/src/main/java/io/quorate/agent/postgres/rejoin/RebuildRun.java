@@ -36,6 +36,7 @@ final class RebuildRun {
     private final Upstream primary;
     private final RebuildRecord record;
     private final boolean isInPlace;
+    private final boolean discards;
     private final long maxRate;
     private boolean hasStarted;
 
@@ -58,6 +59,7 @@ final class RebuildRun {
         this.record = request.isPresent() ? RebuildRecord.of(request.get()) : storedRecord(context, ownership);
         this.isInPlace =
                 request.isPresent() ? request.get().isInPlace() : InPlaceRebuild.isInterrupted(context.files());
+        this.discards = request.filter(CloneOptions::discardsOldData).isPresent();
         String rate = record.options().maxRate();
         this.maxRate = rate.isEmpty() ? settings.maxRate() : CloneOptions.bytesPerSecond(rate);
     }
@@ -174,7 +176,7 @@ final class RebuildRun {
             CloneSource checked = candidate.kind == Kind.PRIMARY
                     ? source.get()
                     : new PrimaryCheckedSource(context, source.get(), otherServers());
-            new CloneRun(context, ownership).run(checked, primary, start, stallLimit);
+            new CloneRun(context, ownership).run(checked, primary, discards, start, stallLimit);
         }
         record.afterCopyOf(candidate.kind).write(context.files().state(), context.writer());
         return true;

@@ -11,11 +11,15 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Reports retained WAL and data directories for as long as they exist, including across agent restarts. */
 public final class RetainedDataReport {
     private static final String WAL = "divergent WAL";
     private static final String DIRECTORIES = "moved directories";
+    private static final String DELETIONS = "unfinished deletions";
+    private static final String HINT =
+            " with 'clusterctl retained delete' ('clusterctl retained list' shows the names)";
     private static final int MAX_LISTED = 3;
 
     private final ServerFiles files;
@@ -40,6 +44,7 @@ public final class RetainedDataReport {
         try {
             problems.note(WAL, ProblemCode.WAL_DISCARDED, wal());
             problems.note(DIRECTORIES, ProblemCode.DATA_DIRECTORY_RETAINED, directories());
+            problems.note(DELETIONS, ProblemCode.DATA_DIRECTORY_RETAINED, unfinishedDeletions());
             problems.report(DIRECTORIES, ProblemCode.TABLESPACE_SHARED, shared());
             problems.report(WAL, List.of());
         } catch (IOException e) {
@@ -74,8 +79,8 @@ public final class RetainedDataReport {
                         + WalDescriptions.of(summary))
                 .orElse("WAL that only this node had was discarded (its summary could not be read)");
         return what + "; the WAL is retained in " + kept.wal() + " and described in "
-                + kept.path().resolve(DivergenceSummary.FILE) + ". Recover any needed changes manually, then remove "
-                + kept.wal();
+                + kept.path().resolve(DivergenceSummary.FILE) + ". Recover any needed changes manually, then delete it"
+                + HINT;
     }
 
     private List<String> directories() throws IOException {
@@ -97,7 +102,14 @@ public final class RetainedDataReport {
                 : moved.size() + " previous data directories are retained";
         return List.of(count + " (" + (isCounted ? "" : "at least ") + WalDescriptions.size(bytes) + "): "
                 + String.join(", ", paths) + (moved.size() > MAX_LISTED ? " and others" : "")
-                + "; the agent never deletes retained directories, so remove those that are no longer needed");
+                + "; delete those that are no longer needed" + HINT);
+    }
+
+    private List<String> unfinishedDeletions() throws IOException {
+        return Stream.concat(new RetainedDirectories(files).beingDeleted().stream(), retained.beingDeleted().stream())
+                .map(path -> "the deletion of " + path + " has not finished; if 'clusterctl operations' does not show"
+                        + " it, repeat it" + HINT)
+                .toList();
     }
 
     /**
@@ -107,10 +119,10 @@ public final class RetainedDataReport {
     private List<String> shared() throws IOException {
         return new RetainedDirectories(files)
                 .sharedWith(files.data()).stream()
-                        .map(
-                                other -> "a tablespace shares " + other.path() + " with the retained data in "
-                                        + other.owner()
-                                        + ", so either may be damaged: rebuild this node as a standby with 'clusterctl reinit', then remove both")
+                        .map(other -> "a tablespace shares " + other.path() + " with the retained data in "
+                                + other.owner()
+                                + ", so either may be damaged: rebuild this node as a standby with 'clusterctl reinit', then delete both"
+                                + HINT)
                         .toList();
     }
 

@@ -22,6 +22,7 @@ import java.util.stream.Stream;
  */
 public final class RetainedDirectories {
     private static final String MOVED = ".moved-";
+    private static final String DELETING = ".quorate-deleting-";
     private static final String VERSION_INFIX = "-postgresql-";
     private static final String BY_RESTORE = "-before-restore";
 
@@ -111,6 +112,39 @@ public final class RetainedDirectories {
     /** Returns the retained data directories, oldest first. */
     public List<Path> moved() throws IOException {
         return siblings(sibling -> suffix(sibling).startsWith(MOVED) && Files.isDirectory(sibling));
+    }
+
+    /** Returns the directories whose deletion has begun. No other method counts them as retained data. */
+    List<Path> beingDeleted() throws IOException {
+        return siblings(sibling -> suffix(sibling).startsWith(DELETING));
+    }
+
+    Path nameWhileDeleted(Path retained) {
+        return files.sibling(DELETING + suffix(retained).substring(MOVED.length()));
+    }
+
+    /** Returns the name that an operator uses for a retained directory, also once its deletion has begun. */
+    String nameOf(Path retained) {
+        return files.data().getFileName() + suffix(retained).replace(DELETING, MOVED);
+    }
+
+    RetainedEntry.Reason reasonOf(Path retained) {
+        if (isRetainedByRestore(retained)) {
+            return RetainedEntry.Reason.RESTORE;
+        }
+        if (Files.exists(retained.resolve("global/pg_control.old"))) {
+            return RetainedEntry.Reason.UPGRADE;
+        }
+        return isReplaced(retained) ? RetainedEntry.Reason.REPLACEMENT : RetainedEntry.Reason.CLONE;
+    }
+
+    /** Returns every other data directory that a deletion must leave intact, including those that are being built. */
+    List<Path> othersThan(Path data) throws IOException {
+        return Stream.of(includingCopies(), working(), List.of(files.rebuilding()))
+                .flatMap(List::stream)
+                .filter(other -> !other.equals(data) && !suffix(other).startsWith(DELETING))
+                .distinct()
+                .toList();
     }
 
     /** Returns the newest retained data directory of a database system. */

@@ -22,21 +22,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Manages the data that rejoins have discarded and that is still retained. Copies of WAL are stored in the state
  * directory under a quota, and the oldest are removed when it is exceeded. Whole data directories are stored next to
- * the data directory; the agent counts them but never deletes them.
+ * the data directory; the agent deletes them only on request.
  */
 public final class RetainedRejoinData {
     private static final Logger LOG = LoggerFactory.getLogger(RetainedRejoinData.class);
-    private static final Pattern COPY_NAME = Pattern.compile("[0-9]{8}T[0-9]{6}\\.[0-9]{3}Z");
 
     /** The suffix of a copy that is not complete yet. The originals are then still in place. */
     private static final String COPYING = ".copying";
+
+    private static final String DELETING = ".deleting";
 
     private final ServerFiles files;
     private final DurableFiles writer;
@@ -74,6 +74,11 @@ public final class RetainedRejoinData {
                     .orElse(path);
         }
 
+        /** Returns true if the directory contains WAL. The summary of a retained data directory takes almost no space. */
+        boolean holdsWal() {
+            return wal().equals(path);
+        }
+
         String name() {
             return String.valueOf(path.getFileName());
         }
@@ -97,8 +102,9 @@ public final class RetainedRejoinData {
     /** Returns the retained copies of WAL, oldest first. */
     List<RetainedCopy> copies() throws IOException {
         List<RetainedCopy> found = new ArrayList<>();
-        for (Path path :
-                directories(files.divergent(), name -> COPY_NAME.matcher(name).matches())) {
+        for (Path path : directories(
+                files.divergent(),
+                name -> DataDirectorySwap.TIMESTAMP.matcher(name).matches())) {
             Path summary = path.resolve(DivergenceSummary.FILE);
             found.add(new RetainedCopy(path, bytesBelow(path), Files.exists(summary) ? read(summary) : ""));
         }
@@ -143,7 +149,7 @@ public final class RetainedRejoinData {
             if (total <= quota) {
                 return;
             }
-            if (holdsWal(oldest) && !spared.equals(Optional.of(oldest.path()))) {
+            if (oldest.holdsWal() && !spared.equals(Optional.of(oldest.path()))) {
                 String why = "the copies of discarded WAL used " + total
                         + " bytes, more than postgres.divergent_wal_quota (" + quota + ")";
                 index.removed(oldest.name(), oldest.bytes(), why);
@@ -169,7 +175,7 @@ public final class RetainedRejoinData {
             if (total - freed <= quota) {
                 break;
             }
-            freed += holdsWal(oldest) ? oldest.bytes() : 0;
+            freed += oldest.holdsWal() ? oldest.bytes() : 0;
         }
         return freed;
     }
@@ -179,9 +185,20 @@ public final class RetainedRejoinData {
         return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     }
 
-    /** Returns true if the directory contains WAL. The summary of a retained data directory takes almost no space. */
-    private static boolean holdsWal(RetainedCopy kept) {
-        return kept.wal().equals(kept.path());
+    /** Renames a copy so that it no longer counts as one, and returns the new path. */
+    Path beginDeletion(Path copy) throws IOException {
+        Path path = copy.resolveSibling(copy.getFileName() + DELETING);
+        writer.rename(copy, path);
+        return path;
+    }
+
+    List<Path> beingDeleted() throws IOException {
+        return directories(files.divergent(), name -> name.endsWith(DELETING));
+    }
+
+    /** Returns the name that an operator uses for a copy, also once its deletion has begun. */
+    static String nameOf(Path copy) {
+        return "divergent/" + String.valueOf(copy.getFileName()).replace(DELETING, "");
     }
 
     /**

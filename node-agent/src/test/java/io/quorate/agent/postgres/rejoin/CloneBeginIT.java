@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.quorate.agent.observation.ServerObservation;
@@ -8,6 +9,7 @@ import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.local.TakenSenders;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
@@ -105,9 +107,30 @@ class CloneBeginIT {
                 }
             }
 
-            assertRefused(a.asUpstream(), "not enough disk space for a clone", "MB are needed in " + home, "are free");
+            assertRefused(
+                    a.asUpstream(),
+                    "not enough disk space for a clone",
+                    "--discard-old-data",
+                    "MB are needed in " + home,
+                    "are free");
+
+            ServerContext context = b.server().context();
+            CloneSpace space = new CloneSpace(b.settings().data(), b.settings().reserved());
+            assertThat(space.shortage()).isPresent();
+
+            b.done(b.server().stopFast(LIMIT));
+            new CloneRun(context, () -> {})
+                    .run(
+                            new BaseBackup(context, a.asUpstream(), a.asUpstream(), 0),
+                            a.asUpstream(),
+                            true,
+                            () -> {},
+                            LIMIT);
+            assertThat(new RetainedInventory(context).entries()).isEmpty();
+            servers.startStandby(b, a);
 
             Files.delete(filler);
+            assertThat(space.shortage()).isEmpty();
             b.done(b.server().cloneFrom(a.asUpstream(), LIMIT));
         } finally {
             b.server().kill(LIMIT);
@@ -145,6 +168,22 @@ class CloneBeginIT {
     }
 
     @Test
+    void retained_data_in_which_a_server_is_running_is_not_deleted() throws Exception {
+        servers.makeStandby(b, a);
+        ServerContext context = b.server().context();
+        Path data = b.settings().data();
+        Path moved = Files.move(data, new RetainedDirectories(context.files()).nameAfterClone());
+        try {
+            RetainedEntry entry = new RetainedInventory(context).entries().get(0);
+
+            assertThatThrownBy(() -> new RetainedDeletion(context, files -> {}).delete(entry, "alice"))
+                    .hasMessageContaining("a server is running in it");
+        } finally {
+            Files.move(moved, data);
+        }
+    }
+
+    @Test
     void a_standby_with_a_tablespace_is_cloned_again_and_again() throws IOException {
         Path location = Files.createDirectory(servers.root().resolve("fast=disk"));
         Files.setAttribute(location, "posix:owner", Files.getOwner(servers.root()));
@@ -162,7 +201,7 @@ class CloneBeginIT {
                 .singleElement()
                 .asString()
                 .contains("(with " + first)
-                .contains("remove those that are no longer needed");
+                .contains("delete those that are no longer needed with 'clusterctl retained delete'");
         assertThat(first.getParent()).isEqualTo(location);
         assertThat(a.query("SELECT id::text FROM there")).containsExactly("7");
     }

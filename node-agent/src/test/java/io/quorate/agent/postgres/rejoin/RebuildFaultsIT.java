@@ -9,6 +9,7 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
 import io.quorate.agent.postgres.monitor.DataDirectoryOwnership;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.WalSegments;
@@ -34,6 +35,27 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class RebuildFaultsIT extends RebuildFixture {
     RebuildFaultsIT() throws IOException {}
+
+    @Test
+    void after_discarding_the_old_data_a_failed_copy_is_repeated_with_its_wal_on_the_same_volume() throws Exception {
+        backedUp.backUp("full");
+        node.done(reinit(fromPrimary()));
+        Path volume = servers.root().resolve("wal");
+        Files.createSymbolicLink(files().wal(), Files.move(files().wal(), volume));
+        assertCatchesUp();
+        corruptBackup();
+
+        node.failed(reinit(new CloneOptions("backup", "", false, true)));
+
+        assertThat(files().data()).doesNotExist();
+        assertThat(volume).isEmptyDirectory();
+        assertThat(new RetainedInventory(node.server().context()).entries()).isEmpty();
+        node.restartAgent(UnfinishedRejoin.Hook.NONE);
+        node.done(reinit(fromPrimary()));
+        assertThat(files().wal().toRealPath().toString()).startsWith(volume + ".cloned-");
+        assertThat(files().discarded()).doesNotExist();
+        assertCatchesUp();
+    }
 
     @Test
     void a_backup_does_not_replace_newer_data_after_the_primary_was_lost() throws Exception {

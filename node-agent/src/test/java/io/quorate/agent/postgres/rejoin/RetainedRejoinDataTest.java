@@ -23,6 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the data that rejoins retain: its summaries, its quota and its reports. */
 class RetainedRejoinDataTest {
+    private static final String HINT =
+            " with 'clusterctl retained delete' ('clusterctl retained list' shows the names)";
     private static final long QUOTA = 100_000;
     private static final Timeline SECOND = new Timeline(2);
     private static final Divergence DIVERGENCE = new Divergence(
@@ -101,7 +103,7 @@ class RetainedRejoinDataTest {
         assertThat(moved).exists();
         assertThat(problems.all())
                 .containsExactly("a previous data directory is retained (195 kB): " + moved
-                        + "; the agent never deletes retained directories, so remove those that are no longer needed");
+                        + "; delete those that are no longer needed" + HINT);
         Files.createDirectories(files.sibling(".moved-20260102T000000.000Z"));
         refresh();
         assertThat(problems.all())
@@ -149,7 +151,7 @@ class RetainedRejoinDataTest {
                 .containsExactly("a rewind to node-b at 2026-01-01T00:00:00Z discarded 304 bytes of WAL that only this"
                         + " node had (timeline 2, 0/3000148 to 0/3000278): 1 transaction committed, 0 rolled back, in"
                         + " app.public.my table; the WAL is retained in " + copy + " and described in "
-                        + copy.resolve("summary.txt") + ". Recover any needed changes manually, then remove " + copy);
+                        + copy.resolve("summary.txt") + ". Recover any needed changes manually, then delete it" + HINT);
 
         Files.delete(copy.resolve("summary.txt"));
         refresh();
