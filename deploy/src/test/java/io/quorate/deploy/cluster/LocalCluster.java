@@ -289,6 +289,13 @@ final class LocalCluster implements AutoCloseable {
                 .toList());
     }
 
+    /** Runs a command of {@code quorate-agent} with any configuration file. */
+    ProgramRun agent(Path config, String command, String... options) {
+        String agent = directory.resolve("dist/bin/quorate-agent").toString();
+        return runAgent(Stream.concat(Stream.of(agent, command, "--config", config.toString()), Stream.of(options))
+                .toList());
+    }
+
     /** Runs {@code quorate-agent access} on a node, and returns the new client certificate file. */
     Path issueCertificate(String name, String user, String... options) {
         Path file = node(name).resolve(user + "-" + System.nanoTime() + ".pem");

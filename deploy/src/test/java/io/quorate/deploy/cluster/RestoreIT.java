@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -210,6 +211,7 @@ class RestoreIT {
 
             ProgramRun run = lost.restoreData("n1", repository, stanza);
             assertThat(run.exitCode()).as(run::output).isZero();
+            assertThat(run.stderr()).contains("warning: the new cluster takes over stanza");
             Path data = Files.move(lost.data("n1"), newServerDirectory().resolve("data"));
             try (LocalCluster next = LocalCluster.adopting(data, 1)) {
                 next.awaitHealthy(LONG);
@@ -230,6 +232,98 @@ class RestoreIT {
                 next.succeed("down");
             }
             assertThat(backups.restoredIds("t", List.of("--archive-mode=off"))).containsExactly(1L, 2L);
+        }
+    }
+
+    @Test
+    void a_drill_script_and_an_isolated_copy_leave_the_stanza_of_an_idle_cluster_alone() throws IOException {
+        LocalCluster live = LocalCluster.up(1, Map.of());
+        try (BackupRepository backups = new BackupRepository(live)) {
+            backups.sql("CREATE TABLE public.t AS SELECT 1 AS id");
+            backups.turnOn();
+            live.succeed("clusterctl", "settings", "set", "archive_timeout=0");
+            backups.awaitArchived();
+            String repository = "--repository=" + backups.sql("SHOW backup.repository");
+            String stanza = "--stanza=" + backups.sql("SHOW backup.stanza");
+            Path own = live.node("n1").resolve("quorate-agent.yaml");
+            Path host = newServerDirectory();
+
+            assertCopies(live, own, host.resolve("on-node"));
+            assertCopies(live, host.resolve("missing.yaml"), host.resolve("elsewhere"), repository, stanza);
+
+            Path config = Files.writeString(
+                    host.resolve("quorate-agent.yaml"),
+                    Files.readString(own).replace(live.node("n1").toString(), host.toString()));
+            ProgramRun run = live.agent(config, "restore", repository, stanza);
+            assertThat(run.exitCode()).as(run::output).isZero();
+            assertThat(run.stderr()).contains("does not take over", "PostgreSQL responds at");
+            live.crash("n1", "host");
+            try (LocalCluster drill = LocalCluster.adopting(host.resolve("data"), 1)) {
+                drill.awaitHealthy(LONG);
+                assertThat(
+                                sql(
+                                        drill,
+                                        "SELECT id, current_setting('archive_mode'), current_setting('backup.stanza', true) FROM t"))
+                        .isEqualTo("1|off|");
+                drill.succeed("down");
+            }
+        }
+    }
+
+    private static void assertCopies(LocalCluster cluster, Path config, Path copy, String... options) {
+        ProgramRun run = cluster.agent(
+                config,
+                "restore-copy",
+                Stream.concat(Stream.of(copy.toString()), Stream.of(options)).toArray(String[]::new));
+        try {
+            assertThat(run.exitCode()).as(run::output).isZero();
+            String psql = run.stdout().replaceFirst("(?s).*\\n  (psql [^\\n]*).*", "$1");
+            assertThat(ProgramRun.of(Map.of(), LONG, List.of("sh", "-c", psql + " -AtXc \"$0\"", "SHOW archive_mode"))
+                            .output())
+                    .isEqualToIgnoringWhitespace("off");
+        } finally {
+            run = cluster.agent(config, "restore-copy", "--remove", copy.toString());
+        }
+        assertThat(copy).as(run.output()).doesNotExist();
+    }
+
+    @Test
+    void retained_data_is_listed_and_deleted_only_by_a_listed_name() throws IOException {
+        LocalCluster cluster = LocalCluster.up(2, Map.of());
+        try (BackupRepository backups = new BackupRepository(cluster)) {
+            backups.sql("CREATE TABLE t AS SELECT 1 AS id");
+            backups.turnOn();
+            String primary = backups.primary();
+            String standby = primary.equals("n1") ? "n2" : "n1";
+            assertRestores(cluster, "latest");
+            cluster.awaitHealthy(LONG);
+            cluster.succeed("clusterctl", "reinit", standby, "--discard-old-data", "--last-copy", "--yes");
+            assertThat(cluster.succeed("clusterctl", "check", "clone").stdout()).contains("would fit");
+
+            String list = cluster.succeed("clusterctl", "retained", "list").stdout();
+            assertThat(list).contains("(restore)", "restore --undo").containsOnlyOnce(standby + ": data.moved-");
+            String name = list.replaceFirst("(?s).*" + primary + ": (data\\S+).*", "$1");
+            for (String wrong : List.of("data", "../" + primary + "/" + name, name + "/base")) {
+                assertThat(cluster.run("clusterctl", "retained", "delete", primary, name, wrong, "--yes")
+                                .exitCode())
+                        .isEqualTo(2);
+            }
+            assertThat(cluster.run("clusterctl", "retained", "delete", primary, name)
+                            .stderr())
+                    .contains("--yes");
+            cluster.succeed("clusterctl", "retained", "delete", primary, name, "--dry-run");
+            assertThat(cluster.node(primary).resolve(name)).exists();
+
+            cluster.succeed("clusterctl", "retained", "delete", primary, name, "--yes");
+
+            assertThat(cluster.succeed("clusterctl", "retained", "list", primary)
+                            .stdout())
+                    .isEqualTo(primary + ": no retained data\n");
+            assertThat(cluster.run("clusterctl", "restore", "--undo", "--yes").stderr())
+                    .contains("was not found");
+            assertThat(cluster.succeed("clusterctl", "events").stdout())
+                    .contains("the deletion of " + name + " succeeded");
+            assertThat(backups.sql(ROWS)).isEqualTo("1");
         }
     }
 
