@@ -223,11 +223,7 @@ public final class Agent implements AutoCloseable {
 
         JoinProvisioner joins = new JoinProvisioner(
                 config, bootstrap.recovery().map(RecoveryOrder::text).orElse(""));
-        reload = () -> configWatch.reload(next -> {
-            clients.reload(next);
-            joins.reload(next);
-            loop.setCrashPolicy(next.crashPolicy());
-        });
+        enableReload(configWatch, clients, joins, loop);
         CheckCalls checks = new CheckCalls(config, log, local.watched());
         ClusterService cluster = opened(new ClusterService(
                 identity(),
@@ -265,6 +261,14 @@ public final class Agent implements AutoCloseable {
         opened(FailoverWarmUp.start(views::now));
         registry = Optional.of(opened(operations));
         begin(loop, exchange);
+    }
+
+    private void enableReload(ConfigWatch configWatch, ClientRouting clients, JoinProvisioner joins, AgentLoop loop) {
+        reload = () -> configWatch.reload(next -> {
+            clients.reload(next);
+            joins.reload(next);
+            loop.setCrashPolicy(next.crashPolicy());
+        });
     }
 
     private BindableService startAccessService(

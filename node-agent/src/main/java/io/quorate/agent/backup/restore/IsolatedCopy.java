@@ -31,7 +31,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * Restores a backup into a directory of its own, and starts a server there that can reach neither the repository nor
@@ -40,6 +39,17 @@ import java.util.stream.Stream;
 public final class IsolatedCopy {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
     private static final int PORT = 5432;
+
+    /** The subdirectories that a restore creates. Any other file belongs to the operator. */
+    private static final List<String> OWN_DIRECTORIES = List.of(
+            "data",
+            "data.restoring",
+            "data.reading-wal",
+            "pgbackrest-lock-data.restoring",
+            "tablespaces",
+            "restore",
+            "log",
+            "socket");
 
     private final ServerContext context;
     private final CopyDirectory directory;
@@ -200,15 +210,9 @@ public final class IsolatedCopy {
             }
             Files.deleteIfExists(new ServerFiles(data, directory.path()).control());
         }
-        for (Path own : Stream.concat(
-                        Stream.of("data", "tablespaces", "restore").map(directory.path()::resolve),
-                        Stream.of(
-                                FreshRestore.staging(context),
-                                context.files().logDirectory(),
-                                context.files().socketDirectory()))
-                .toList()) {
-            if (DataDirectoryProbe.exists(own)) {
-                FileTree.remove(own);
+        for (String name : OWN_DIRECTORIES) {
+            if (DataDirectoryProbe.exists(directory.path().resolve(name))) {
+                FileTree.remove(directory.path().resolve(name));
             }
         }
         PgBackRest.removeLeftoverOutput(context);
