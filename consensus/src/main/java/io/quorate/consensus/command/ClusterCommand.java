@@ -148,7 +148,8 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * Releases the lease. The holder accepts no writes from the moment it submits this command.
+     * Releases the lease. The holder accepts no writes from the moment it submits this command. The coordinator submits
+     * it on the holder's behalf when an operator declares that the host of a paused primary is off.
      *
      * @param renewalsSeen the renewal count that the holder has seen; the command is rejected if another renewal was
      *     applied since

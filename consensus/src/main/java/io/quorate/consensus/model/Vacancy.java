@@ -6,8 +6,8 @@ import java.util.Optional;
  * Describes how the last lease ended. It is kept while no node holds the lease, until the next grant.
  *
  * @param epoch the epoch of the lease that ended
- * @param released true if the holder released the lease after making sure that no more writes were possible; otherwise
- *     the lease expired
+ * @param released true if the holder released the lease after making sure that no more writes were possible, or if an
+ *     operator declared that its host is off; otherwise the lease expired
  * @param position the WAL position of the last primary: the end of its WAL if {@code positionIsFinal}, otherwise the
  *     position in its last applied renewal. If the holder was never promoted, this is the position that it inherited
  *     from the previous lease.
@@ -28,6 +28,22 @@ public record Vacancy(
      * failed.
      */
     public static final String SUSPECTED_REASON = "doubted";
+
+    private static final String DECLARED_DOWN_PREFIX = "its host was declared down";
+
+    /** Returns the reason with which the coordinator releases a paused lease on the word of an operator. */
+    public static String declaredDownReason(String requestedBy) {
+        return DECLARED_DOWN_PREFIX + (requestedBy.isEmpty() ? "" : " by " + requestedBy);
+    }
+
+    public boolean wasDeclaredDown() {
+        return released && reason.startsWith(DECLARED_DOWN_PREFIX);
+    }
+
+    /** Returns true if the holder took part in ending its lease. An election treats every other end like an expiry. */
+    public boolean wasReleasedByHolder() {
+        return released && !wasDeclaredDown();
+    }
 
     /**
      * Returns true if the lease ended through an eager failover before it expired. Its holder may have continued to

@@ -258,6 +258,12 @@ public final class Invariants {
         violations.addUnless(
                 after.pause().kind() != Kind.RESUMING || after.lease().isPresent(),
                 "the cluster is resuming, but there is no lease holder to complete the resume");
+        violations.addUnless(
+                !before.pause().blocksLeaseChanges()
+                        || before.lease().isEmpty()
+                        || after.lease().map(Lease::epoch).equals(before.lease().map(Lease::epoch))
+                        || after.vacancy().filter(Vacancy::released).isPresent(),
+                "a paused lease has ended although it was neither released nor declared down");
     }
 
     private static void checkSwitchovers(ClusterState before, ClusterState after, Violations violations) {

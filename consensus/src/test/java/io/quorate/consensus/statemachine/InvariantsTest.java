@@ -187,6 +187,11 @@ class InvariantsTest {
     }
 
     @Test
+    void a_paused_lease_ends_only_by_a_release() {
+        assertViolation(paused(), expired().change().pause(paused().pause()), "neither released nor declared down");
+    }
+
+    @Test
     void a_violated_invariant_is_returned_as_a_value_and_the_state_is_unchanged() {
         ClusterState invalid = healthy().change().vacancy(expired().vacancy()).build();
         Transition transition = ClusterStateMachine.apply(invalid, new Observe());
