@@ -7,6 +7,7 @@ import io.quorate.agent.adoption.AdoptionTask;
 import io.quorate.agent.api.ApiServer;
 import io.quorate.agent.api.CheckCalls;
 import io.quorate.agent.api.ClusterService;
+import io.quorate.agent.api.DeclareDownService;
 import io.quorate.agent.api.JoinProvisioner;
 import io.quorate.agent.api.QueryForwarder;
 import io.quorate.agent.api.RecoveryCalls;
@@ -247,11 +248,11 @@ public final class Agent implements AutoCloseable {
                 ScheduleService.start(self, log, views, router, journal, checks, channels, cluster::restartScheduled));
         BindableService access = startAccessService(log, router, journal, channels);
         AgentRestarts restarts = new AgentRestarts(channels, loop::extendLeaseForPeer);
-        announceRestart = () -> exchange.own()
-                .ifPresent(own -> restarts.announce(own.status(), log.applied().state()));
+        announceRestart = () -> announce(restarts, exchange, log);
+        var down = opened(new DeclareDownService(self, views, new OperatorCommands(log, journal), channels));
         bootstrap.stopBootstrapServer();
         var retained = opened(new RetainedService(local.context(), views, operations));
-        openApi(List.of(peers, restarts, images, cluster, schedule, access, retained, clients.service()), channels);
+        openApi(channels, peers, restarts, images, cluster, schedule, access, retained, down, clients.service());
         openClientListeners(
                 clients,
                 () -> new NodeSnapshots(identity(), exchange, clock, log, views, clients::isLoadBalanced),
@@ -269,6 +270,11 @@ public final class Agent implements AutoCloseable {
             joins.reload(next);
             loop.setCrashPolicy(next.crashPolicy());
         });
+    }
+
+    private static void announce(AgentRestarts restarts, StatusExchange exchange, ClusterLog log) {
+        exchange.own()
+                .ifPresent(own -> restarts.announce(own.status(), log.applied().state()));
     }
 
     private BindableService startAccessService(
@@ -329,9 +335,9 @@ public final class Agent implements AutoCloseable {
                 .build();
     }
 
-    private void openApi(List<BindableService> services, PeerChannels channels) throws ListenException {
+    private void openApi(PeerChannels channels, BindableService... services) throws ListenException {
         InetSocketAddress address = config.listen().api().toSocketAddress();
-        ApiServer api = opened(ApiServer.start(address, "listen.api", services, transport.connections()));
+        ApiServer api = opened(ApiServer.start(address, "listen.api", List.of(services), transport.connections()));
         QueryForwarder forwarder = new QueryForwarder(
                 config.self().apiAddress(), channels, () -> transport.stage() == TlsMigrationStage.DONE);
         transport.credentials().ifPresent(own -> api.listenLocally(own.socketGate(), forwarder));

@@ -83,7 +83,7 @@ public enum ProblemCode {
     RESUMING(
             ProblemSeverity.NO_SUCCESSOR,
             "automatic failover is being resumed",
-            Hint.of("wait; if this persists, start the agent of the lease holder")),
+            Hint.of("start the agent of the lease holder or, if its host is off, run 'clusterctl declare-down'")),
     NO_FAILOVER_CANDIDATE(
             ProblemSeverity.NO_SUCCESSOR,
             "no standby could be promoted",

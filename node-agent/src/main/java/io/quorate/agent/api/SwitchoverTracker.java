@@ -55,7 +55,7 @@ final class SwitchoverTracker {
         hasLeaseExpired |= switchover.kind() == Switchover.Kind.SWITCHOVER
                 && view.state()
                         .vacancy()
-                        .filter(vacancy -> vacancy.epoch().equals(before) && !vacancy.released())
+                        .filter(vacancy -> vacancy.epoch().equals(before) && !vacancy.wasReleasedByHolder())
                         .isPresent();
         addOnce(Step.RELEASED, released(view), phases);
         addOnce(Step.GRANTED, granted(view), phases);
@@ -152,8 +152,8 @@ final class SwitchoverTracker {
                         ? ", its WAL ends at " + position
                         : ", its last known WAL position is " + position)
                 .orElse("");
-        return vacancy.lastHolder() + (vacancy.released() ? " released" : " failed to renew") + " the lease of epoch "
-                + vacancy.epoch() + end;
+        return vacancy.lastHolder() + (vacancy.wasReleasedByHolder() ? " released" : " failed to renew")
+                + " the lease of epoch " + vacancy.epoch() + end;
     }
 
     private Optional<Phase> granted(ClusterView view) {

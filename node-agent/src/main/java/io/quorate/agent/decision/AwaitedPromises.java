@@ -75,7 +75,7 @@ final class AwaitedPromises {
                 .vacancy()
                 .filter(vacancy -> vacancy.lastHolder().equals(status.node()))
                 .filter(vacancy -> !vacancy.positionIsFinal())
-                .filter(vacancy -> vacancy.released() || isNotNeeded(view, status))
+                .filter(vacancy -> vacancy.wasReleasedByHolder() || isNotNeeded(view, status))
                 .isPresent();
     }
 

@@ -39,7 +39,8 @@ final class DeferredStart {
         ClusterState state = view.state();
         ClusterView cluster = new ClusterView(state, view.others(), SeenStatus.FRESH);
         boolean isReleased = state.vacancy()
-                .filter(vacancy -> vacancy.released() && vacancy.epoch().equals(served))
+                .filter(vacancy ->
+                        vacancy.wasReleasedByHolder() && vacancy.epoch().equals(served))
                 .isPresent();
         boolean hasSuccessor = state.lastEpoch().equals(served.next())
                 && cluster.holder()

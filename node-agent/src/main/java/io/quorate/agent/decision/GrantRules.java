@@ -164,9 +164,11 @@ final class GrantRules {
     private static String reason(CoordinatorView view, NodeId to) {
         return view.state()
                 .vacancy()
-                .map(vacancy -> vacancy.released()
+                .map(vacancy -> vacancy.wasReleasedByHolder()
                         ? LegacyText.leaseReleasedReason(vacancy.lastHolder().name(), vacancy.reason())
-                        : LegacyText.leaseExpiredReason(vacancy.lastHolder().name()) + unknownLoss(view, vacancy, to))
+                        : LegacyText.leaseExpiredReason(vacancy.lastHolder().name())
+                                + (vacancy.wasDeclaredDown() ? " because " + vacancy.reason() : "")
+                                + unknownLoss(view, vacancy, to))
                 .orElse(LegacyText.NO_LEASE_HOLDER_REASON);
     }
 

@@ -9,6 +9,7 @@ import io.quorate.agent.pki.Caller.Role;
 import io.quorate.proto.v1.AccessServiceGrpc;
 import io.quorate.proto.v1.AgentRestartServiceGrpc;
 import io.quorate.proto.v1.ClusterServiceGrpc;
+import io.quorate.proto.v1.DeclareDownServiceGrpc;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.PoolServiceGrpc;
 import io.quorate.proto.v1.RetainedServiceGrpc;
@@ -28,6 +29,8 @@ final class Permissions {
         allow(EnumSet.of(NODE), PeerServiceGrpc.SERVICE_NAME, List.of("Probe", "Propose", "Report", "StreamReports"));
         allow(EnumSet.of(NODE), AgentRestartServiceGrpc.SERVICE_NAME, List.of("AnnounceRestart"));
         allow(EnumSet.of(NODE), StandbyImageServiceGrpc.SERVICE_NAME, List.of("ReadImage"));
+        allow(EnumSet.of(NODE), DeclareDownServiceGrpc.SERVICE_NAME, List.of("ProbeMember"));
+        allow(EnumSet.of(OPERATOR), DeclareDownServiceGrpc.SERVICE_NAME, List.of("DeclareDown"));
         allow(EnumSet.of(OPERATOR), ScheduleServiceGrpc.SERVICE_NAME, List.of("AddScheduled", "CancelScheduled"));
         allow(
                 EnumSet.of(OPERATOR),

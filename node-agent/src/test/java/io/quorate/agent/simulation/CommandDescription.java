@@ -102,6 +102,10 @@ public record CommandDescription(ClusterState before, ClusterState after) implem
 
     @Override
     public Optional<String> releaseLease(ReleaseLease command) {
+        if (after.vacancy().filter(Vacancy::wasDeclaredDown).isPresent()) {
+            return Optional.of("the lease of " + command.holder() + ", epoch " + command.epoch()
+                    + ", and the pause have ended: " + command.reason());
+        }
         return Optional.of(command.holder() + " releases the lease of epoch " + command.epoch()
                 + command.finalPosition()
                         .map(end -> ", its final WAL position is " + end)

@@ -1,5 +1,7 @@
 package io.quorate.agent.simulation;
 
+import io.quorate.agent.decision.operator.DeclareDown;
+import io.quorate.agent.observation.ClusterView;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.command.ClusterCommand.PauseCluster;
@@ -7,7 +9,9 @@ import io.quorate.consensus.command.ClusterCommand.ResumeCluster;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Switchover;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
@@ -111,6 +115,7 @@ final class ScenarioActions {
                     "the log loses its leader",
                     (deeds, none) -> deeds.world.raft().depose()),
             Action.of("an operator asks for a switchover to X", (deeds, hosts) -> deeds.switchOver(hosts.get(0))),
+            Action.of("an operator declares X down", (actions, hosts) -> actions.declareDown(hosts.get(0))),
             Action.of("an operator pauses the cluster", (actions, none) -> actions.submit(new PauseCluster(OPERATOR))),
             Action.of("an operator resumes the cluster", (deeds, none) -> deeds.submit(new ResumeCluster(OPERATOR))));
 
@@ -176,6 +181,25 @@ final class ScenarioActions {
                 state.lease().map(Lease::holder),
                 to.id(),
                 OPERATOR));
+    }
+
+    /** Declares the host down without the agents' checks, so that a script can also make a false declaration. */
+    private void declareDown(Host host) {
+        ClusterState state = world.newest();
+        DeclareDown declaration =
+                new DeclareDown(new ClusterView(state, Map.of(), Duration.ZERO), host.id(), state.lastEpoch());
+        if (!declaration.refusals().isEmpty()) {
+            throw new Violation("the declaration is refused: " + declaration.refusals());
+        }
+        submitInOrder(declaration.commands(OPERATOR));
+    }
+
+    private void submitInOrder(List<ClusterCommand> commands) {
+        if (!commands.isEmpty()) {
+            world.host(world.raft().leader().orElseThrow())
+                    .raft()
+                    .propose(commands.get(0), outcome -> submitInOrder(commands.subList(1, commands.size())));
+        }
     }
 
     private void submit(ClusterCommand command) {

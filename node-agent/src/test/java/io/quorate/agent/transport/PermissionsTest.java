@@ -8,6 +8,7 @@ import io.quorate.agent.pki.Caller.Role;
 import io.quorate.proto.v1.AccessServiceGrpc;
 import io.quorate.proto.v1.AgentRestartServiceGrpc;
 import io.quorate.proto.v1.ClusterServiceGrpc;
+import io.quorate.proto.v1.DeclareDownServiceGrpc;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.PoolServiceGrpc;
 import io.quorate.proto.v1.RetainedServiceGrpc;
@@ -23,6 +24,7 @@ class PermissionsTest {
     private static final List<ServiceDescriptor> SERVICES = List.of(
             ClusterServiceGrpc.getServiceDescriptor(),
             ScheduleServiceGrpc.getServiceDescriptor(),
+            DeclareDownServiceGrpc.getServiceDescriptor(),
             AgentRestartServiceGrpc.getServiceDescriptor(),
             AccessServiceGrpc.getServiceDescriptor(),
             PeerServiceGrpc.getServiceDescriptor(),

@@ -3,6 +3,7 @@ package io.quorate.agent.decision.operator;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.HealthCondition;
+import io.quorate.common.Hint;
 import io.quorate.consensus.model.ClusterRelease;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
@@ -20,12 +21,18 @@ final class ClusterConditions {
                     "the cluster is not paused",
                     view -> when(
                             view.state().pause().kind() == PauseState.Kind.PAUSED,
-                            "the cluster is paused: run 'clusterctl resume' first")))
+                            "the cluster is paused: "
+                                    + PausedLease.ofUnreachableHolder(view)
+                                            .map(Hint::text)
+                                            .orElse("run 'clusterctl resume' first"))))
             .and(Condition.single(
                     "the cluster is not still resuming",
                     view -> when(
                             view.state().pause().kind() == PauseState.Kind.RESUMING,
-                            "the cluster is still resuming: wait until the resume has completed")))
+                            "the cluster is still resuming: "
+                                    + PausedLease.ofResume(view)
+                                            .orElse(Hint.NONE)
+                                            .text())))
             .and(Condition.single(
                     "no switchover or failover is pending",
                     view -> view.state().switchover().map(Wording::pending)));

@@ -122,18 +122,19 @@ final class ClusterProblems {
                             + holder + " holds the lease of epoch " + lease.epoch()));
         }
         if (!view.isReachable(holder)) {
-            return when(
-                    ProblemCode.LEASE_HOLDER_UNREACHABLE,
-                    true,
-                    LegacyText.NO_KNOWN_PRIMARY + ": " + holder + " holds the lease of epoch " + lease.epoch()
-                            + " but is not reporting its status");
+            return Stream.of(Finding.ofCluster(
+                            ProblemCode.LEASE_HOLDER_UNREACHABLE,
+                            LegacyText.NO_KNOWN_PRIMARY + ": " + holder + " holds the lease of epoch " + lease.epoch()
+                                    + " but is not reporting its status")
+                    .preferring(PausedLease.ofUnreachableHolder(view)));
         }
         return Stream.of(withCause(
-                view,
-                holder,
-                ProblemCode.PROMOTION_PENDING,
-                LegacyText.NO_PRIMARY + " yet: " + holder + " holds the lease of epoch " + lease.epoch()
-                        + " but has not become primary"));
+                        view,
+                        holder,
+                        ProblemCode.PROMOTION_PENDING,
+                        LegacyText.NO_PRIMARY + " yet: " + holder + " holds the lease of epoch " + lease.epoch()
+                                + " but has not become primary")
+                .preferring(PausedLease.ofIdleHolder(view)));
     }
 
     private static Optional<String> cause(ClusterView view, NodeId node) {
@@ -190,6 +191,9 @@ final class ClusterProblems {
     }
 
     private static String vacancy(Vacancy vacancy) {
+        if (vacancy.wasDeclaredDown()) {
+            return " since " + vacancy.lastHolder() + " was declared down in epoch " + vacancy.epoch();
+        }
         return " since " + vacancy.lastHolder() + (vacancy.released() ? " released" : " stopped renewing")
                 + " the lease of epoch "
                 + vacancy.epoch()
@@ -202,18 +206,20 @@ final class ClusterProblems {
             case RUNNING -> Stream.empty();
             case PAUSED ->
                 when(
-                        ProblemCode.PAUSED,
-                        true,
-                        "the cluster is paused" + (by.isEmpty() ? "" : " by " + by)
-                                + ": automatic actions, including failover, are disabled");
+                                ProblemCode.PAUSED,
+                                true,
+                                "the cluster is paused" + (by.isEmpty() ? "" : " by " + by)
+                                        + ": automatic actions, including failover, are disabled")
+                        .map(finding -> finding.preferring(PausedLease.ofUnreachableHolder(view)));
             case RESUMING ->
                 when(
-                        ProblemCode.RESUMING,
-                        true,
-                        "the cluster is resuming: "
-                                + view.holder()
-                                        .map(holder -> holder + " has not armed its guard again yet")
-                                        .orElse("the resume has not completed yet"));
+                                ProblemCode.RESUMING,
+                                true,
+                                "the cluster is resuming: "
+                                        + view.holder()
+                                                .map(holder -> holder + " has not armed its guard again yet")
+                                                .orElse("the resume has not completed yet"))
+                        .map(finding -> finding.preferring(PausedLease.ofResume(view)));
         };
     }
 

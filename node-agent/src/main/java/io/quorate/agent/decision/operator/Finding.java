@@ -42,6 +42,11 @@ public record Finding(ProblemSeverity severity, Optional<NodeId> node, String co
         return new Finding(severity, node, code, what, other);
     }
 
+    /** Replaces the hint if there is a more specific one. */
+    Finding preferring(Optional<Hint> specific) {
+        return specific.map(this::withHint).orElse(this);
+    }
+
     /** Replaces the text of the hint with more specific advice, and keeps its commands. */
     Finding withAdvice(String text) {
         return withHint(hint.withText(text));

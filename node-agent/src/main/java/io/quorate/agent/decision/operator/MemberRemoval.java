@@ -26,6 +26,11 @@ public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional
                                             && removal.view.isReachable(removal.node),
                                     removal.node
                                             + " is still reachable: only a node that has lost its data needs to be replaced; to replace it anyway, stop its agent first")))
+            .and(Condition.single(
+                    "the member is not an unreachable primary of a paused cluster",
+                    removal -> PausedLease.ofUnreachableHolder(removal.view)
+                            .filter(hint -> removal.view.holder().equals(Optional.of(removal.node)))
+                            .map(hint -> removal.node + " still holds the lease, and " + hint.text())))
             .then(Condition.single("the remaining members that are reachable form a majority", MemberRemoval::majority))
             .then(Condition.single(
                     "with durability strict, enough members remain that can be synchronous standbys",

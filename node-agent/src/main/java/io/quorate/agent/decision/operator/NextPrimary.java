@@ -47,6 +47,7 @@ public record NextPrimary(boolean wouldBeElected, List<String> reasons) {
         Set<String> obstacles = new LinkedHashSet<>();
         if (view.state().pause().blocksLeaseChanges()) {
             obstacles.add("the cluster is paused or resuming: the lease is not granted until it is running again");
+            PausedLease.ofUnreachableHolder(view).ifPresent(hint -> obstacles.add(hint.text()));
         }
         if (!member.isData()) {
             obstacles.add(Eligibility.witness(node).message());

@@ -40,7 +40,11 @@ public enum OperatorRule {
     POLICY(
             "O10",
             "a policy change",
-            "requires that it does not block commits, and that every guard is fast enough for the lease");
+            "requires that it does not block commits, and that every guard is fast enough for the lease"),
+    DECLARE_DOWN(
+            "O13",
+            "a declaration that the primary's host is off",
+            "requires a paused cluster, and that neither the primary's agent nor its server responds");
 
     private static final Conditions<Object> STATE = Conditions.of(Condition.checkedBy(
             "the Raft log", "the cluster is not already in the requested state, and no switchover is pending"));
@@ -81,6 +85,7 @@ public enum OperatorRule {
             case PAUSE -> List.of(STATE);
             case RELEASE -> DetachPreflight.CONDITIONS;
             case POLICY -> PolicyChange.CONDITIONS;
+            case DECLARE_DOWN -> DeclareDown.CONDITIONS;
             case UPGRADE -> UpgradePreflight.CONDITIONS;
         };
         return parts.stream().flatMap(part -> part.sentences().stream()).toList();

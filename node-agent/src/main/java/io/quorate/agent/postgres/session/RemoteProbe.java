@@ -33,17 +33,18 @@ public final class RemoteProbe {
         Deadline deadline = Deadline.in(limit);
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
             socket.connect(address, millis(deadline));
-            socket.getOutputStream()
-                    .write(ByteBuffer.allocate(LENGTH)
-                            .putInt(LENGTH)
-                            .putInt(GSS_REQUEST)
-                            .array());
+            socket.getOutputStream().write(request());
             socket.setSoTimeout(millis(deadline));
             return socket.getInputStream().read() >= 0;
         } catch (IOException silent) {
             LOG.atDebug().log("the postmaster at {} did not respond: {}", address, silent.toString());
             return false;
         }
+    }
+
+    /** Returns the request, which a server answers before any authentication. */
+    public static byte[] request() {
+        return ByteBuffer.allocate(LENGTH).putInt(LENGTH).putInt(GSS_REQUEST).array();
     }
 
     /** Returns the remaining time in milliseconds, at least 1, because 0 would disable the timeout. */

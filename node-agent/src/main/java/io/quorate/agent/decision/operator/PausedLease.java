@@ -1,0 +1,42 @@
+package io.quorate.agent.decision.operator;
+
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.common.Hint;
+import io.quorate.common.PauseHints;
+import io.quorate.consensus.model.PauseState;
+import java.util.Optional;
+
+/** Chooses the hints for a lease that does not expire because the cluster is paused or resuming. */
+final class PausedLease {
+    private PausedLease() {}
+
+    /** Returns the way out if the holder of such a lease is unreachable. */
+    static Optional<Hint> ofUnreachableHolder(ClusterView view) {
+        return view.state()
+                .lease()
+                .filter(lease -> view.state().pause().blocksLeaseChanges() && !view.isReachable(lease.holder()))
+                .map(lease -> PauseHints.holderUnreachable(
+                        lease.holder().name(), lease.epoch().number()));
+    }
+
+    /** Returns the way out if the holder's agent is reachable, but leaves a server that is not primary as it is. */
+    static Optional<Hint> ofIdleHolder(ClusterView view) {
+        boolean isOperating = view.holder()
+                .flatMap(view::fresh)
+                .flatMap(NodeStatus::operation)
+                .isPresent();
+        return view.state().pause().kind() == PauseState.Kind.PAUSED && !isOperating
+                ? Optional.of(PauseHints.SERVER_DOWN)
+                : Optional.empty();
+    }
+
+    /** Returns the hint for a cluster that is resuming. */
+    static Optional<Hint> ofResume(ClusterView view) {
+        return ofUnreachableHolder(view)
+                .or(() -> view.state()
+                        .lease()
+                        .map(lease -> PauseHints.resumeIncomplete(
+                                lease.holder().name(), lease.epoch().number())));
+    }
+}

@@ -1,0 +1,67 @@
+package io.quorate.agent.decision.operator;
+
+import static io.quorate.agent.decision.operator.TestCluster.A;
+import static io.quorate.agent.decision.operator.TestCluster.B;
+import static io.quorate.agent.decision.operator.TestCluster.C;
+import static io.quorate.agent.decision.operator.TestCluster.coordinator;
+import static io.quorate.agent.decision.operator.TestCluster.healthy;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.peer.StatusBuilder;
+import io.quorate.consensus.model.PauseState.Kind;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests that the messages name a way out when the primary fails during a pause. */
+final class PausedLeaseTest {
+    private static final String COMMAND = "clusterctl declare-down node-a --epoch 7";
+
+    @ParameterizedTest
+    @EnumSource(names = {"PAUSED", "RESUMING"})
+    void the_hints_for_an_unreachable_holder_name_the_declaration_and_do_not_advise_waiting(Kind pause) {
+        List<Finding> findings =
+                ProblemFinder.find(healthy().pause(pause).silent(A).view(), coordinator());
+
+        assertThat(findings.get(0).hint().commands()).startsWith(COMMAND);
+        assertThat(findings).noneMatch(finding -> finding.remedy().contains("wait"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PAUSED", "RESUMING"})
+    void a_failover_and_a_removal_are_refused_and_name_the_declaration(Kind pause) {
+        ClusterView view = healthy().pause(pause).silent(A).view();
+
+        assertThat(FailoverPreflight.check(view, B))
+                .isInstanceOf(Preflight.Refused.class)
+                .asString()
+                .contains(COMMAND);
+        assertThat(new MemberRemoval(view, C, A, Optional.empty()).refusals())
+                .singleElement()
+                .asString()
+                .contains(COMMAND);
+        assertThat(NextPrimary.of(view, B).reasons()).anyMatch(reason -> reason.contains(COMMAND));
+    }
+
+    @Test
+    void the_hint_for_a_holder_whose_agent_runs_without_a_primary_is_to_resume() {
+        ClusterView view = healthy()
+                .pause(Kind.PAUSED)
+                .reports(StatusBuilder.standby("node-a", "node-b"))
+                .view();
+
+        Finding first = ProblemFinder.find(view, coordinator()).get(0);
+
+        assertThat(first.code()).isEqualTo("promotion_pending");
+        assertThat(first.hint().commands()).startsWith("clusterctl resume");
+    }
+
+    @Test
+    void outside_a_pause_no_hint_names_the_declaration() {
+        assertThat(ProblemFinder.find(healthy().silent(A).view(), coordinator()))
+                .noneMatch(finding -> finding.remedy().contains("declare-down"));
+    }
+}

@@ -1,0 +1,33 @@
+package io.quorate.common;
+
+/** Names the way out for a cluster whose primary fails during a pause, in which its lease does not expire. */
+public final class PauseHints {
+    /** For a lease holder whose agent is running, and releases the lease or restarts PostgreSQL after a resume. */
+    public static final Hint SERVER_DOWN = Hint.of(
+            "run 'clusterctl resume': during a pause, PostgreSQL is not restarted automatically and no standby is promoted",
+            "clusterctl resume");
+
+    private PauseHints() {}
+
+    /** Returns the hint for a lease holder whose agent is unreachable. */
+    public static Hint holderUnreachable(String holder, long epoch) {
+        return Hint.of(
+                "the lease of " + holder
+                        + " does not expire during a pause: start its agent or, if its host is off, run '"
+                        + declareDown(holder, epoch) + "'",
+                declareDown(holder, epoch),
+                Hint.SHOW_AGENT_STATUS);
+    }
+
+    /** Returns the hint for a lease holder whose agent is running but has not completed the resume. */
+    public static Hint resumeIncomplete(String holder, long epoch) {
+        return Hint.of(
+                "a resume takes a few seconds; if this persists, see the agent log on " + holder
+                        + ", or turn off that host and run '" + declareDown(holder, epoch) + "'",
+                Hint.SHOW_AGENT_LOG);
+    }
+
+    private static String declareDown(String holder, long epoch) {
+        return "clusterctl declare-down " + holder + " --epoch " + epoch;
+    }
+}
