@@ -20,6 +20,9 @@ import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.DecisionLog;
+import io.quorate.proto.v1.DeclareDownReply;
+import io.quorate.proto.v1.DeclareDownRequest;
+import io.quorate.proto.v1.DeclareDownServiceGrpc;
 import io.quorate.proto.v1.ExplainNodeRequest;
 import io.quorate.proto.v1.FailoverRequest;
 import io.quorate.proto.v1.GetDecisionsRequest;
@@ -337,6 +340,14 @@ public final class ClusterClient implements AutoCloseable {
         ResumeRequest request =
                 ResumeRequest.newBuilder().setRequestedBy(requestedBy).build();
         return command(ClusterServiceGrpc.getResumeMethod(), request, timeout).map(ResumeReply::getPause);
+    }
+
+    /**
+     * Declares that the host of a paused primary is off, which ends its lease and the pause. Returns Done once that is
+     * recorded, without waiting for the election. The agents need several seconds to check that the node is silent.
+     */
+    public Outcome<DeclareDownReply> declareDown(DeclareDownRequest request, Duration timeout) {
+        return command(DeclareDownServiceGrpc.getDeclareDownMethod(), request, timeout);
     }
 
     /**

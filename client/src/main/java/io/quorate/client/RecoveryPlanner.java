@@ -1,6 +1,7 @@
 package io.quorate.client;
 
 import io.grpc.Deadline;
+import io.quorate.common.status.PausedPrimary;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
@@ -35,8 +36,10 @@ final class RecoveryPlanner {
 
     Outcome<RecoveryPlan> plan(String requestedBy, Deadline deadline) {
         if (status.getSource() == StatusSource.STATUS_SOURCE_QUORUM) {
-            return new Outcome.Refused<>("a majority of cluster " + status.getCluster() + " is responding ("
-                    + coordinator() + "): no quorum recovery is needed");
+            return new Outcome.Refused<>(PausedPrimary.withWayOut(
+                    "a majority of cluster " + status.getCluster() + " is responding (" + coordinator()
+                            + "): no quorum recovery is needed",
+                    status));
         }
         return RecoveryMembers.of(status, lost).then(groups -> {
             Optional<String> present = groups.lost().stream()

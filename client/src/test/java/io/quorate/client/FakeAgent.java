@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import io.grpc.BindableService;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.okhttp.OkHttpServerBuilder;
@@ -10,6 +11,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** A {@link FakeClusterService} on a free port of the loopback interface. */
 public final class FakeAgent implements AutoCloseable {
@@ -30,11 +32,13 @@ public final class FakeAgent implements AutoCloseable {
     private final Server server;
     private final Endpoint endpoint;
 
-    public FakeAgent() {
+    public FakeAgent(BindableService... others) {
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         try {
             server = OkHttpServerBuilder.forPort(anyPort, InsecureServerCredentials.create())
                     .addService(service)
+                    .addServices(
+                            Stream.of(others).map(BindableService::bindService).toList())
                     .build()
                     .start();
             endpoint = new Endpoint(InetAddress.getLoopbackAddress().getHostAddress(), server.getPort());

@@ -3,6 +3,7 @@ package io.quorate.client.check;
 import io.quorate.client.check.Finding.Judgement;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.MemberHealth;
+import io.quorate.common.status.PausedPrimary;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
@@ -44,7 +45,7 @@ final class ClusterChecks {
         }
         String writable = status.getPrimary() + " accepts writes in epoch " + status.getEpoch();
         return WritablePrimary.obstacle(status)
-                .map(Judgement::critical)
+                .map(why -> Judgement.critical(PausedPrimary.withWayOut(why, status)))
                 .or(() -> WritablePrimary.uncertainty(status).map(Judgement::unknown))
                 .or(() -> MemberHealth.ofPrimary(status)
                         .warning()

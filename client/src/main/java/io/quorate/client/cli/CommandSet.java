@@ -11,6 +11,7 @@ import io.quorate.client.member.MemberCommand;
 import io.quorate.client.policy.PolicyCommand;
 import io.quorate.client.pool.FollowCommand;
 import io.quorate.client.pool.PgBouncerCommand;
+import io.quorate.client.primary.DeclareDownCommand;
 import io.quorate.client.primary.FailoverCommand;
 import io.quorate.client.primary.PauseCommand;
 import io.quorate.client.primary.ResumeCommand;
@@ -47,7 +48,8 @@ import picocli.CommandLine.Command;
 final class CommandSet {
     static final List<CommandGroup> GROUPS = List.of(
             CommandGroup.of("Monitoring", "status", "check", "wait", "events", "history", "explain", "lease"),
-            CommandGroup.of("Switchover and failover", "switchover", "failover", "schedule", "pause", "resume"),
+            CommandGroup.of(
+                    "Switchover and failover", "switchover", "failover", "schedule", "pause", "resume", "declare-down"),
             CommandGroup.of(
                     "Configuration and maintenance",
                     "settings",
@@ -140,6 +142,7 @@ final class CommandSet {
             case "retained" -> new RetainedCommand();
             case "pause" -> new PauseCommand(invocation);
             case "resume" -> new ResumeCommand(invocation);
+            case "declare-down" -> new DeclareDownCommand(invocation);
             case "history" -> new HistoryCommand(invocation);
             case "events" -> new EventsCommand(invocation);
             case "explain" -> new ExplainCommand(invocation);

@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.Predicate;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
@@ -42,12 +43,21 @@ public final class Confirmation {
 
     /** Prompts the user, and returns true for a positive answer. Otherwise prints that nothing was done. */
     public static boolean isGiven(Invocation invocation, String question) {
-        invocation.shell().err().print(question + " [y/N] ");
+        return ask(invocation, question + " [y/N] ", answer -> YES_ANSWERS.contains(answer.toLowerCase(Locale.ROOT)));
+    }
+
+    /** Works like {@link #isGiven}, but the user must type the given word. */
+    public static boolean isTyped(Invocation invocation, String question, String word) {
+        return ask(invocation, question + " ", word::equals);
+    }
+
+    private static boolean ask(Invocation invocation, String prompt, Predicate<String> isPositive) {
+        invocation.shell().err().print(prompt);
         invocation.shell().err().flush();
         try {
             String answer = invocation.shell().in().readLine();
             invocation.restartClock();
-            if (answer != null && YES_ANSWERS.contains(answer.strip().toLowerCase(Locale.ROOT))) {
+            if (answer != null && isPositive.test(answer.strip())) {
                 return true;
             }
         } catch (IOException failure) {

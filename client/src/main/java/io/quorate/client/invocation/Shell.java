@@ -50,7 +50,7 @@ public record Shell(
     }
 
     /** Returns true if the user can be prompted, which requires stdin and stderr to be terminals. */
-    boolean canPrompt() {
+    public boolean canPrompt() {
         return terminal.stdin() && terminal.stderr();
     }
 }

@@ -4,6 +4,7 @@ import io.quorate.common.status.MemberHealth;
 import io.quorate.common.status.MemberRole;
 import io.quorate.common.status.MemberState;
 import io.quorate.common.status.MemberView;
+import io.quorate.common.status.PausedPrimary;
 import io.quorate.common.status.PendingAdoption;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
@@ -32,7 +33,11 @@ public final class UnmetConditions {
 
     /** Returns one message for each unmet condition. The list is empty when the state is reached. */
     public static List<String> of(ClusterStatus status, AwaitedState state) {
-        return new UnmetConditions(status).find(state).toList();
+        List<String> unmet = new UnmetConditions(status).find(state).toList();
+        return unmet.isEmpty()
+                ? unmet
+                : Stream.concat(unmet.stream(), PausedPrimary.wayOut(status).stream())
+                        .toList();
     }
 
     private Stream<String> find(AwaitedState state) {

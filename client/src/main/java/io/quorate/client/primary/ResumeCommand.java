@@ -6,6 +6,7 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Requester;
+import io.quorate.common.status.PausedPrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.PauseState;
 import java.time.Duration;
@@ -26,6 +27,7 @@ import picocli.CommandLine.Command;
         footer = "  clusterctl resume")
 public final class ResumeCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
 
     private final Invocation invocation;
 
@@ -37,11 +39,14 @@ public final class ResumeCommand implements Callable<Integer> {
     public Integer call() {
         ProgressWait wait = invocation.progressWait(TIMEOUT);
         try (ClusterClient client = invocation.connect()) {
-            return invocation
-                    .report(
-                            client.resume(Requester.name(), invocation.timeout(TIMEOUT)),
-                            pause -> printResult(settled(client, pause, wait)))
-                    .number();
+            ExitCode code = invocation.report(
+                    client.resume(Requester.name(), invocation.timeout(TIMEOUT)),
+                    pause -> printResult(settled(client, pause, wait)));
+            if ((code == ExitCode.REFUSED || code == ExitCode.OUTCOME_UNKNOWN)
+                    && client.status(STATUS_TIMEOUT) instanceof Outcome.Done<ClusterStatus> now) {
+                PausedPrimary.wayOut(now.value()).ifPresent(hint -> invocation.progress("clusterctl: " + hint));
+            }
+            return code.number();
         }
     }
 
