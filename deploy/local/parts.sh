@@ -69,7 +69,7 @@ parts_by_subject() {
     else
         slow_part failover "$failover"
     fi
-    slow_part elections ElectionIT,PriorityIT,WitnessIT,DisasterIT,SyncRaceIT,PolicyIT
+    slow_part elections ElectionIT,PausedPrimaryIT,PriorityIT,WitnessIT,DisasterIT,SyncRaceIT,PolicyIT
     prepare='ensure libfaketime' slow_part fencing FencingIT,FreezeIT,KillIT,CutIT,FalseClockIT,RenamedDirectoryIT,StoppedAgentIT,StartLockIT
     slow_part rewinds '*Rejoin*IT,DivergentWalIT,IncompleteRecordIT,LostPromotionIT,InterruptedCrashRecoveryIT'
     slow_part rebuilds '*Rebuild*IT,AbandonedStandbyIT,LargeCatchUpIT,PermanentSlotsIT,LogicalReplicationIT,RefusalIT'
@@ -139,6 +139,7 @@ model_and_simulation_parts() {
     test_part "the model: suspicions" consensus EagerModelIT
     test_part "the model: policy changes" consensus PolicyModelIT
     test_part "the model: lost WAL" consensus LossModelIT
+    test_part "the model: pause" consensus PauseModelIT
     test_part "simulation: fixed seeds and seeded bugs" node-agent SimulationIT,PolicySimulationIT,SeededBugsIT -Pcomputing
     test_part "simulation: random faults" "${ranges[@]}" -Dsimulation.minutes=20 "$record-lives.tsv"
     test_part "simulation: suspicions" "${ranges[@]}" -Dsimulation.minutes=10 -Dsimulation.eager=true "$record-eager-lives.tsv"

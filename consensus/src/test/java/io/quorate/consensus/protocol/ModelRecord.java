@@ -26,7 +26,7 @@ record ModelRecord(Path model, Path testSources, Path checker) {
 
     /** Matches the files that only the slow tests read. Those tests always run TLC, and record no verdict. */
     private static final String SLOW_ONLY =
-            "(.*/)?(model/((eager|policy|loss)/.*|(Policy|Loss)\\.tla)|((Eager|Policy|Loss)ModelIT|SlowModelChecks)\\.java)";
+            "(.*/)?(model/((eager|policy|loss|pause)/.*|(Policy|Loss|Pause)\\.tla)|((Eager|Policy|Loss|Pause)ModelIT|SlowModelChecks)\\.java)";
 
     Path file() {
         return model.resolve("verdict.txt");
