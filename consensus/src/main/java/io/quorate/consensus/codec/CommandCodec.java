@@ -65,7 +65,9 @@ public final class CommandCodec {
             case UPDATE_ROTATION -> AccessCodec.fromProto(message.getUpdateRotation());
             case END_SWITCHOVER -> endSwitchover(message.getEndSwitchover());
             case PAUSE_CLUSTER ->
-                new ClusterCommand.PauseCluster(message.getPauseCluster().getRequestedBy());
+                new ClusterCommand.PauseCluster(
+                        message.getPauseCluster().getRequestedBy(),
+                        message.getPauseCluster().getStop());
             case RESUME_CLUSTER ->
                 new ClusterCommand.ResumeCluster(message.getResumeCluster().getRequestedBy());
             case OBSERVE -> new ClusterCommand.Observe();
@@ -202,7 +204,8 @@ public final class CommandCodec {
                 ModelCodec.fromProto(message.getKind()),
                 Fields.optionalNode("switchover source", message.getFrom()),
                 Fields.node("switchover target", message.getTo()),
-                message.getRequestedBy());
+                message.getRequestedBy(),
+                message.getInPause());
     }
 
     private static ClusterCommand endSwitchover(EndSwitchover message) throws CodecException {

@@ -183,7 +183,8 @@ public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.C
                         .setKind(ModelCodec.toProto(command.kind()))
                         .setFrom(command.from().map(NodeId::name).orElse(""))
                         .setTo(command.to().name())
-                        .setRequestedBy(command.requestedBy()))
+                        .setRequestedBy(command.requestedBy())
+                        .setInPause(command.isInPause()))
                 .build();
     }
 
@@ -222,7 +223,9 @@ public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.C
     @Override
     public io.quorate.proto.v1.ClusterCommand pauseCluster(ClusterCommand.PauseCluster command) {
         return envelope()
-                .setPauseCluster(PauseCluster.newBuilder().setRequestedBy(command.requestedBy()))
+                .setPauseCluster(PauseCluster.newBuilder()
+                        .setRequestedBy(command.requestedBy())
+                        .setStop(command.isStop()))
                 .build();
     }
 

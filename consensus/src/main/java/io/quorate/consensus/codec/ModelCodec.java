@@ -179,6 +179,7 @@ public final class ModelCodec {
                 .setKind(kind)
                 .setResumeNumber(pause.resumeNumber())
                 .setRequestedBy(pause.requestedBy())
+                .setStopped(pause.isStopped())
                 .build();
     }
 
@@ -189,7 +190,11 @@ public final class ModelCodec {
             case KIND_RESUMING -> PauseState.Kind.RESUMING;
             case KIND_UNSPECIFIED, UNRECOGNIZED -> throw Fields.unknownValue("pause", message.getKind());
         };
-        return new PauseState(kind, Fields.count("resume number", message.getResumeNumber()), message.getRequestedBy());
+        return new PauseState(
+                kind,
+                Fields.count("resume number", message.getResumeNumber()),
+                message.getRequestedBy(),
+                message.getStopped());
     }
 
     public static io.quorate.proto.v1.Switchover toProto(Switchover switchover) {

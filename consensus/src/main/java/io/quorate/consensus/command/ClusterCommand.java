@@ -285,9 +285,23 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** Starts a switchover or manual failover that an operator requested. */
-    record BeginSwitchover(long id, Switchover.Kind kind, Optional<NodeId> from, NodeId to, String requestedBy)
+    /**
+     * Starts a switchover or manual failover.
+     *
+     * @param isInPause whether an operator requested this switchover in a pause; an automatic one never begins in a pause
+     */
+    record BeginSwitchover(
+            long id, Switchover.Kind kind, Optional<NodeId> from, NodeId to, String requestedBy, boolean isInPause)
             implements ClusterCommand {
+        public BeginSwitchover(long id, Switchover.Kind kind, Optional<NodeId> from, NodeId to, String requestedBy) {
+            this(id, kind, from, to, requestedBy, false);
+        }
+
+        @Override
+        public int formatVersion() {
+            return isInPause ? PAUSE_FORMAT : ClusterState.FIRST_FORMAT_VERSION;
+        }
+
         @Override
         public <R> R accept(CommandHandler<R> handler) {
             return handler.beginSwitchover(this);
@@ -327,8 +341,21 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** Pauses the cluster, which disables automatic actions such as failover. */
-    record PauseCluster(String requestedBy) implements ClusterCommand {
+    /**
+     * Pauses the cluster, which disables automatic actions such as failover.
+     *
+     * @param isStop whether the agents also shut down PostgreSQL, until the cluster is resumed
+     */
+    record PauseCluster(String requestedBy, boolean isStop) implements ClusterCommand {
+        public PauseCluster(String requestedBy) {
+            this(requestedBy, false);
+        }
+
+        @Override
+        public int formatVersion() {
+            return isStop ? PAUSE_FORMAT : ClusterState.FIRST_FORMAT_VERSION;
+        }
+
         @Override
         public <R> R accept(CommandHandler<R> handler) {
             return handler.pauseCluster(this);

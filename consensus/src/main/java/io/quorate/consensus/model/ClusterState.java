@@ -266,6 +266,24 @@ public record ClusterState(
                 .map(held -> "the lease has been extended beyond its normal duration");
     }
 
+    /**
+     * Returns the pause as it applies to the lease. If the primary has released its lease for a switchover in a pause,
+     * the lease is granted, renewed and expired as usual until that switchover ends, so that a failed target is
+     * replaced. This never gives a deadline to a paused lease, because a switchover begins with {@code from} as the
+     * holder.
+     */
+    public PauseState.Kind leasePause() {
+        boolean isHandedOver = switchover
+                .filter(pending -> !pending.from().equals(lease.map(Lease::holder)))
+                .isPresent();
+        return pause.kind() == PauseState.Kind.PAUSED && isHandedOver ? PauseState.Kind.RUNNING : pause.kind();
+    }
+
+    /** Returns true while the lease cannot be expired or granted. */
+    public boolean isLeasePaused() {
+        return leasePause() != PauseState.Kind.RUNNING;
+    }
+
     /** Returns the current version of the cluster-wide PostgreSQL configuration. */
     public SettingsVersion postgresSettings() {
         return settingsVersions.isEmpty() ? SettingsVersion.NONE : settingsVersions.get(settingsVersions.size() - 1);

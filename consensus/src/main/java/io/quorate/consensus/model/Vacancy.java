@@ -45,6 +45,11 @@ public record Vacancy(
         return released && !wasDeclaredDown();
     }
 
+    /** Returns true if the holder released the lease for a stop of the whole cluster, and should get it again. */
+    public boolean expectsLastHolder() {
+        return successor.equals(Optional.of(lastHolder));
+    }
+
     /**
      * Returns true if the lease ended through an eager failover before it expired. Its holder may have continued to
      * write for a short time.

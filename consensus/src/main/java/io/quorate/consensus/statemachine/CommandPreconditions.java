@@ -59,6 +59,11 @@ final class CommandPreconditions {
         };
     }
 
+    /** Works like {@link #isRunning}, but also accepts the election of a switchover in a pause. */
+    static Optional<Rejection> leaseIsNotPaused(ClusterState state) {
+        return state.isLeasePaused() ? isRunning(state) : Optional.empty();
+    }
+
     /** Checks that no switchover is pending (SWITCHOVER_PENDING) and the lease holder is not suspected (LEASE_IS_DOUBTED). */
     static Optional<Rejection> keepsPrimary(ClusterState state) {
         if (state.switchover().isPresent()) {

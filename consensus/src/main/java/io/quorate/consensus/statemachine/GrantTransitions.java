@@ -23,15 +23,15 @@ final class GrantTransitions {
     /**
      * Grants a new lease with no renewals, and takes the grantee out of maintenance mode. No node may hold the lease
      * (LEASE_IS_HELD), the epoch must be the next one (STALE_EPOCH), the grantee must be a data member (UNKNOWN_MEMBER,
-     * NOT_A_DATA_MEMBER), the cluster must not be paused (PAUSED), and the evidence must be valid
+     * NOT_A_DATA_MEMBER), the lease must not be paused (PAUSED), and the evidence must be valid
      * ({@link GrantEvidence}). If the lease holder is suspected, {@link SuspicionTransitions#grant} applies instead.
      */
     static Transition grant(ClusterState state, GrantLease command) {
         if (state.suspectedAtRenewal().isPresent()) {
             return SuspicionTransitions.grant(state, command);
         }
-        Optional<Rejection> refusal =
-                mayGrant(state, command.holder(), command.epoch()).or(() -> CommandPreconditions.isRunning(state));
+        Optional<Rejection> refusal = mayGrant(state, command.holder(), command.epoch())
+                .or(() -> CommandPreconditions.leaseIsNotPaused(state));
         if (refusal.isPresent()) {
             return CommandPreconditions.refused(state, refusal.get());
         }

@@ -151,8 +151,7 @@ public final class Invariants {
             violations.addUnless(
                     before.lease().isEmpty() || before.suspectedAtRenewal().isPresent(),
                     "a lease was granted while the previous lease was still held");
-            violations.addUnless(
-                    before.pause().kind() == Kind.RUNNING, "a lease was granted while the cluster was paused");
+            violations.addUnless(!before.isLeasePaused(), "a lease was granted while the cluster was paused");
             violations.addUnless(after.lease().isPresent(), "a new epoch started without a lease holder");
         }
         if (isSame && before.lease().isEmpty()) {
@@ -256,10 +255,13 @@ public final class Invariants {
         violations.addUnless(
                 after.pause().resumeNumber() >= before.pause().resumeNumber(), "the resume number has decreased");
         violations.addUnless(
+                !after.pause().isStopped() || after.pause().kind() == Kind.PAUSED,
+                "the cluster is stopped but not paused");
+        violations.addUnless(
                 after.pause().kind() != Kind.RESUMING || after.lease().isPresent(),
                 "the cluster is resuming, but there is no lease holder to complete the resume");
         violations.addUnless(
-                !before.pause().blocksLeaseChanges()
+                !before.isLeasePaused()
                         || before.lease().isEmpty()
                         || after.lease().map(Lease::epoch).equals(before.lease().map(Lease::epoch))
                         || after.vacancy().filter(Vacancy::released).isPresent(),
@@ -278,7 +280,11 @@ public final class Invariants {
                         || after.lastSwitchover().get().switchover().id() <= after.lastSwitchoverId(),
                 "a switchover finished that was never started");
         violations.addUnless(
-                pending.isEmpty() || after.pause().kind() != Kind.PAUSED,
+                pending.isEmpty()
+                        || after.pause().kind() != Kind.PAUSED
+                        || (after.formatVersion() >= ClusterCommand.PAUSE_FORMAT
+                                && pending.get().kind() == Switchover.Kind.SWITCHOVER
+                                && !after.pause().isStopped()),
                 "a switchover is pending while the cluster is paused");
     }
 

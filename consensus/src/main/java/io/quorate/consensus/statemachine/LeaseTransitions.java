@@ -46,13 +46,13 @@ final class LeaseTransitions {
 
     /**
      * Renews the lease for the given duration, or for the configured duration if that is longer. The node must hold the
-     * lease in this epoch, and the cluster must not be paused (PAUSED). A renewal that shortens the lease is rejected
+     * lease in this epoch, and the lease must not be paused (PAUSED). A renewal that shortens the lease is rejected
      * if another renewal was applied since the holder read the state (RENEWED_MEANWHILE), because that renewal may have
      * given the holder a later deadline.
      */
     static Transition renewFor(ClusterState state, RenewLeaseFor command) {
         Optional<Rejection> refusal = CommandPreconditions.holdsLease(state, command.holder(), command.epoch())
-                .or(() -> CommandPreconditions.isRunning(state));
+                .or(() -> CommandPreconditions.leaseIsNotPaused(state));
         if (refusal.isPresent()) {
             return CommandPreconditions.refused(state, refusal.get());
         }
@@ -106,12 +106,12 @@ final class LeaseTransitions {
 
     /**
      * Expires the lease and records the last known WAL position. There must be a lease (NO_LEASE) of this epoch
-     * (STALE_EPOCH), the cluster must not be paused (PAUSED), and no renewal may have been applied since the
+     * (STALE_EPOCH), the lease must not be paused (PAUSED), and no renewal may have been applied since the
      * coordinator started its timer (RENEWED_MEANWHILE).
      */
     static Transition expire(ClusterState state, ExpireLease command) {
         return isOfEpoch(state, command.epoch())
-                .or(() -> CommandPreconditions.isRunning(state))
+                .or(() -> CommandPreconditions.leaseIsNotPaused(state))
                 .or(() -> wasNotRenewedSince(state, command.renewalsSeen()))
                 .map(reason -> CommandPreconditions.refused(state, reason))
                 .orElseGet(() -> Transition.applied(ended(state, "not renewed in time")));

@@ -15,13 +15,13 @@ final class PauseTransitions {
     private PauseTransitions() {}
 
     /**
-     * Pauses the cluster, even while it is still resuming. The cluster must not be paused already (PAUSED), and no
+     * Pauses the cluster, even while it is still resuming. The cluster must not be paused already (PAUSED), unless the command turns that pause into a stop. No
      * switchover may be pending (SWITCHOVER_PENDING). The lease holder must not be suspected (LEASE_IS_DOUBTED),
      * because no renewal would clear the suspicion during a pause. The lease must not be shorter than the desired duration
      * (POLICY_CHANGED), because the renewal that ends the pause subtracts the desired margin from it.
      */
     static Transition pause(ClusterState state, PauseCluster command) {
-        if (state.pause().kind() == Kind.PAUSED) {
+        if (state.pause().kind() == Kind.PAUSED && (state.pause().isStopped() || !command.isStop())) {
             return Transition.rejected(
                     state,
                     Code.PAUSED,
@@ -37,23 +37,24 @@ final class PauseTransitions {
             return Transition.rejected(
                     state,
                     Code.POLICY_CHANGED,
-                    "the primary has not renewed its lease with the new lease.duration yet: try again in a few seconds");
+                    "the primary has not renewed its lease with the new lease.duration yet");
         }
-        PauseState paused = new PauseState(Kind.PAUSED, state.pause().resumeNumber(), command.requestedBy());
+        PauseState paused =
+                new PauseState(Kind.PAUSED, state.pause().resumeNumber(), command.requestedBy(), command.isStop());
         return Transition.applied(state.change().pause(paused).build());
     }
 
     /**
      * Resumes a paused cluster (NOT_PAUSED otherwise, including while it is already resuming). The cluster gets the
      * next resume number and stays in the resuming state until the holder renews the lease with that number. If no node
-     * holds the lease, the cluster is running immediately.
+     * holds a paused lease, the cluster is running immediately. A resume also ends a stop.
      */
     static Transition resume(ClusterState state, ResumeCluster command) {
         if (state.pause().kind() != Kind.PAUSED) {
             return Transition.rejected(state, Code.NOT_PAUSED, "the cluster is not paused");
         }
         PauseState resuming = new PauseState(Kind.RESUMING, state.pause().resumeNumber() + 1, command.requestedBy());
-        PauseState next = state.lease().isPresent() ? resuming : running(resuming);
+        PauseState next = state.lease().isPresent() && state.isLeasePaused() ? resuming : running(resuming);
         return Transition.applied(state.change().pause(next).build());
     }
 

@@ -9,6 +9,7 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.FinishedSwitchover;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.StateBuilder;
 import io.quorate.consensus.model.Switchover;
 import java.util.Objects;
@@ -20,14 +21,14 @@ final class SwitchoverTransitions {
 
     /**
      * Records a pending switchover. No other switchover may be pending (SWITCHOVER_PENDING), the ID must be the next
-     * one (NO_SUCH_SWITCHOVER), and the cluster must not be paused (PAUSED). The target must be a data member
+     * one (NO_SUCH_SWITCHOVER), and the cluster must not be paused (PAUSED) unless {@link #isAllowedInPause} applies. The target must be a data member
      * (UNKNOWN_MEMBER, NOT_A_DATA_MEMBER) that does not hold the lease and for which maintenance mode is not requested
      * (EVIDENCE_DOES_NOT_FIT). {@code from} must be the lease holder (NO_LEASE, NOT_THE_HOLDER), but may be empty for a
      * failover.
      */
     static Transition begin(ClusterState state, BeginSwitchover command) {
         Optional<Rejection> refusal = isNext(state, command)
-                .or(() -> CommandPreconditions.isRunning(state))
+                .or(() -> isAllowedInPause(state, command) ? Optional.empty() : CommandPreconditions.isRunning(state))
                 .or(() -> CommandPreconditions.isDataMember(state, command.to()))
                 .or(() -> handsOver(state, command))
                 .or(() -> changesHolder(state, command))
@@ -58,6 +59,14 @@ final class SwitchoverTransitions {
     static void finish(StateBuilder next, Switchover pending, boolean succeeded, String detail) {
         next.switchover(Optional.empty())
                 .lastSwitchover(Optional.of(new FinishedSwitchover(pending, succeeded, detail)));
+    }
+
+    /** A failover is never allowed in a pause, because only its holder may end a paused lease. */
+    private static boolean isAllowedInPause(ClusterState state, BeginSwitchover command) {
+        return command.isInPause()
+                && command.kind() == Switchover.Kind.SWITCHOVER
+                && state.pause().kind() == PauseState.Kind.PAUSED
+                && !state.pause().isStopped();
     }
 
     private static Optional<Rejection> isNext(ClusterState state, BeginSwitchover command) {

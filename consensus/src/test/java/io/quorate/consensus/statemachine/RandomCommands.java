@@ -130,7 +130,7 @@ final class RandomCommands {
             case 12 -> establish(state);
             case 13, 14, 15 -> recordSync(state);
             case 16 -> random.nextBoolean() ? decided(state) : harmless(state);
-            case 17 -> pauseOrResume();
+            case 17 -> pauseOrResume(state);
             case 18 -> otherMembers(state);
             case 19 -> changeMember();
             default -> changeSettings(state);
@@ -248,7 +248,8 @@ final class RandomCommands {
     private ClusterCommand beginSwitchover(ClusterState state) {
         Switchover.Kind kind = random.nextBoolean() ? Switchover.Kind.SWITCHOVER : Switchover.Kind.FAILOVER;
         long id = state.lastSwitchoverId() + 1 + (random.nextInt(8) == 0 ? 1 : 0);
-        return new ClusterCommand.BeginSwitchover(id, kind, maybe(holder(state)), node(), "ops");
+        return new ClusterCommand.BeginSwitchover(
+                id, kind, maybe(holder(state)), node(), "ops", state.pause().blocksLeaseChanges());
     }
 
     private ClusterCommand decided(ClusterState state) {
@@ -263,9 +264,9 @@ final class RandomCommands {
                 CommandSamples.settings(random.nextInt(4) == 0 ? Math.max(1, last) : last + 1));
     }
 
-    private ClusterCommand pauseOrResume() {
+    private ClusterCommand pauseOrResume(ClusterState state) {
         return random.nextInt(3) == 0
-                ? new ClusterCommand.PauseCluster("ops")
+                ? new ClusterCommand.PauseCluster("ops", state.pause().blocksLeaseChanges())
                 : new ClusterCommand.ResumeCluster("ops");
     }
 
