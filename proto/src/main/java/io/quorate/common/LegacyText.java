@@ -326,6 +326,14 @@ public final class LegacyText {
         };
     }
 
+    /** Returns the obstacle, without any advice, if a pause was refused for a reason that ends by itself. */
+    public static Optional<String> passingObstacleToPause(String refusal) {
+        Matcher obstacle = Pattern.compile("switchover \\d+ is pending|the primary is suspected of having failed"
+                        + "|the primary has not renewed its lease with the new lease\\.duration yet")
+                .matcher(refusal);
+        return obstacle.lookingAt() ? Optional.of(obstacle.group()) : Optional.empty();
+    }
+
     /** Returns the event that a new primary logs. Its timestamp is the only record of when the epoch began. */
     public static String promotedEvent(long epoch) {
         return PROMOTED_EVENT_PREFIX + epoch;

@@ -48,6 +48,10 @@ public enum ProblemCode {
             ProblemSeverity.NO_PRIMARY,
             "no node holds the lease",
             Hint.of("an election takes a few seconds; if no node is promoted, follow the hints for the nodes")),
+    CLUSTER_STOPPED(
+            ProblemSeverity.NO_PRIMARY,
+            "an operator has stopped the cluster",
+            Hint.of("run 'clusterctl start'", "clusterctl start")),
     DETACHING(
             ProblemSeverity.NO_PRIMARY,
             "the data is being detached from Quorate",
@@ -578,6 +582,7 @@ public enum ProblemCode {
         return switch (this) {
             case NOT_INITIALIZED,
                     NO_PRIMARY,
+                    CLUSTER_STOPPED,
                     PRIMARY_UNKNOWN,
                     LEASE_HOLDER_UNREACHABLE,
                     PROMOTION_PENDING,

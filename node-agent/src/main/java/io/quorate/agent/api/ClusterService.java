@@ -3,7 +3,6 @@ package io.quorate.agent.api;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.backup.BackupCalls;
 import io.quorate.agent.backup.BackupSchedule;
-import io.quorate.agent.decision.operator.OperationConflicts;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
@@ -25,8 +24,6 @@ import io.quorate.agent.upgrade.DataReplacement;
 import io.quorate.agent.upgrade.UpgradeCalls;
 import io.quorate.common.CloneOptions;
 import io.quorate.common.OperationKind;
-import io.quorate.consensus.codec.ModelCodec;
-import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.AddMemberReply;
@@ -113,6 +110,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     private final CheckCalls checkCalls;
     private final MemberCalls memberCalls;
     private final DetachCalls detachCalls;
+    private final PauseCalls pauseCalls;
     private final ServerCalls serverCalls;
     private final UpgradeCalls upgradeCalls;
     private final BackupCalls backupCalls;
@@ -184,6 +182,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         this.recoveryCalls = recoveryCalls;
         this.checkCalls = checkCalls;
         this.memberCalls = new MemberCalls(identity, views, commands, joinProvisioner);
+        this.pauseCalls = new PauseCalls(views, commands);
         this.detachCalls = new DetachCalls(views, commands);
         this.serverCalls = new ServerCalls(identity.node(), views, commands, operations, orders);
         this.upgradeCalls = new UpgradeCalls(identity.node(), views, commands, operations, upgrade);
@@ -255,40 +254,12 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
     @Override
     public void pause(PauseRequest request, StreamObserver<PauseReply> reply) {
-        answer(
-                reply,
-                "Pause",
-                () -> runAndRecordRejection(
-                        OperatorRule.PAUSE,
-                        request.getRequestedBy(),
-                        false,
-                        () -> pause(RequestChecks.requestedBy(request.getRequestedBy()))));
-    }
-
-    private CompletableFuture<PauseReply> pause(String requestedBy) {
-        commands.requireCoordinator();
-        Refusals.require(OperationConflicts.refusals(views.now(), OperationKind.PAUSE));
-        return commands.apply(
-                new ClusterCommand.PauseCluster(requestedBy),
-                state -> PauseReply.newBuilder()
-                        .setPause(ModelCodec.toProto(state.pause()))
-                        .build());
+        answer(reply, "Pause", () -> pauseCalls.pause(request));
     }
 
     @Override
     public void resume(ResumeRequest request, StreamObserver<ResumeReply> reply) {
-        answer(
-                reply,
-                "Resume",
-                () -> runAndRecordRejection(
-                        OperatorRule.PAUSE,
-                        request.getRequestedBy(),
-                        false,
-                        () -> commands.apply(
-                                new ClusterCommand.ResumeCluster(RequestChecks.requestedBy(request.getRequestedBy())),
-                                state -> ResumeReply.newBuilder()
-                                        .setPause(ModelCodec.toProto(state.pause()))
-                                        .build())));
+        answer(reply, "Resume", () -> pauseCalls.resume(request));
     }
 
     @Override

@@ -138,7 +138,7 @@ final class SwitchoverCalls implements AutoCloseable {
                 nanoTime,
                 timing);
         CompletableFuture<ClusterState> unused = commands.runAndRecordRejection(
-                        rule, requestedBy, () -> commands.apply(command(switchover), Function.identity()))
+                        rule, requestedBy, () -> commands.apply(command(switchover, view.state()), Function.identity()))
                 .whenComplete((applied, failure) -> {
                     if (failure != null) {
                         GrpcResponses.fail(caller, rule.subject(), failure);
@@ -148,9 +148,14 @@ final class SwitchoverCalls implements AutoCloseable {
                 });
     }
 
-    private static ClusterCommand command(Switchover switchover) {
+    private static ClusterCommand command(Switchover switchover, ClusterState state) {
         return new ClusterCommand.BeginSwitchover(
-                switchover.id(), switchover.kind(), switchover.from(), switchover.to(), switchover.requestedBy());
+                switchover.id(),
+                switchover.kind(),
+                switchover.from(),
+                switchover.to(),
+                switchover.requestedBy(),
+                state.pause().blocksLeaseChanges());
     }
 
     private static Phase accepted(Switchover switchover) {

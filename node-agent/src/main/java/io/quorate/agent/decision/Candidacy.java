@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  * ({@link PromiseSource}).
  *
  * @param state the cluster state without a lease
- * @param candidates the promises of the nodes that can be elected, best first: ordered by most advanced WAL, then by
+ * @param candidates the promises of the nodes that can be elected, best first: ordered by most advanced WAL, then by having been primary when the cluster was stopped, then by
  *     having replayed that WAL, then by priority, then by name
  * @param promises all promises, including those of nodes that are not candidates
  * @param obstacles at least one reason for every data member that is not a candidate
@@ -117,10 +117,13 @@ public record Candidacy(
     private static Comparator<Promise> order(ClusterView vacant) {
         ClusterState state = vacant.state();
         WalHistory history = state.walHistory();
+        Optional<NodeId> stopped =
+                state.vacancy().filter(Vacancy::expectsLastHolder).map(Vacancy::lastHolder);
         Comparator<Promise> byPosition = (left, right) -> history.compare(right.position(), left.position());
         Comparator<Promise> byPriority = Comparator.comparingInt(candidate -> priority(state, candidate.node()));
         return Comparator.comparing((Promise candidate) -> priority(state, candidate.node()) == 0)
                 .thenComparing(byPosition)
+                .thenComparing(candidate -> !stopped.equals(Optional.of(candidate.node())))
                 .thenComparing(candidate -> hasMuchToReplay(vacant, candidate.node()))
                 .thenComparing(byPriority.reversed())
                 .thenComparing(Promise::node);

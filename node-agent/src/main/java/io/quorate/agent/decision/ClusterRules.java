@@ -30,9 +30,13 @@ public final class ClusterRules {
 
     private static final List<ClusterRule> RULES = List.of(
             new ClusterRule(
+                    "C16",
+                    "a switchover in a pause has made no progress for too long: cancel the switchover",
+                    view -> view.state().isLeasePaused() ? cancelSwitchover(view) : Optional.empty()),
+            new ClusterRule(
                     "C01",
-                    "the cluster is paused or resuming: take no action",
-                    view -> view.state().pause().blocksLeaseChanges()
+                    "the cluster is paused or resuming, and the primary has not released its lease for a switchover: take no action",
+                    view -> view.state().isLeasePaused()
                             ? Optional.of(new Wait("the cluster is paused"))
                             : Optional.empty()),
             new ClusterRule(
@@ -67,6 +71,10 @@ public final class ClusterRules {
                     "C07",
                     "the previous primary handed over to a standby that has all its WAL: grant the lease to that standby",
                     GrantRules::toSuccessor),
+            new ClusterRule(
+                    "C17",
+                    "the cluster is starting after a stop, and its last primary has not made its election promise yet: wait for a limited time",
+                    GrantRules::awaitLastPrimary),
             new ClusterRule(
                     "C08",
                     "some nodes have not made their election promise yet: wait for a limited time",

@@ -18,6 +18,12 @@ public enum Fact {
     LOG_DEAD(Scope.ALONE, "the Raft server of this agent has failed", (view, sync) -> view.isLogDead()),
     /** The cluster is paused. For the lease holder, {@link Standing} also shows this. */
     PAUSED(Scope.OTHER_NODES, "the cluster is paused", (view, sync) -> FactEvaluation.isPaused(view)),
+    /** This node has not finished its part of a restart, rebuild, switchover or data replacement. */
+    REQUEST_UNFINISHED(Scope.IN_PAUSE, "", (view, sync) -> view.memory().isRequestUnfinished()),
+    CLUSTER_STOPPED(
+            Scope.IN_PAUSE,
+            "an operator has stopped the cluster",
+            (view, sync) -> view.state().pause().isStopped()),
     IN_MAINTENANCE(
             Scope.OPERATORS_SERVER,
             "this node is in maintenance mode",
@@ -206,6 +212,8 @@ public enum Fact {
         CRASHED_PRIMARY((standing, server) -> false),
         /** The fact applies to a server in recovery, together with few other facts. */
         STANDBY_PORT((standing, server) -> false),
+        /** The fact applies only together with {@link #PAUSED}. */
+        IN_PAUSE((standing, server) -> false),
         EVERYBODY((standing, server) -> true),
         HOLDER((standing, server) -> standing.isMine()),
         HOLDER_DOWN((standing, server) -> standing.isMine() && server == Server.DOWN),

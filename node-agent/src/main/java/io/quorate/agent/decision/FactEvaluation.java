@@ -10,6 +10,7 @@ import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.Promises;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
@@ -27,8 +28,11 @@ import java.util.Optional;
 final class FactEvaluation {
     private FactEvaluation() {}
 
+    /** Returns true in a pause, except on the target of a switchover while its lease has a deadline. */
     static boolean isPaused(NodeView view) {
-        return view.state().pause().kind() == PauseState.Kind.PAUSED;
+        ClusterState state = view.state();
+        boolean isHolder = state.lease().map(Lease::holder).equals(Optional.of(view.self()));
+        return (isHolder ? state.leasePause() : state.pause().kind()) == PauseState.Kind.PAUSED;
     }
 
     /** Returns true if the Raft log records another node as the current primary. */

@@ -29,6 +29,9 @@ final class GrantRules {
     /** How long to wait for the target of a switchover before any node can be elected. */
     private static final Duration SUCCESSOR_TIMEOUT = Duration.ofSeconds(3);
 
+    /** How long a cluster that is starting waits for its last primary, whose agent responds, to start PostgreSQL. */
+    private static final Duration LAST_PRIMARY_TIMEOUT = Duration.ofSeconds(30);
+
     private GrantRules() {}
 
     static Optional<ClusterAction> toOperatorsChoice(CoordinatorView view) {
@@ -51,7 +54,10 @@ final class GrantRules {
 
     static Optional<ClusterAction> toSuccessor(CoordinatorView view) {
         Optional<Vacancy> vacancy = view.state().vacancy();
-        if (!isVacant(view) || vacancy.isEmpty() || vacancy.get().successor().isEmpty()) {
+        if (!isVacant(view)
+                || vacancy.isEmpty()
+                || vacancy.get().successor().isEmpty()
+                || vacancy.get().expectsLastHolder()) {
             return Optional.empty();
         }
         NodeId successor = vacancy.get().successor().get();
@@ -74,6 +80,17 @@ final class GrantRules {
                 ? Optional.empty()
                 : Optional.of(
                         new Wait("waiting for the switchover target " + successor + " to report its WAL position"));
+    }
+
+    static Optional<ClusterAction> awaitLastPrimary(CoordinatorView view) {
+        return view.state()
+                .vacancy()
+                .filter(vacancy ->
+                        vacancy.expectsLastHolder() && view.withoutHolderFor().compareTo(LAST_PRIMARY_TIMEOUT) < 0)
+                .map(Vacancy::lastHolder)
+                .filter(last -> view.cluster().isReachable(last)
+                        && Candidacy.of(view.cluster()).promise(last).isEmpty())
+                .map(last -> new Wait("waiting for the last primary " + last + " to report its WAL position"));
     }
 
     static Optional<ClusterAction> awaitPositions(CoordinatorView view) {

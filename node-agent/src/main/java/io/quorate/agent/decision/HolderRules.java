@@ -1,6 +1,5 @@
 package io.quorate.agent.decision;
 
-import io.quorate.agent.decision.NodeFacts.Guard;
 import io.quorate.agent.decision.NodeFacts.Identity;
 import io.quorate.agent.decision.NodeFacts.Receiver;
 import io.quorate.agent.decision.NodeFacts.Server;
@@ -21,9 +20,8 @@ final class HolderRules {
             new NodeRule(
                     "N38",
                     "this agent has stopped the primary for a restart in place: start it on the same timeline, which keeps its unlogged tables",
-                    facts -> facts.standing() == Standing.MINE_SAFE
+                    facts -> facts.mayBecomeWritable()
                             && facts.server() == Server.DOWN
-                            && facts.guard() == Guard.ARMED
                             && facts.is(Fact.MAY_KEEP_TIMELINE),
                     NodeAction.START_AS_PRIMARY),
             CrashRules.RESTART_BY_PREFERENCE,
@@ -32,7 +30,7 @@ final class HolderRules {
             new NodeRule(
                     "N32",
                     "PostgreSQL is down on the lease holder: start it fenced (read-only)",
-                    facts -> facts.standing() == Standing.MINE_SAFE && facts.server() == Server.DOWN,
+                    facts -> facts.hasUsableLease() && facts.server() == Server.DOWN,
                     NodeAction.START_FENCED),
             new NodeRule(
                     "N33",
@@ -44,23 +42,17 @@ final class HolderRules {
             new NodeRule(
                     "N34",
                     "PostgreSQL on the lease holder is in recovery and the guard is armed: promote",
-                    facts -> facts.standing() == Standing.MINE_SAFE
-                            && facts.server() == Server.STANDBY
-                            && facts.guard() == Guard.ARMED,
+                    facts -> facts.mayBecomeWritable() && facts.server() == Server.STANDBY,
                     NodeAction.PROMOTE),
             new NodeRule(
                     "N35",
                     "an operator requested a switchover: run a checkpoint, stop PostgreSQL, and release the lease to the target standby",
-                    facts -> facts.standing() == Standing.MINE_SAFE
-                            && facts.isPrimary()
-                            && facts.is(Fact.HANDOVER_ASKED),
+                    facts -> facts.hasUsableLease() && facts.isPrimary() && facts.is(Fact.HANDOVER_ASKED),
                     NodeAction.HAND_OVER),
             new NodeRule(
                     "N36",
                     "an operator requested a restart of the primary: stop PostgreSQL, which then restarts on this node",
-                    facts -> facts.standing() == Standing.MINE_SAFE
-                            && facts.isPrimary()
-                            && facts.request() == ServerRequest.RESTART,
+                    facts -> facts.hasUsableLease() && facts.isPrimary() && facts.request() == ServerRequest.RESTART,
                     NodeAction.RESTART),
             new NodeRule(
                     "N37",

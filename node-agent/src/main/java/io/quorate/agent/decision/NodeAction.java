@@ -26,6 +26,8 @@ public enum NodeAction {
     RESTART(true),
     /** Stops the server and keeps it stopped, and hands over or releases the lease. */
     STOP(true),
+    /** Stops the server for a stop of the whole cluster, and releases the lease without a switchover. */
+    SHUT_DOWN(true),
     /** Stops the server permanently, and records in the Raft log that the cluster is detached. */
     GIVE_BACK(true),
     KEEP_SYNC(true),

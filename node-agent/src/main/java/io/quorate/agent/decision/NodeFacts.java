@@ -66,6 +66,17 @@ public record NodeFacts(
         return is(Fact.PAUSED) || (standing == Standing.NOT_TOLD_SAFE && guard == Guard.PAUSED);
     }
 
+    /** Returns true if this node's lease is valid by its clock, or is paused. */
+    boolean hasUsableLease() {
+        return standing == Standing.MINE_SAFE || standing == Standing.MINE_PAUSED;
+    }
+
+    /** Returns true if the lease is usable and the guard knows it, so that the server may become writable. */
+    boolean mayBecomeWritable() {
+        return (standing == Standing.MINE_SAFE && guard == Guard.ARMED)
+                || (standing == Standing.MINE_PAUSED && guard == Guard.PAUSED);
+    }
+
     /** Returns true if no process in the data directory can write, either now or when it becomes responsive again. */
     boolean isReadOnly() {
         boolean isReadOnlyNow = switch (server) {

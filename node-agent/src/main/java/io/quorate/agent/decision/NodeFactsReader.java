@@ -91,7 +91,7 @@ public final class NodeFactsReader {
         if (!view.state().lease().get().holder().equals(view.self())) {
             return Standing.OTHERS;
         }
-        return switch (view.state().pause().kind()) {
+        return switch (view.state().leasePause()) {
             case PAUSED -> Standing.MINE_PAUSED;
             case RESUMING -> resuming(view);
             case RUNNING -> ownStanding(view);

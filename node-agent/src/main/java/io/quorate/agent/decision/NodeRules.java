@@ -41,12 +41,6 @@ public final class NodeRules {
                     && !facts.is(Fact.IN_MAINTENANCE),
             NodeAction.FOLLOW);
 
-    private static final NodeRule PAUSED = new NodeRule(
-            "N21",
-            "the cluster is paused: leave PostgreSQL unchanged",
-            facts -> facts.is(Fact.PAUSED),
-            NodeAction.WAIT);
-
     private static final NodeRule DETACHED = new NodeRule(
             "N61",
             "the cluster is being detached or has been detached: start no other operation",
@@ -132,8 +126,11 @@ public final class NodeRules {
                     SafetyRules.RULES,
                     LeaseRules.RULES,
                     List.of(BUSY, ISOLATED),
+                    PauseRules.STOPPED,
                     DURABILITY,
-                    List.of(RELOAD, SUSPICION_CLEARED, PAUSED, DETACHED),
+                    List.of(RELOAD, SUSPICION_CLEARED),
+                    PauseRules.PAUSED,
+                    List.of(DETACHED),
                     MAINTENANCE,
                     PORT,
                     HolderRules.RULES,

@@ -354,6 +354,9 @@ public final class AgentLoop implements AutoCloseable {
             }
             operations.abortForReinit(memory.view());
             yieldToElection(ElectionDemand.of(view(state, server.get())));
+            if (actions.stop().interruptForClusterStop(state)) {
+                requests.complete(ActionResult.failed("an operator has stopped the cluster"));
+            }
             decideForNode(applied, server.get());
             requests.update(server.get(), state.lastEpoch());
             NodeView view = view(state, server.get());
@@ -468,7 +471,8 @@ public final class AgentLoop implements AutoCloseable {
             memory.recordWal(wal.flushed(), wal.damagedIncarnation());
         });
         sync.update(observation, state);
-        boolean serves = observation.process().isPrimary() && parts.clock().isSafe();
+        boolean serves = observation.process().isPrimary()
+                && (parts.clock().isSafe() || new LeaseCheck(parts, state.lastEpoch()).isHeldInPause());
         if (serves) {
             ownEpoch.known().ifPresent(memory::served);
         }

@@ -135,18 +135,20 @@ public final class Coordinator {
     private void updateTimers(ClusterState state) {
         long epoch = state.lease().map(lease -> lease.epoch().number()).orElse(-1L);
         long renewals = state.lease().map(lease -> lease.renewals()).orElse(-1L);
-        if (epoch != seenEpoch || renewals != seenRenewals || state.pause().blocksLeaseChanges()) {
+        if (epoch != seenEpoch || renewals != seenRenewals || state.isLeasePaused()) {
             seenEpoch = epoch;
             seenRenewals = renewals;
             leaseSilence.restart();
         }
-        withoutHolder.track(state.isBootstrapped() && state.lease().isEmpty());
+        withoutHolder.track(state.isBootstrapped() && state.lease().isEmpty() && !state.isLeasePaused());
         long pending = state.switchover().map(asked -> asked.id()).orElse(0L);
         if (pending != seenSwitchover) {
             seenSwitchover = pending;
             switchover.stop();
         }
-        switchover.track(pending != 0);
+        // In a pause, only the pending switchover allows an election, so it must outlast the vacancy.
+        switchover.track(pending != 0
+                && !(state.pause().blocksLeaseChanges() && state.lease().isEmpty()));
     }
 
     /** Restarts the time of a pending switchover whenever the lease holder reports progress. */

@@ -69,6 +69,7 @@ final class DecisionReporter {
                     PROMOTE,
                     HAND_OVER,
                     STOP,
+                    SHUT_DOWN,
                     GIVE_BACK,
                     RESTART,
                     ADMIT_CLIENTS,

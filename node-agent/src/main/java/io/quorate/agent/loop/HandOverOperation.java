@@ -363,7 +363,7 @@ final class HandOverOperation {
      */
     private boolean hasLeaseExpired() {
         return (wasKilledAtLeaseEnd || !parts.clock().isSafe())
-                && !parts.log().applied().state().pause().blocksLeaseChanges();
+                && !parts.log().applied().state().isLeasePaused();
     }
 
     private ActionResult<Outcome> cancel(String cause, boolean serverIsDown) {

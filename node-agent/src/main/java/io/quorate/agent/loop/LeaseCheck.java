@@ -13,12 +13,11 @@ record LeaseCheck(NodeParts parts, Epoch epoch) {
     }
 
     /**
-     * Returns true if the cluster was paused during the operation. The lease then has no deadline and cannot be taken
-     * away.
+     * Returns true if this node's lease is paused. It then has no deadline and cannot be taken away.
      */
-    private boolean isHeldInPause() {
+    boolean isHeldInPause() {
         ClusterState now = parts.log().applied().state();
-        return now.pause().kind() == PauseState.Kind.PAUSED
+        return now.leasePause() == PauseState.Kind.PAUSED
                 && now.lease()
                         .filter(lease -> lease.isHeldBy(parts.self(), epoch))
                         .isPresent();

@@ -89,6 +89,9 @@ final class LoopMemory {
             OperationCode.DISCARD_INCOMPLETE_RECORD,
             OperationCode.RESTART_STANDBY);
 
+    private static final Set<NodeAction> MAY_RELEASE =
+            Set.of(NodeAction.RELEASE, NodeAction.HAND_OVER, NodeAction.STOP, NodeAction.SHUT_DOWN);
+
     private final Stopwatch silence;
     private final OrphanTracker orphans;
     private final Stopwatch starting;
@@ -103,6 +106,7 @@ final class LoopMemory {
     private final Stopwatch sinceClone;
     private final Stopwatch sinceFailedClone;
     private final PostponedHandOver handOver;
+    private final UnfinishedRequest unfinished;
     private final Stopwatch uptime;
     private final Stopwatch withoutLease;
     private final Stopwatch rejectingClients;
@@ -116,6 +120,7 @@ final class LoopMemory {
     private TcpPort port = TcpPort.OPEN;
     private Optional<Epoch> servedEpoch = Optional.empty();
     private Optional<Epoch> failedEpoch = Optional.empty();
+    private Optional<Epoch> confirmedEpoch = Optional.empty();
     private Optional<ElectionPromise> cut = Optional.empty();
     private Optional<UpstreamAnswer> upstreamAnswer = Optional.empty();
     private Optional<WalPosition> position = Optional.empty();
@@ -158,6 +163,7 @@ final class LoopMemory {
         sinceClone = new Stopwatch(nanoTime);
         sinceFailedClone = new Stopwatch(nanoTime);
         handOver = new PostponedHandOver(nanoTime);
+        unfinished = new UnfinishedRequest(nanoTime);
     }
 
     NodeMemory view() {
@@ -190,6 +196,7 @@ final class LoopMemory {
                 upstreamAnswer,
                 port,
                 request,
+                unfinished.isPresent(),
                 isStopping,
                 detectorResult);
     }
@@ -201,6 +208,10 @@ final class LoopMemory {
             sinceStreamed.stop();
         } else if (view.server().receiver().isStreaming() && (isStreamStable() || facts.is(Fact.COUNTED))) {
             sinceStreamed.restart();
+        }
+        unfinished.update(view, facts);
+        if (facts.standing() != NodeFacts.Standing.MINE_PAUSED || MAY_RELEASE.contains(action)) {
+            confirmedEpoch = Optional.empty();
         }
         rejectingClients.track(action != NodeAction.CLOSE_PORT && BlockedClients.areRejected(view));
         withoutLease.track(view.state()
@@ -382,6 +393,15 @@ final class LoopMemory {
             predatesElection = true;
         }
         isElectionRunning = isRunning;
+    }
+
+    void pausedLeaseConfirmed(Epoch epoch) {
+        confirmedEpoch = Optional.of(epoch);
+    }
+
+    /** Returns true if the paused lease has been renewed since this node last may have proposed its release. */
+    boolean isPausedLeaseConfirmed(Epoch epoch) {
+        return confirmedEpoch.equals(Optional.of(epoch));
     }
 
     void failedAsHolder(Epoch epoch) {

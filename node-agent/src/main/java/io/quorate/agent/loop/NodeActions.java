@@ -20,7 +20,9 @@ import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
 import io.quorate.common.Remark;
 import io.quorate.consensus.command.ClusterCommand.ReleaseLease;
+import io.quorate.consensus.command.ClusterCommand.RenewLease;
 import io.quorate.consensus.log.AppliedState;
+import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
@@ -127,6 +129,7 @@ final class NodeActions {
             case KEEP_SYNC -> reconcileSync(view, standbys.step());
             case HAND_OVER -> handOver(view);
             case STOP -> stop.perform(view);
+            case SHUT_DOWN -> stop.shutDownWithCluster(view);
             case GIVE_BACK -> stop.detach(view);
             case RELOAD -> reload();
             case RESTART -> restart(view);
@@ -207,8 +210,10 @@ final class NodeActions {
         parts.clock().end(lease.epoch());
         renewals.releasing();
         String reason = memory.failure().map(Remark::text).orElse(why);
-        ReleaseLease command = new ReleaseLease(
-                parts.self(), lease.epoch(), lease.renewals(), Optional.empty(), Optional.empty(), reason);
+        Optional<NodeId> successor =
+                Optional.of(parts.self()).filter(self -> view.state().pause().isStopped());
+        ReleaseLease command =
+                new ReleaseLease(parts.self(), lease.epoch(), lease.renewals(), Optional.empty(), successor, reason);
         wake.onCompletion(parts.proposals().propose(command, RELEASE), outcome -> {
             LOG.atInfo()
                     .addKeyValue("node", parts.self())
@@ -305,12 +310,35 @@ final class NodeActions {
     }
 
     private boolean promote(NodeView view) {
+        if (view.state().isLeasePaused()
+                && !memory.isPausedLeaseConfirmed(view.state().lastEpoch())) {
+            return confirmPausedLease(view.state().lastEpoch());
+        }
         SyncSet set = sync.forPromotion(view.state(), view.others());
         PromoteOperation promotion = new PromoteOperation(parts, proposals, view, set);
         return asHolder(view, PROMOTING, promotion::run, done -> {
             sync.promoted(set, view.others());
             memory.slotsChecked();
             notePromotion(LegacyText.promotedEvent(view.state().lastEpoch().number()));
+        });
+    }
+
+    /**
+     * Renews a paused lease before a promotion. Such a lease has no periodic renewals, so a release with an unknown
+     * outcome could otherwise be applied when the server is already writable. After a renewal, it is rejected.
+     */
+    private boolean confirmPausedLease(Epoch epoch) {
+        RenewLease renewal = new RenewLease(parts.self(), epoch, Optional.empty(), Optional.empty());
+        Supplier<ActionResult<Void>> renewing = () -> {
+            ProposalOutcome outcome = proposals.propose(renewal);
+            return outcome.isApplied()
+                    ? ActionResult.done()
+                    : ActionResult.failed("a majority did not confirm the paused lease: " + outcome);
+        };
+        return run(PROMOTING, false, renewing, result -> {
+            if (result instanceof ActionResult.Done<Void>) {
+                memory.pausedLeaseConfirmed(epoch);
+            }
         });
     }
 
@@ -405,10 +433,13 @@ final class NodeActions {
      * server.
      */
     private boolean restart(NodeView view) {
-        if (view.server().process().isPrimary()) {
+        if (view.state().lease().map(Lease::holder).equals(Optional.of(parts.self()))) {
             memory.markRestartInPlace();
         }
         requests.markStarted();
+        if (view.server().process() == ServerProcess.DOWN && requests.skipStop()) {
+            return true;
+        }
         Supplier<ActionResult<Void>> stopping = requests.stopping(parts.server(), operations::stopYielding);
         return run(RESTARTING, false, operations.yielding(stopping), requests::stopped);
     }

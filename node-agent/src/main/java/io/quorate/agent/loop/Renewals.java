@@ -254,8 +254,7 @@ final class Renewals {
     }
 
     private static boolean mayChooseDuration(ClusterState state) {
-        return state.formatVersion() >= ClusterCommand.RENEWAL_FORMAT
-                && !state.pause().blocksLeaseChanges();
+        return state.formatVersion() >= ClusterCommand.RENEWAL_FORMAT && !state.isLeasePaused();
     }
 
     void send(Lease lease, ClusterSettings settings, Optional<WalPosition> position) {

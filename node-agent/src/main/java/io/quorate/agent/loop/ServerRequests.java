@@ -126,6 +126,17 @@ final class ServerRequests {
     }
 
     /**
+     * Continues the restart of a server that is already down, and not because this request stopped it. Returns false if
+     * the restart has a task, which relies on a clean shutdown.
+     */
+    boolean skipStop() {
+        memory.requirePromotion();
+        memory.clearFailure();
+        isComingBack = whileDown.isEmpty();
+        return isComingBack;
+    }
+
+    /**
      * Runs a checkpoint and stops the server. A server that does not shut down cleanly is killed, because it will be
      * restarted anyway.
      */

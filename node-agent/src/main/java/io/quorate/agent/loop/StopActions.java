@@ -1,16 +1,21 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.events.Note;
 import io.quorate.agent.loop.StandbyActions.Runner;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
 import io.quorate.consensus.model.ClusterRelease;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -21,6 +26,8 @@ final class StopActions {
      * next agent.
      */
     private static final Set<OperationCode> ABORTED_OPERATIONS = Set.of(OperationCode.CLONE, OperationCode.START);
+
+    private static final StopLimit CLUSTER_STOP = StopLimit.withoutProgress(Duration.ofMinutes(1));
 
     private final NodeParts parts;
     private final LoopMemory memory;
@@ -33,6 +40,7 @@ final class StopActions {
     private final DetachOperation detach;
     private Optional<StopOperation.Request> request = Optional.empty();
     private boolean isDone;
+    private boolean isClusterStopped;
 
     /**
      * Creates the actions.
@@ -74,14 +82,40 @@ final class StopActions {
             return;
         }
         operations.abortIfAbortable();
-        Optional<Operation> currentOperation = memory.view().operation();
-        if (currentOperation
+        abortLongOperation();
+        memory.view().operation().ifPresent(name -> stopRequest.report("operation in progress: " + name.text()));
+    }
+
+    /** Aborts a long operation and returns true, if the cluster has been stopped since the last call. */
+    boolean interruptForClusterStop(ClusterState state) {
+        boolean isNew = state.pause().isStopped() && !isClusterStopped;
+        isClusterStopped = state.pause().isStopped();
+        if (isNew) {
+            abortLongOperation();
+        }
+        return isNew;
+    }
+
+    private void abortLongOperation() {
+        if (memory.view()
+                .operation()
                 .map(Operation::code)
                 .filter(ABORTED_OPERATIONS::contains)
                 .isPresent()) {
             operations.abort();
         }
-        currentOperation.ifPresent(name -> stopRequest.report("operation in progress: " + name.text()));
+    }
+
+    /** Shuts the server down for a stop of the whole cluster. The agent keeps running. */
+    boolean shutDownWithCluster(NodeView view) {
+        Consumer<Operation> phase = current -> wake.post(() -> memory.describeOperation(current));
+        Consumer<String> report = what -> parts.journal()
+                .note(Note.requested(
+                        view.state().lastEpoch(), what, view.state().pause().requestedBy()));
+        StopOperation.Request stopRequest = new StopOperation.Request(
+                new Stopwatch(parts.nanoTime()), CLUSTER_STOP, report, new CompletableFuture<>());
+        StopOperation stop = new StopOperation(parts, proposals, view, statuses, stopRequest, phase, onStopped);
+        return runner.run(OperationCode.STOP.operation(), false, stop::runWithCluster, result -> {});
     }
 
     /** Returns true if no server process is left and none may be started. */

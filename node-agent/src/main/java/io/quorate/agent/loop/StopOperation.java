@@ -125,9 +125,18 @@ final class StopOperation {
         request.report(wasRunning ? "PostgreSQL has stopped" : "PostgreSQL was not running");
         if (state().pause().kind() == PauseState.Kind.PAUSED) {
             request.report(
-                    "the cluster is paused: PostgreSQL will not start on this node again until you run 'clusterctl resume'");
+                    state().pause().isStopped()
+                            ? "the cluster is stopped: PostgreSQL will not start on this node again until you run 'clusterctl start'"
+                            : "the cluster is paused: PostgreSQL will not start on this node again until you run 'clusterctl resume'");
         }
         return parts.server().restoreFence(SHORT);
+    }
+
+    /** Stops the server as part of a stop of the whole cluster, in which no node takes over. */
+    ActionResult<Void> runWithCluster() {
+        return shutDown() instanceof ActionResult.Failed<Void> failed
+                ? failed
+                : parts.server().restoreFence(SHORT);
     }
 
     private boolean isHolder() {
@@ -182,7 +191,7 @@ final class StopOperation {
     }
 
     private Optional<Switchover> begin() {
-        Preflight checked = SwitchoverPreflight.check(cluster, Optional.empty());
+        Preflight checked = SwitchoverPreflight.checkAutomatic(cluster, Optional.empty());
         if (checked instanceof Preflight.Refused refused) {
             request.report("no other node can take over: " + String.join("; ", refused.reasons()));
             return Optional.empty();
@@ -331,8 +340,12 @@ final class StopOperation {
         if (state().lease().filter(lease -> lease.isHeldBy(parts.self(), epoch)).isEmpty()) {
             return;
         }
+        boolean isWithCluster = view.state().pause().isStopped();
         ProposalOutcome outcome = new FinalRelease(parts, proposals, epoch)
-                .send(Optional.of(end).filter(this::isHeldElsewhere), Optional.empty(), "the node was stopped");
+                .send(
+                        Optional.of(end).filter(this::isHeldElsewhere),
+                        Optional.of(parts.self()).filter(self -> isWithCluster),
+                        isWithCluster ? "the cluster was stopped" : "the node was stopped");
         String otherwise = state().release().isPresent()
                 ? "the cluster is being detached, which continues when this agent is started again, unless you run 'clusterctl detach --cancel'"
                 : "could not confirm that the lease was released; it will expire on its own";

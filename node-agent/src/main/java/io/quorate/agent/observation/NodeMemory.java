@@ -42,6 +42,7 @@ import java.util.Optional;
  *     was changed since
  * @param port the state of the server's TCP port
  * @param request the operator's pending request for the server
+ * @param isRequestUnfinished whether this node still has work to do for an operator's request, which a pause allows
  * @param isStopping whether the node is being stopped permanently
  * @param detectorResult the failure detector's findings about the lease holder, or about the other nodes
  */
@@ -72,6 +73,7 @@ public record NodeMemory(
         Optional<UpstreamAnswer> upstreamAnswer,
         TcpPort port,
         ServerRequest request,
+        boolean isRequestUnfinished,
         boolean isStopping,
         DetectorResult detectorResult) {
 

@@ -196,8 +196,10 @@ public final class RunningOperations implements AutoCloseable {
         ClusterView view = views.get();
         // The switchover for a full disk is never refused, and a coordinator may have had an outdated status.
         for (RunningOperation recorded : ClusterOperations.recorded(view)) {
+            OperationKind kind = recorded.kind().orElseThrow();
             cancelIf(
-                    entry -> conflict(recorded.kind().orElseThrow(), entry, Conflict.REFUSED),
+                    entry -> conflict(kind, entry, Conflict.REFUSED)
+                            || (kind == OperationKind.CLUSTER_STOP && conflict(kind, entry, Conflict.CANCELS)),
                     "because of " + recorded.summary());
         }
         Optional<Epoch> lease = ownLease(view.state()).filter(epoch -> mayWrite);

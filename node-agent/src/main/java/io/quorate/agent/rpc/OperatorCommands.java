@@ -122,7 +122,9 @@ public final class OperatorCommands {
         if (command instanceof PauseCluster pause) {
             journal.note(Note.requested(
                     epoch,
-                    "paused the cluster: automatic actions, including failover, are disabled",
+                    pause.isStop()
+                            ? "stopped the cluster: PostgreSQL shuts down on all nodes"
+                            : "paused the cluster: automatic actions, including failover, are disabled",
                     pause.requestedBy()));
         } else if (command instanceof ResumeCluster resume) {
             journal.note(Note.requested(epoch, "resumed the cluster", resume.requestedBy()));

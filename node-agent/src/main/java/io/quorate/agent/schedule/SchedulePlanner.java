@@ -1,6 +1,7 @@
 package io.quorate.agent.schedule;
 
 import io.quorate.agent.api.StatusAnswer;
+import io.quorate.agent.decision.operator.ClusterConditions;
 import io.quorate.agent.decision.operator.OperationConflicts;
 import io.quorate.agent.decision.operator.Preflight;
 import io.quorate.agent.decision.operator.RestartPreflight;
@@ -95,6 +96,10 @@ record SchedulePlanner(ClusterView view, ClusterStatus status, Survey survey) {
 
     /** Returns the reasons for which the immediate command would refuse the step now. */
     List<String> refusals(ScheduledTask task, Step step) {
+        List<String> paused = ClusterConditions.refusalsIfPaused(view);
+        if (!paused.isEmpty()) {
+            return paused;
+        }
         if (!step.isSwitchover()) {
             List<String> conflicts = OperationConflicts.refusals(view, OperationKind.RESTART, step.node());
             return conflicts.isEmpty()

@@ -129,9 +129,16 @@ final class ServerCallsTest {
     }
 
     @Test
-    void nothing_is_restarted_in_a_pause_without_a_primary_or_on_a_witness() {
+    void a_restart_is_accepted_in_a_pause() {
         agent.setCluster(healthy().pause(PauseState.Kind.PAUSED));
-        assertThat(refusal(RESTART)).isEqualTo("the cluster is paused: run 'clusterctl resume' first");
+
+        agent.call().restartServer(RESTART);
+
+        assertThat(agent.serverRequests).containsExactly(ServerRequest.RESTART);
+    }
+
+    @Test
+    void nothing_is_restarted_without_a_primary_or_on_a_witness() {
         agent.setCluster(healthy().withoutHolder(false));
         assertThat(refusal(RESTART))
                 .isEqualTo("the cluster has no primary, and the election of a new one may need node-b");

@@ -106,6 +106,25 @@ final class FactSpace {
             visitEager(visitor);
             visitCrashed(renewals, visitor);
             visitPort(visitor);
+            visitPaused(others, visitor);
+        }
+
+        /** Visits a stopped cluster, and a node that is finishing a request in a pause. */
+        private void visitPaused(List<FactSet> others, Consumer<NodeFacts> visitor) {
+            boolean isRestartWhileDown = server == Server.DOWN && request == ServerRequest.REINIT;
+            for (FactSet facts : others) {
+                if (!facts.has(Fact.PAUSED) || facts.has(Fact.REWIND_TRIED) || facts.has(Fact.SLOTS_DUE)) {
+                    continue;
+                }
+                FactSet unfinished = facts.with(Fact.REQUEST_UNFINISHED, true);
+                visitor.accept(with(Renewal.NOT_DUE, Receiver.CUT, Lineage.NOT_TOLD, unfinished));
+                visitor.accept(with(
+                        Renewal.NOT_DUE, Receiver.CUT, Lineage.NOT_TOLD, unfinished.with(Fact.CLUSTER_STOPPED, true)));
+                if (isRestartWhileDown) {
+                    visitor.accept(new BaseCase(standing, server, guard, work, identity, ServerRequest.RESTART)
+                            .with(Renewal.NOT_DUE, Receiver.CUT, Lineage.NOT_TOLD, unfinished));
+                }
+            }
         }
 
         private void visitPort(Consumer<NodeFacts> visitor) {

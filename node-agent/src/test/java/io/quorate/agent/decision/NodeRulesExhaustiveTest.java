@@ -37,7 +37,7 @@ class NodeRulesExhaustiveTest {
         everywhere((facts, action) -> {
             boolean promotes = action == NodeAction.PROMOTE || action == NodeAction.INITIALISE;
             boolean mustKill = facts.isWritable() && !facts.standing().mayWrite();
-            return !(promotes && facts.standing() != Standing.MINE_SAFE)
+            return !(promotes && facts.standing() != Standing.MINE_SAFE && !isRequestedInPause(facts))
                     && (!mustKill || action == NodeAction.END_AT_ONCE || action == NodeAction.FENCE_AND_EXIT);
         });
     }
@@ -47,8 +47,8 @@ class NodeRulesExhaustiveTest {
         everywhere((facts, action) -> action != NodeAction.START_AS_PRIMARY
                 || (facts.is(Fact.MAY_KEEP_TIMELINE)
                         && facts.server() == Server.DOWN
-                        && facts.standing() == Standing.MINE_SAFE
-                        && facts.guard() == Guard.ARMED
+                        && ((facts.standing() == Standing.MINE_SAFE && facts.guard() == Guard.ARMED)
+                                || isRequestedInPause(facts))
                         && !facts.cannotBePrimary()));
     }
 
@@ -60,7 +60,8 @@ class NodeRulesExhaustiveTest {
     @Test
     void a_node_promotes_and_renews_only_with_a_running_guard() {
         everywhere((facts, action) -> switch (action) {
-            case PROMOTE -> facts.guard() == Guard.ARMED && facts.receiver() == Receiver.CUT;
+            case PROMOTE ->
+                (facts.guard() == Guard.ARMED || isRequestedInPause(facts)) && facts.receiver() == Receiver.CUT;
             case RENEW, RENEW_TO_RESUME -> facts.guard() != Guard.DEAD && facts.allowsRenewal();
             default -> true;
         });
@@ -119,13 +120,41 @@ class NodeRulesExhaustiveTest {
     void a_paused_cluster_starts_no_operation_but_what_a_running_primary_needs_to_serve_or_to_stay_fenced() {
         everywhere((facts, action) -> !facts.is(Fact.PAUSED)
                 || facts.is(Fact.STOPPING)
+                || (facts.is(Fact.REQUEST_UNFINISHED) && !facts.is(Fact.CLUSTER_STOPPED))
                 || switch (action) {
+                    case SHUT_DOWN -> facts.is(Fact.CLUSTER_STOPPED);
                     case KEEP_SYNC, ADMIT_CLIENTS -> facts.server() == Server.PRIMARY;
                     case RESTORE_FENCE -> facts.isPrimary() && !facts.is(Fact.FENCE_STANDS);
                     case FOLLOW -> facts.is(Fact.PROMISE_VOID);
                     case RELOAD -> facts.request() == ServerRequest.RELOAD;
                     default -> !action.isLong();
                 });
+    }
+
+    /** Returns true for a holder whose lease and guard are paused, and that is finishing an operator's request. */
+    private static boolean isRequestedInPause(NodeFacts facts) {
+        return facts.standing() == Standing.MINE_PAUSED
+                && facts.guard() == Guard.PAUSED
+                && facts.is(Fact.REQUEST_UNFINISHED)
+                && !facts.is(Fact.CLUSTER_STOPPED)
+                && !facts.cannotBePrimary();
+    }
+
+    @Test
+    void a_paused_lease_is_released_only_for_a_requested_switchover_or_a_stop() {
+        everywhere((facts, action) -> facts.standing() != Standing.MINE_PAUSED
+                || switch (action) {
+                    case RELEASE, SHUT_DOWN -> facts.is(Fact.CLUSTER_STOPPED);
+                    case HAND_OVER -> facts.is(Fact.HANDOVER_ASKED);
+                    default -> true;
+                });
+    }
+
+    @Test
+    void a_standby_is_shut_down_with_the_cluster_only_when_no_node_holds_the_lease() {
+        everywhere((facts, action) -> action != NodeAction.SHUT_DOWN
+                || facts.standing() == Standing.MINE_PAUSED
+                || facts.standing() == Standing.VACANT);
     }
 
     @Test
@@ -297,7 +326,7 @@ class NodeRulesExhaustiveTest {
     void a_server_is_restarted_only_when_an_operator_asks_and_never_one_that_an_election_waits_for() {
         everywhere((facts, action) -> action != NodeAction.RESTART
                 || (facts.request() == ServerRequest.RESTART
-                        && (facts.standing() == Standing.MINE_SAFE || facts.standing() == Standing.OTHERS)));
+                        && (facts.hasUsableLease() || facts.standing() == Standing.OTHERS)));
     }
 
     @Test

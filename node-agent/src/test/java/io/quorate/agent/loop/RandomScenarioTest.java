@@ -224,7 +224,13 @@ class RandomScenarioTest {
     private void switchOver(LoopNode to) {
         Optional<NodeId> from = cluster.state().lease().map(Lease::holder);
         long id = cluster.state().lastSwitchoverId() + 1;
-        submit(new BeginSwitchover(id, Switchover.Kind.SWITCHOVER, from, to.id(), "a test"));
+        submit(new BeginSwitchover(
+                id,
+                Switchover.Kind.SWITCHOVER,
+                from,
+                to.id(),
+                "a test",
+                cluster.state().pause().blocksLeaseChanges()));
     }
 
     private void submit(ClusterCommand command) {

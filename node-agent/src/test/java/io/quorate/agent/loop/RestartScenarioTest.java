@@ -8,9 +8,11 @@ import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
+import io.quorate.consensus.command.ClusterCommand.ChangeMember;
 import io.quorate.consensus.command.ClusterCommand.PauseCluster;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
+import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 import java.util.List;
@@ -191,12 +193,17 @@ class RestartScenarioTest {
     }
 
     @Test
-    void in_a_pause_a_server_reads_its_configuration_and_is_not_restarted() {
+    void in_a_pause_a_server_reads_its_configuration_and_a_request_that_cannot_start_is_abandoned() {
         cluster.propose(new PauseCluster("a test"));
         cluster.settle();
 
         var reload = cluster.a().order(ServerRequest.RELOAD);
         cluster.passUntil(SOON, "node-a has read its configuration", () -> isDone(reload));
+        cluster.propose(new ChangeMember(Member.Change.of(cluster.b().id()).withMaintenance(true), "a test"));
+        cluster.passUntil(
+                SOON,
+                "node-b is in maintenance",
+                () -> cluster.state().isInMaintenance(cluster.b().id()));
         var restart = cluster.b().order(ServerRequest.RESTART);
         cluster.settle();
         var second = cluster.b().order(ServerRequest.RELOAD);

@@ -11,7 +11,6 @@ import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
-import io.quorate.consensus.model.PauseState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -216,7 +215,7 @@ final class SafetyCheck implements ServerEvents {
     }
 
     private boolean isResuming() {
-        return newest.get().pause().kind() != PauseState.Kind.RUNNING;
+        return newest.get().isLeasePaused();
     }
 
     private boolean isHolder(NodeId node) {

@@ -2,7 +2,6 @@ package io.quorate.agent.simulation;
 
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
-import io.quorate.consensus.model.PauseState;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -24,7 +23,7 @@ final class DeadlineWithinLease implements Invariant {
     public void check() {
         ClusterState state = world.newest();
         Optional<Lease> held = state.lease();
-        if (held.isEmpty() || state.pause().kind() != PauseState.Kind.RUNNING) {
+        if (held.isEmpty() || state.isLeasePaused()) {
             renewals = -1;
             return;
         }

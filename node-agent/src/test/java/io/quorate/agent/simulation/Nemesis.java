@@ -239,8 +239,13 @@ final class Nemesis {
     private void switchOver(Host to) {
         ClusterState state = world.newest();
         Optional<NodeId> from = state.lease().map(Lease::holder);
-        world.submit(
-                new BeginSwitchover(state.lastSwitchoverId() + 1, Switchover.Kind.SWITCHOVER, from, to.id(), "a test"));
+        world.submit(new BeginSwitchover(
+                state.lastSwitchoverId() + 1,
+                Switchover.Kind.SWITCHOVER,
+                from,
+                to.id(),
+                "a test",
+                state.pause().blocksLeaseChanges()));
     }
 
     /** Proposes the format until it is in effect, because the Raft leader may lose the proposal. */

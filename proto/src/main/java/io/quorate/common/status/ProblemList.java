@@ -115,9 +115,11 @@ public final class ProblemList {
                 ? ProblemCode.STATUS_UNCONFIRMED.hint("")
                 : Hint.of(
                         "start the agents of " + missing + "; without a majority, "
-                                + (isPaused
-                                        ? "only the paused primary keeps running"
-                                        : "no node can remain or become the primary"),
+                                + (status.getPause().getStopped()
+                                        ? "'clusterctl start' cannot start the stopped cluster"
+                                        : isPaused
+                                                ? "only the paused primary keeps running"
+                                                : "no node can remain or become the primary"),
                         Hint.SHOW_AGENT_STATUS);
     }
 
@@ -146,6 +148,8 @@ public final class ProblemList {
                     // The other nodes have no data until the running server has been adopted.
                     .filter(state -> state != MemberState.STOPPED
                             || PendingAdoption.waitingNode(status).isEmpty())
+                    .filter(state -> state == MemberState.UNREACHABLE
+                            || !status.getPause().getStopped())
                     .flatMap(state -> fromState(name, state, member))
                     .ifPresent(problems::add);
         }

@@ -55,7 +55,8 @@ public final class WritablePrimary {
      */
     public static Optional<String> clusterObstacle(ClusterStatus status) {
         if (!status.hasLease()) {
-            return Optional.of("no primary: no node holds the lease");
+            return Optional.of(
+                    status.getPause().getStopped() ? "the cluster is stopped" : "no primary: no node holds the lease");
         }
         String holder = status.getLease().getHolder();
         if (!status.getPrimary().equals(holder)) {

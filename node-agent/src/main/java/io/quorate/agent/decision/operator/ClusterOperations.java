@@ -37,7 +37,18 @@ public final class ClusterOperations {
         ClusterState state = view.state();
         List<RunningOperation> all = new ArrayList<>();
         state.switchover().ifPresent(each -> all.add(switchover(view, each)));
-        if (state.pause().blocksLeaseChanges()) {
+        if (state.pause().isStopped()) {
+            String progress = state.lease().isPresent()
+                    ? "the primary is shutting down"
+                    : "PostgreSQL stays down until 'clusterctl start'";
+            all.add(entry(
+                    OperationKind.CLUSTER_STOP,
+                    "",
+                    "stop of the cluster",
+                    state.pause().requestedBy(),
+                    progress,
+                    false));
+        } else if (state.pause().blocksLeaseChanges()) {
             boolean isPaused = state.pause().kind() == PauseState.Kind.PAUSED;
             String progress = isPaused ? "failover is disabled until 'clusterctl resume'" : "resuming";
             all.add(entry(OperationKind.PAUSE, "", "pause", state.pause().requestedBy(), progress, isPaused));

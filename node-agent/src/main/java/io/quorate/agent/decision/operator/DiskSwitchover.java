@@ -33,7 +33,7 @@ public final class DiskSwitchover {
                 // Require a health report. An agent of an earlier version sends none, and its data volume may be just
                 // as full.
                 .filter(node -> health(view, node).filter(DiskSwitchover::isFit).isPresent())
-                .filter(node -> SwitchoverPreflight.check(view, Optional.of(node)) instanceof Preflight.Ready)
+                .filter(node -> SwitchoverPreflight.checkAutomatic(view, Optional.of(node)) instanceof Preflight.Ready)
                 .findFirst();
     }
 

@@ -110,7 +110,7 @@ final class MemberProblems {
     private static Stream<Finding> guardIsDown(ClusterView view, Member member, NodeStatus status) {
         boolean isHolder = view.holder().filter(member.id()::equals).isPresent();
         return when(
-                isHolder && !status.guardAlive() && !view.state().pause().blocksLeaseChanges(),
+                isHolder && !status.guardAlive() && !view.state().isLeasePaused(),
                 member,
                 ProblemCode.GUARD_DOWN,
                 "the node holds the lease, but its guard is not running");
@@ -123,6 +123,14 @@ final class MemberProblems {
         }
         if (status.state() != NodeState.STREAMING) {
             Finding finding = notStreaming(member.id(), status);
+            if (status.state() == NodeState.STOPPED
+                    && status.remarks().cause().isEmpty()
+                    && view.state().isLeasePaused()) {
+                String restart = "clusterctl restart " + member.id();
+                return Stream.of(finding.withHint(Hint.of(
+                        "the agent does not start PostgreSQL in a pause: run '" + restart + "' or 'clusterctl resume'",
+                        restart)));
+            }
             return Stream.of(status.isRewindRefused() ? finding.withHint(Hint.NONE) : finding);
         }
         return when(

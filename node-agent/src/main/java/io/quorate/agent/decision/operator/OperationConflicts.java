@@ -56,7 +56,7 @@ public final class OperationConflicts {
             13 rolling_restart    X  X  X  .  .  .  .  .  r  .  r  .  X  r  r  r  r  r  .  .  .  .  .  .  .
             14 switchover         X  X  X  c  c  c  .  c  n  .  n  .  .  r  r  r  r  r  .  .  .  .  .  .  .
             15 failover           c  c  c  c  c  c  .  c  .  .  .  .  .  r  r  r  r  r  .  .  .  .  .  .  .
-            16 pause              X  X  X  .  .  .  .  .  .  .  .  .  .  r  r  r  r  r  .  .  .  .  .  .  .
+            16 pause              .  .  .  .  .  .  .  .  .  .  .  .  .  r  r  r  r  r  .  .  .  .  .  .  .
             17 cluster_stop       X  X  X  c  c  c  .  c  .  .  .  .  .  r  r  r  r  r  .  .  .  .  .  .  .
             18 detach             X  X  X  c  c  c  .  c  n  .  .  .  X  r  r  r  r  r  .  .  r  .  .  .  .
             19 policy_change      .  .  .  .  .  .  .  .  .  .  .  .  .  r  r  r  r  r  r  .  .  .  .  .  .

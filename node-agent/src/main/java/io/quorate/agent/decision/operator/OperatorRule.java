@@ -41,6 +41,7 @@ public enum OperatorRule {
             "O10",
             "a policy change",
             "requires that it does not block commits, and that every guard is fast enough for the lease"),
+    STOP("O12", "a stop of the cluster", "requires that the primary's agent can shut down PostgreSQL"),
     DECLARE_DOWN(
             "O13",
             "a declaration that the primary's host is off",
@@ -83,6 +84,7 @@ public enum OperatorRule {
             case MEMBERS -> MemberRemoval.CONDITIONS;
             case SETTINGS -> SettingsChange.CONDITIONS;
             case PAUSE -> List.of(STATE);
+            case STOP -> ClusterStop.CONDITIONS;
             case RELEASE -> DetachPreflight.CONDITIONS;
             case POLICY -> PolicyChange.CONDITIONS;
             case DECLARE_DOWN -> DeclareDown.CONDITIONS;

@@ -6,9 +6,11 @@ import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.PauseState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -16,7 +18,15 @@ import java.util.Optional;
 
 /** Implements rule O01, which checks whether a switchover is possible now and selects its target. */
 public final class SwitchoverPreflight {
-    private static final Conditions<ClusterView> PRIMARY = ClusterConditions.ANY_CHANGE
+    private static final Conditions<ClusterView> PRIMARY = ClusterConditions.CHANGE_IN_PAUSE
+            .and(Condition.single(
+                    "in a pause, all agents support Raft log format " + ClusterCommand.PAUSE_FORMAT,
+                    view -> ClusterConditions.when(
+                            view.state().pause().kind() == PauseState.Kind.PAUSED
+                                    && view.state().formatVersion() < ClusterCommand.PAUSE_FORMAT,
+                            "the cluster is paused, and a switchover in a pause requires Raft log format "
+                                    + ClusterCommand.PAUSE_FORMAT + ", but the cluster uses format "
+                                    + view.state().formatVersion() + ": run 'clusterctl resume' first")))
             .and(Condition.single("the cluster has a primary that responds", SwitchoverPreflight::primary))
             .and(ClusterConditions.PRIMARY_HAS_PROGRAMS);
 
@@ -57,6 +67,12 @@ public final class SwitchoverPreflight {
             return new Preflight.Refused(refusals);
         }
         return target.isPresent() ? checkTarget(Target.of(view, target.get())) : chooseBestTarget(view);
+    }
+
+    /** Works like {@link #check} for a switchover that no operator is requesting now, which a pause forbids. */
+    public static Preflight checkAutomatic(ClusterView view, Optional<NodeId> target) {
+        List<String> refusals = ClusterConditions.refusalsIfPaused(view);
+        return refusals.isEmpty() ? check(view, target) : new Preflight.Refused(refusals);
     }
 
     private static Optional<String> primary(ClusterView view) {

@@ -9,7 +9,7 @@ import java.util.Optional;
 /** The PostgreSQL server of the node that an operator request targets. */
 public record TargetServer(ClusterView view, NodeId node) {
     /** The conditions for any request that stops the server. */
-    static final Conditions<TargetServer> CONDITIONS = ClusterConditions.ANY_CHANGE
+    static final Conditions<TargetServer> CONDITIONS = ClusterConditions.CHANGE_IN_PAUSE
             .<TargetServer>within(TargetServer::view)
             .and(Condition.single(
                     "the node is a member that runs PostgreSQL, and maintenance has not been requested for it",

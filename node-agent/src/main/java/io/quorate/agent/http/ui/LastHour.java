@@ -66,7 +66,7 @@ final class LastHour {
                 .keySet()
                 .forEach(node -> view.lagOf(node).ifPresent(lag -> record(uptime, Series.LAG_BYTES, Math.max(0, lag))));
         view.holder()
-                .filter(holder -> !view.state().pause().blocksLeaseChanges())
+                .filter(holder -> !view.state().isLeasePaused())
                 .flatMap(view::fresh)
                 .flatMap(NodeStatus::leaseReport)
                 .flatMap(LeaseReport::lastRoundTrip)
