@@ -325,7 +325,7 @@ public final class ClusterClient implements AutoCloseable {
                 after(timeout));
     }
 
-    /** Disables automatic actions such as failover. Pausing a cluster that is already paused is not an error. */
+    /** Disables automatic actions such as failover. The request is refused if the cluster is already paused. */
     public Outcome<PauseState> pause(String requestedBy, Duration timeout) {
         PauseRequest request =
                 PauseRequest.newBuilder().setRequestedBy(requestedBy).build();
@@ -339,6 +339,28 @@ public final class ClusterClient implements AutoCloseable {
     public Outcome<PauseState> resume(String requestedBy, Duration timeout) {
         ResumeRequest request =
                 ResumeRequest.newBuilder().setRequestedBy(requestedBy).build();
+        return command(ClusterServiceGrpc.getResumeMethod(), request, timeout).map(ResumeReply::getPause);
+    }
+
+    /**
+     * Records that PostgreSQL must shut down on all nodes, and returns before it has. Check first that the cluster uses
+     * Raft log format 8, because an earlier agent only pauses the cluster.
+     */
+    public Outcome<PauseState> stop(String requestedBy, boolean isDryRun, Duration timeout) {
+        PauseRequest request = PauseRequest.newBuilder()
+                .setRequestedBy(requestedBy)
+                .setStop(true)
+                .setDryRun(isDryRun)
+                .build();
+        return command(ClusterServiceGrpc.getPauseMethod(), request, timeout).map(PauseReply::getPause);
+    }
+
+    /** Ends a {@link #stop}, and returns before the cluster has a primary. */
+    public Outcome<PauseState> start(String requestedBy, Duration timeout) {
+        ResumeRequest request = ResumeRequest.newBuilder()
+                .setRequestedBy(requestedBy)
+                .setStart(true)
+                .build();
         return command(ClusterServiceGrpc.getResumeMethod(), request, timeout).map(ResumeReply::getPause);
     }
 

@@ -92,7 +92,8 @@ final class ClusterChecks {
         return switch (status.getPause().getKind()) {
             case KIND_RUNNING -> Judgement.ok("automatic actions are enabled");
             case KIND_PAUSED ->
-                Judgement.warning("paused" + (by.isEmpty() ? "" : " by " + by) + ": no automatic failover");
+                Judgement.warning((status.getPause().getStopped() ? "stopped" : "paused")
+                        + (by.isEmpty() ? "" : " by " + by) + ": no automatic failover");
             case KIND_RESUMING -> Judgement.warning("resuming: no automatic failover yet");
             case KIND_UNSPECIFIED, UNRECOGNIZED ->
                 Judgement.unknown("could not determine whether the cluster is paused");

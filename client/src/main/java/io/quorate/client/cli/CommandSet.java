@@ -15,6 +15,8 @@ import io.quorate.client.primary.DeclareDownCommand;
 import io.quorate.client.primary.FailoverCommand;
 import io.quorate.client.primary.PauseCommand;
 import io.quorate.client.primary.ResumeCommand;
+import io.quorate.client.primary.StartCommand;
+import io.quorate.client.primary.StopCommand;
 import io.quorate.client.primary.SwitchoverCommand;
 import io.quorate.client.recovery.RecoverQuorumCommand;
 import io.quorate.client.retained.RetainedCommand;
@@ -57,6 +59,8 @@ final class CommandSet {
                     "access",
                     "reload",
                     "restart",
+                    "stop",
+                    "start",
                     "upgrade-server"),
             CommandGroup.of("Cluster membership", "member", "reinit", "detach"),
             CommandGroup.of("Backup and recovery", "backup", "restore", "retained", "recover-quorum"),
@@ -143,6 +147,8 @@ final class CommandSet {
             case "pause" -> new PauseCommand(invocation);
             case "resume" -> new ResumeCommand(invocation);
             case "declare-down" -> new DeclareDownCommand(invocation);
+            case "stop" -> new StopCommand(invocation);
+            case "start" -> new StartCommand(invocation);
             case "history" -> new HistoryCommand(invocation);
             case "events" -> new EventsCommand(invocation);
             case "explain" -> new ExplainCommand(invocation);

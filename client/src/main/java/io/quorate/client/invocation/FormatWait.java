@@ -24,23 +24,31 @@ public final class FormatWait {
     /** The first Raft log format for changing the policy, addresses and credentials, and for scheduled operations. */
     public static final int RECONFIGURATION_FORMAT = 7;
 
+    /** The first Raft log format for stopping the whole cluster. */
+    public static final int PAUSE_FORMAT = 8;
+
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration SILENT_AGENT_TIMEOUT = Duration.ofSeconds(3);
 
     private FormatWait() {}
 
+    /** Waits until the cluster uses {@link #RECONFIGURATION_FORMAT}. */
+    public static Outcome<ClusterStatus> await(Invocation invocation, ClusterClient client) {
+        return await(invocation, client, RECONFIGURATION_FORMAT);
+    }
+
     /**
-     * Waits until the cluster uses {@link #RECONFIGURATION_FORMAT}, and prints the reason whenever it changes. After a
+     * Waits until the cluster uses the given format, and prints the reason whenever it changes. After a
      * wait, {@code --timeout} starts again, so that the request is not sent with a deadline that is about to expire.
      *
      * @return Done with the current status, which may be unconfirmed; Refused if the time is up; or Unreached
      */
-    public static Outcome<ClusterStatus> await(Invocation invocation, ClusterClient client) {
+    public static Outcome<ClusterStatus> await(Invocation invocation, ClusterClient client, int format) {
         Timeouts limit = Timeouts.of(invocation.timeout(TIMEOUT));
         Outcome<ClusterStatus> answer = invocation.statusFirst(client, STATUS_TIMEOUT);
         if (!(answer instanceof Outcome.Done<ClusterStatus> first)
-                || obstacle(first.value()).isEmpty()) {
+                || obstacle(first.value(), format).isEmpty()) {
             return answer;
         }
         ProgressWait wait = invocation.fixedWait(limit.left());
@@ -54,10 +62,10 @@ public final class FormatWait {
         };
         ClusterStatus status = wait.until(
                 poll,
-                FormatWait::obstacle,
+                each -> obstacle(each, format),
                 reason -> invocation.progress("clusterctl: " + reason + "; waiting for up to "
                         + limit.left().plusMillis(999).toSeconds() + " s"));
-        Optional<String> reason = obstacle(status).map(text -> text + "; nothing was changed");
+        Optional<String> reason = obstacle(status, format).map(text -> text + "; nothing was changed");
         if (reason.isPresent()) {
             return status.getSource() == StatusSource.STATUS_SOURCE_QUORUM
                     ? new Outcome.Refused<>(reason.get())
@@ -69,14 +77,18 @@ public final class FormatWait {
 
     /** Returns why the cluster does not use {@link #RECONFIGURATION_FORMAT} yet, or empty if it does. */
     public static Optional<String> obstacle(ClusterStatus status) {
-        if (status.getFormatVersion() >= RECONFIGURATION_FORMAT) {
-            return Optional.empty();
-        }
-        return Optional.of("this command requires that all agents support Raft log format " + RECONFIGURATION_FORMAT
-                + ": " + remedy(status));
+        return obstacle(status, RECONFIGURATION_FORMAT);
     }
 
-    private static String remedy(ClusterStatus status) {
+    private static Optional<String> obstacle(ClusterStatus status, int format) {
+        if (status.getFormatVersion() >= format) {
+            return Optional.empty();
+        }
+        return Optional.of("this command requires that all agents support Raft log format " + format + ": "
+                + remedy(status, format));
+    }
+
+    private static String remedy(ClusterStatus status, int format) {
         if (status.getMembersCount() == 0) {
             return "the cluster has not been created yet";
         }
@@ -88,7 +100,7 @@ public final class FormatWait {
                     + ", and check the others with 'clusterctl version'";
         }
         List<String> steps = new ArrayList<>();
-        String outdated = names(status, FormatWait::isOutdated);
+        String outdated = names(status, member -> isOutdated(member, format));
         if (!outdated.isEmpty()) {
             steps.add("upgrade the agent on " + outdated);
         }
@@ -96,15 +108,15 @@ public final class FormatWait {
         if (!held.isEmpty()) {
             steps.add("end the trial period with 'quorate-agent hold-format --end' on " + held);
         }
-        String unreachable = names(status, member -> !member.getReachable() && !isOutdated(member));
+        String unreachable = names(status, member -> !member.getReachable() && !isOutdated(member, format));
         if (!unreachable.isEmpty()) {
             steps.add("start the unreachable agent on " + unreachable);
         }
         return steps.isEmpty() ? "they do, but the cluster has not switched to it yet" : String.join(", and ", steps);
     }
 
-    private static boolean isOutdated(MemberStatus member) {
-        return member.hasStatus() && member.getStatus().getKnownFormat() < RECONFIGURATION_FORMAT && !isHeld(member);
+    private static boolean isOutdated(MemberStatus member, int format) {
+        return member.hasStatus() && member.getStatus().getKnownFormat() < format && !isHeld(member);
     }
 
     private static boolean isHeld(MemberStatus member) {

@@ -117,7 +117,9 @@ final class StatusHeader {
         String by = pause.getRequestedBy().isEmpty() ? "" : " by " + pause.getRequestedBy();
         String text = pause.getKind() == PauseState.Kind.KIND_RESUMING
                 ? "resuming: automatic actions start again with the lease holder's next renewal"
-                : "paused" + by + ": no automatic failover until 'clusterctl resume'";
+                : pause.getStopped()
+                        ? "stopped" + by + ": PostgreSQL stays down until 'clusterctl start'"
+                        : "paused" + by + ": no automatic failover until 'clusterctl resume'";
         return style.yellow(text);
     }
 
