@@ -2,12 +2,15 @@ package io.quorate.common;
 
 /** Names the way out for a cluster whose primary fails during a pause, in which its lease does not expire. */
 public final class PauseHints {
-    /** For a lease holder whose agent is running, and releases the lease or restarts PostgreSQL after a resume. */
-    public static final Hint SERVER_DOWN = Hint.of(
-            "run 'clusterctl resume': during a pause, PostgreSQL is not restarted automatically and no standby is promoted",
-            "clusterctl resume");
-
     private PauseHints() {}
+
+    /** Returns the hint for a lease holder whose agent is running, but whose server is not primary. */
+    public static Hint serverDown(String holder) {
+        return Hint.of(
+                "run 'clusterctl resume': during a pause, PostgreSQL is not restarted automatically and no standby is promoted;"
+                        + " to keep the pause, run 'clusterctl restart " + holder + " --in-place'",
+                "clusterctl resume");
+    }
 
     /** Returns the hint for a lease holder whose agent is unreachable. */
     public static Hint holderUnreachable(String holder, long epoch) {

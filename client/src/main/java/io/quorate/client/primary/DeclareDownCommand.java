@@ -151,6 +151,12 @@ public final class DeclareDownCommand implements Callable<Integer> {
                 .untilStatus(client, status -> obstacle(status, reply.getEpoch()), reason -> {});
         if (outcome instanceof Outcome.Done<ClusterStatus> done) {
             ClusterStatus status = done.value();
+            if (status.getPause().getStopped()) {
+                invocation.result(
+                        () -> json(reply, Optional.empty()),
+                        () -> declared(reply) + "; the cluster stays stopped until 'clusterctl start'\n");
+                return ExitCode.OK;
+            }
             invocation.result(
                     () -> json(reply, Optional.of(status)),
                     () -> status.getPrimary() + " is the primary of epoch " + status.getEpoch()
@@ -165,7 +171,8 @@ public final class DeclareDownCommand implements Callable<Integer> {
 
     private static Optional<String> obstacle(ClusterStatus status, long declaredEpoch) {
         WriteAvailability writes = WriteAvailability.of(status);
-        if (status.getEpoch() > declaredEpoch && writes.writes() == WriteAvailability.Writes.YES) {
+        if (status.getPause().getStopped()
+                || (status.getEpoch() > declaredEpoch && writes.writes() == WriteAvailability.Writes.YES)) {
             return Optional.empty();
         }
         return Optional.of(ProblemList.of(status).stream()

@@ -51,6 +51,7 @@ final class PauseCalls {
     }
 
     private CompletableFuture<ClusterState> pause(String requestedBy) {
+        Refusals.require(ClusterStop.resumeRefusal(views.now(), false).stream().toList());
         Refusals.require(OperationConflicts.refusals(views.now(), OperationKind.PAUSE));
         return apply(new PauseCluster(requestedBy));
     }

@@ -2,6 +2,7 @@ package io.quorate.common.status;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberKind;
+import io.quorate.proto.v1.PauseState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -35,13 +36,17 @@ public record RollingRestartPlan(
     public static RollingRestartPlan of(
             ClusterStatus status, Predicate<String> isChosen, boolean wantsInPlace, PendingSettings pending) {
         List<String> all = dataNodes(status);
-        Predicate<String> isPrimary = status.getPrimary()::equals;
+        // The server of a paused lease holder may be down, and can then only be restarted in place.
+        boolean isHolderDown =
+                status.getPrimary().isEmpty() && status.getPause().getKind() == PauseState.Kind.KIND_PAUSED;
+        Predicate<String> isPrimary = (isHolderDown ? status.getLease().getHolder() : status.getPrimary())::equals;
         List<String> standbys =
                 all.stream().filter(isChosen.and(isPrimary.negate())).toList();
         Optional<String> primary = all.stream().filter(isChosen.and(isPrimary)).findFirst();
         Set<String> lowered = primary.map(pending::lowered).orElse(Set.of());
         if (lowered.isEmpty()) {
-            return new RollingRestartPlan(standbys, primary, wantsInPlace || all.size() == 1, List.of(), lowered);
+            return new RollingRestartPlan(
+                    standbys, primary, wantsInPlace || isHolderDown || all.size() == 1, List.of(), lowered);
         }
         List<String> before =
                 standbys.stream().filter(pending::hasIndependentChanges).toList();

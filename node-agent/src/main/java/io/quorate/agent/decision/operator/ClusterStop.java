@@ -44,7 +44,7 @@ public final class ClusterStop {
     }
 
     /**
-     * Refuses a resume of a stopped cluster and a start of a paused one, so that neither command ends the other state
+     * Refuses a pause or a resume of a stopped cluster and a start of a paused one, so that neither command ends the other state
      * by accident.
      */
     public static Optional<String> resumeRefusal(ClusterView view, boolean isStart) {

@@ -29,8 +29,11 @@ public record DeclareDown(ClusterView view, NodeId node, Epoch epoch) {
             .then(Condition.single(
                     "the cluster is paused or resuming",
                     request -> when(
-                            !request.view.state().pause().blocksLeaseChanges(),
-                            "the cluster is not paused, so the lease of " + request.node
+                            !request.view.state().isLeasePaused(),
+                            (request.view.state().pause().blocksLeaseChanges()
+                                            ? "a switchover is in progress"
+                                            : "the cluster is not paused")
+                                    + ", so the lease of " + request.node
                                     + " expires automatically if that node is down: see 'clusterctl status'")))
             .then(Condition.checkedBy(
                     "every reachable agent",
@@ -58,7 +61,8 @@ public record DeclareDown(ClusterView view, NodeId node, Epoch epoch) {
     /**
      * Returns the commands to propose in this order, if there are no {@link #refusals}. The release completes the resume.
      * If it is not applied, the cluster stays resuming, and the declaration can be repeated. Only a renewal can otherwise
-     * complete a resume, so the renewal count keeps a late release from ending a lease that is no longer paused.
+     * complete a resume, so the renewal count keeps a late release from ending a lease that is no longer paused. A
+     * stopped cluster is not resumed, so that it stays stopped.
      */
     public List<ClusterCommand> commands(String requestedBy) {
         List<ClusterCommand> commands = new ArrayList<>();
@@ -66,7 +70,8 @@ public record DeclareDown(ClusterView view, NodeId node, Epoch epoch) {
                 .switchover()
                 .ifPresent(pending -> commands.add(
                         new ClusterCommand.EndSwitchover(pending.id(), false, node + " was declared down")));
-        if (view.state().pause().kind() == PauseState.Kind.PAUSED) {
+        if (view.state().pause().kind() == PauseState.Kind.PAUSED
+                && !view.state().pause().isStopped()) {
             commands.add(new ClusterCommand.ResumeCluster(requestedBy));
         }
         commands.add(new ClusterCommand.ReleaseLease(

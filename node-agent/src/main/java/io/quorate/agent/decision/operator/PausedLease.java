@@ -15,7 +15,7 @@ final class PausedLease {
     static Optional<Hint> ofUnreachableHolder(ClusterView view) {
         return view.state()
                 .lease()
-                .filter(lease -> view.state().pause().blocksLeaseChanges() && !view.isReachable(lease.holder()))
+                .filter(lease -> view.state().isLeasePaused() && !view.isReachable(lease.holder()))
                 .map(lease -> PauseHints.holderUnreachable(
                         lease.holder().name(), lease.epoch().number()));
     }
@@ -26,8 +26,8 @@ final class PausedLease {
                 .flatMap(view::fresh)
                 .flatMap(NodeStatus::operation)
                 .isPresent();
-        return view.state().pause().kind() == PauseState.Kind.PAUSED && !isOperating
-                ? Optional.of(PauseHints.SERVER_DOWN)
+        return view.state().leasePause() == PauseState.Kind.PAUSED && !isOperating
+                ? view.holder().map(holder -> PauseHints.serverDown(holder.name()))
                 : Optional.empty();
     }
 
