@@ -13,6 +13,7 @@ import io.quorate.client.invocation.SourceOptions;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.model.DataNodes;
 import io.quorate.client.output.ProgressLine;
+import io.quorate.client.server.ReinitProgress.Stage;
 import io.quorate.common.CloneOptions;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ReinitServerReply;
@@ -47,20 +48,7 @@ public final class ReinitCommand implements Callable<Integer> {
     /** Includes the time that the agent may take to list the backup repository and to measure the source. */
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(10);
 
-    /**
-     * How long the new standby must stream. The WAL receiver of a restored backup also streams for a moment before it
-     * reaches the end of a timeline, or before the primary reports that the WAL has been removed.
-     */
-    private static final Duration STABLE = Duration.ofSeconds(2);
-
-    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
     private static final Duration TIMEOUT = Duration.ofDays(1);
-    /**
-     * How long the status must show the rebuild as abandoned before that is reported. A status can be older than the
-     * request.
-     */
-    private static final Duration ABANDONED_AFTER = Duration.ofSeconds(5);
-
     private final Invocation invocation;
 
     @Spec
@@ -157,51 +145,57 @@ public final class ReinitCommand implements Callable<Integer> {
      * @param oldIncarnation the incarnation of the data directory that is being replaced
      */
     private ExitCode await(ClusterClient client, String oldIncarnation, Timeouts waiting) {
-        Optional<String> printed = Optional.empty();
-        Optional<String> missing;
-        Duration cloning = Duration.ZERO;
-        Duration nextProgress = Duration.ZERO;
-        Duration notStreaming = waiting.elapsed();
-        do {
-            Optional<ClusterStatus> now =
-                    client.status(waiting.requestTimeout(QUERY_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> done
-                            ? Optional.of(done.value())
-                            : Optional.empty();
-            missing = now.isPresent()
-                    ? ReinitProgress.missing(now.get(), node, oldIncarnation)
-                    : Optional.of("no agent is responding");
-            if (now.filter(status -> ReinitProgress.isAbandoned(status, node, oldIncarnation))
-                    .isEmpty()) {
-                cloning = waiting.elapsed();
-            } else if (waiting.elapsed().minus(cloning).compareTo(ABANDONED_AFTER) > 0) {
-                return printAbandoned(missing, waiting.elapsed().toMillis());
+        ProgressWait wait = invocation.fixedWait(waiting.left());
+        Watch watch = new Watch(oldIncarnation, waiting);
+        Watch last = wait.until(
+                () -> watch.poll(client, wait),
+                Watch::obstacle,
+                obstacle ->
+                        invocation.progress(ProgressLine.of(waiting.elapsed().toMillis(), "reinit", obstacle)));
+        Optional<String> missing = last.missing;
+        boolean hasFailed = missing.isPresent() && last.obstacle().isEmpty();
+        long elapsedMs = waiting.elapsed().toMillis();
+        invocation.result(() -> ReinitText.json(node, false, missing, elapsedMs), () -> {
+            if (!hasFailed) {
+                return ReinitText.result(node, missing, elapsedMs);
             }
-            if (missing.isPresent() && !missing.equals(printed)) {
-                printed = missing;
-                invocation.progress(ProgressLine.of(waiting.elapsed().toMillis(), "reinit", missing.get()));
-            }
-            Optional<String> progress = now.flatMap(status -> ProgressWait.noteOf(status, node));
-            if (progress.isPresent() && waiting.elapsed().compareTo(nextProgress) >= 0) {
-                nextProgress = waiting.elapsed().plus(PROGRESS_INTERVAL);
-                invocation.progress(ProgressLine.of(waiting.elapsed().toMillis(), "reinit", progress.get()));
-            }
-            notStreaming = missing.isPresent() ? waiting.elapsed() : notStreaming;
-        } while ((missing.isPresent() || waiting.elapsed().minus(notStreaming).compareTo(STABLE) < 0)
-                && waiting.pauseBeforeRetry());
-        return printResult(missing, waiting.elapsed().toMillis());
+            return last.stage == Stage.ABANDONED
+                    ? ReinitText.givenUp(node, missing.orElseThrow(), elapsedMs)
+                    : ReinitText.failed(node, missing.orElseThrow(), elapsedMs);
+        });
+        return missing.isEmpty() ? ExitCode.OK : hasFailed ? ExitCode.REFUSED : ExitCode.OUTCOME_UNKNOWN;
     }
 
-    private ExitCode printAbandoned(Optional<String> state, long elapsedMs) {
-        invocation.result(
-                () -> ReinitText.json(node, false, state, elapsedMs),
-                () -> ReinitText.givenUp(node, state.orElse(""), elapsedMs));
-        return ExitCode.REFUSED;
-    }
+    /** Tracks the stage of the rebuild, and since when it has lasted. */
+    private final class Watch {
+        private final String oldIncarnation;
+        private final Timeouts waiting;
+        private Optional<String> missing = Optional.empty();
+        private Stage stage = Stage.RUNNING;
+        private Duration since = Duration.ZERO;
 
-    private ExitCode printResult(Optional<String> missing, long elapsedMs) {
-        invocation.result(
-                () -> ReinitText.json(node, false, missing, elapsedMs),
-                () -> ReinitText.result(node, missing, elapsedMs));
-        return missing.isEmpty() ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN;
+        Watch(String oldIncarnation, Timeouts waiting) {
+            this.oldIncarnation = oldIncarnation;
+            this.waiting = waiting;
+        }
+
+        Watch poll(ClusterClient client, ProgressWait wait) {
+            Stage now = Stage.RUNNING;
+            missing = Optional.of("no agent is responding");
+            if (client.status(wait.requestTimeout(QUERY_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> done) {
+                wait.observe(done.value(), node);
+                missing = ReinitProgress.missing(done.value(), node, oldIncarnation);
+                now = ReinitProgress.stage(done.value(), node, oldIncarnation);
+            }
+            since = now == stage ? since : waiting.elapsed();
+            stage = now;
+            return this;
+        }
+
+        Optional<String> obstacle() {
+            return stage.isFinalAfter(waiting.elapsed().minus(since))
+                    ? Optional.empty()
+                    : Optional.of(missing.orElse(node + " is streaming"));
+        }
     }
 }

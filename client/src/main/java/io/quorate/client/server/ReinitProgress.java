@@ -1,5 +1,6 @@
 package io.quorate.client.server;
 
+import io.quorate.client.invocation.ProgressWait;
 import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
@@ -8,6 +9,8 @@ import io.quorate.common.status.MemberView;
 import io.quorate.common.status.NodeRemarks;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -16,6 +19,51 @@ import java.util.stream.Stream;
 public final class ReinitProgress {
 
     private ReinitProgress() {}
+
+    /** The stages of a rebuild. Each is final once it has lasted for its time, except for {@link #RUNNING}. */
+    enum Stage {
+        RUNNING(ChronoUnit.FOREVER.getDuration()),
+        /**
+         * The WAL receiver of a restored backup also streams for a moment before it reaches the end of a timeline, or
+         * before the primary reports that the WAL has been removed.
+         */
+        STREAMING(Duration.ofSeconds(2)),
+        /** The node still has its old data. A status can be older than the request. */
+        ABANDONED(Duration.ofSeconds(5)),
+        /** The new data cannot catch up. After a failover, the missing WAL may still reach the archive. */
+        STUCK(Duration.ofSeconds(15)),
+        REMOVED(Duration.ofSeconds(5));
+
+        private final Duration finalAfter;
+
+        Stage(Duration finalAfter) {
+            this.finalAfter = finalAfter;
+        }
+
+        boolean isFinalAfter(Duration time) {
+            return time.compareTo(finalAfter) >= 0;
+        }
+    }
+
+    static Stage stage(ClusterStatus status, String node, String oldIncarnation) {
+        Optional<MemberStatus> member = member(status, node);
+        if (member.isEmpty()) {
+            return Stage.REMOVED;
+        }
+        if (missing(status, node, oldIncarnation).isEmpty()) {
+            return Stage.STREAMING;
+        }
+        MemberView view = MemberView.of(member.get());
+        String incarnation = member.get().getStatus().getIncarnation();
+        if (incarnation.isEmpty() || view.isIn(MemberState.CLONING) || view.isIn(MemberState.UNREACHABLE)) {
+            return Stage.RUNNING;
+        }
+        if (incarnation.equals(oldIncarnation)) {
+            return Stage.ABANDONED;
+        }
+        boolean isAdvancing = ProgressWait.noteOf(status, node).isPresent();
+        return !isAdvancing && cloneFailures(status, member.get()).findAny().isPresent() ? Stage.STUCK : Stage.RUNNING;
+    }
 
     /**
      * Describes the state and the clone failures of a node whose rebuild has not finished.
@@ -50,19 +98,6 @@ public final class ReinitProgress {
                         && problem.getNode().equals(member.getMember().getName()))
                 .flatMap(problem -> LegacyText.cloneFailure(problem.getWhat()).stream());
         return Stream.concat(reported, withoutCode).distinct();
-    }
-
-    /**
-     * Returns true if the node has abandoned the rebuild: it is not cloning, and still has the data that was to be
-     * replaced.
-     */
-    public static boolean isAbandoned(ClusterStatus status, String node, String oldIncarnation) {
-        return member(status, node)
-                .filter(member -> !oldIncarnation.isEmpty()
-                        && member.getStatus().getIncarnation().equals(oldIncarnation))
-                .map(MemberView::of)
-                .filter(view -> !view.isIn(MemberState.CLONING) && !view.isIn(MemberState.UNREACHABLE))
-                .isPresent();
     }
 
     private static Optional<MemberStatus> member(ClusterStatus status, String node) {

@@ -49,6 +49,11 @@ public final class ReinitText {
                 + "; the node continues with its previous data (see 'clusterctl events')\n";
     }
 
+    /** Returns the result of a rebuild whose new data does not stream, as one line that ends with a line feed. */
+    static String failed(String node, String state, long elapsedMs) {
+        return "reinit of " + node + " failed after " + Durations.formatSeconds(elapsedMs) + ": " + state + "\n";
+    }
+
     /** Returns the result as a JSON object. */
     public static String json(String node, boolean isDryRun, Optional<String> missing, long elapsedMs) {
         return JsonText.of(json -> json.object(fields -> {

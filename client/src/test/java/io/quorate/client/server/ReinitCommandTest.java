@@ -80,6 +80,21 @@ class ReinitCommandTest {
     }
 
     @Test
+    void fails_when_the_new_data_cannot_catch_up() {
+        ClusterStatus.Builder stuck = status("00000000000000b2", NodeState.NODE_STATE_CATCHING_UP).toBuilder();
+        stuck.getMembersBuilder(1).getStatusBuilder().addProblems("cloning failed: the data cannot catch up");
+        agent.service().status(with(stuck.build()));
+
+        ClusterctlRunner.Result result = run("reinit", "n2", "--yes", "--timeout=25");
+
+        assertThat(result.out())
+                .startsWith("reinit of n2 failed after ")
+                .contains("cannot catch up")
+                .doesNotContain("previous data");
+        assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
+    }
+
+    @Test
     void a_timeout_reports_that_the_reinit_continues() {
         agent.service().status(with(status(OLD, NodeState.NODE_STATE_CLONING)));
 
