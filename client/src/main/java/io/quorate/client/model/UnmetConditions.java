@@ -1,16 +1,22 @@
 package io.quorate.client.model;
 
+import io.quorate.common.OperationCode;
+import io.quorate.common.ProblemCode;
 import io.quorate.common.status.MemberHealth;
 import io.quorate.common.status.MemberRole;
 import io.quorate.common.status.MemberState;
 import io.quorate.common.status.MemberView;
 import io.quorate.common.status.PausedPrimary;
 import io.quorate.common.status.PendingAdoption;
+import io.quorate.common.status.ProblemList;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
+import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.PauseState;
+import io.quorate.proto.v1.Problem;
 import io.quorate.proto.v1.StatusSource;
+import io.quorate.proto.v1.SyncMember;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -74,24 +80,68 @@ public final class UnmetConditions {
                         describeStates(member -> !member.isHealthy()),
                         otherPrimaries,
                         missingSynchronousStandby(),
+                        syncChange(),
+                        standbysBehind(),
                         standbyFaults(Optional.empty()))
                 .flatMap(texts -> texts);
     }
 
     /**
-     * Reports the streaming standbys while the primary has no synchronous standby yet. A standby starts streaming
-     * shortly before commits wait for it, and cannot take over until then.
+     * Reports the streaming standbys that the primary is about to make synchronous. Until then an election does not
+     * count on them. A standby that cannot be elected becomes synchronous only if there is no other.
      */
     private Stream<String> missingSynchronousStandby() {
-        boolean isAlone = status.getSettings().getDurability() != Durability.DURABILITY_ASYNC
-                && WritablePrimary.isEstablished(status)
-                && WritablePrimary.acknowledgements(status.getSync()) == 0;
+        if (status.getSettings().getDurability() == Durability.DURABILITY_ASYNC
+                || !WritablePrimary.isEstablished(status)) {
+            return Stream.empty();
+        }
+        List<String> synchronous = status.getSync().getMembersList().stream()
+                .map(SyncMember::getNode)
+                .toList();
         return status.getMembersList().stream()
-                .filter(member -> isAlone
-                        && MemberView.of(member).isIn(MemberState.STREAMING)
+                .filter(member -> MemberView.of(member).isIn(MemberState.STREAMING)
                         && !member.getMember().getNeverAcknowledges()
-                        && !member.getMember().getMaintenanceAsked())
+                        && !member.getMember().getMaintenanceAsked()
+                        && !synchronous.contains(member.getMember().getName())
+                        && (synchronous.isEmpty() || isElectable(member)))
                 .map(member -> member.getMember().getName() + " is not a synchronous standby yet");
+    }
+
+    private static boolean isElectable(MemberStatus member) {
+        return member.getMember().getPriority() > 0
+                && member.getStatus().getReplayDelay().isEmpty()
+                && member.getStatus().getNotElectable().isEmpty();
+    }
+
+    /** Reports a running change of the synchronous standbys, after which every standby has to reconnect. */
+    private Stream<String> syncChange() {
+        return status.getMembersList().stream()
+                .filter(member -> member.getMember().getName().equals(status.getPrimary()))
+                .filter(member ->
+                        member.getStatus().getOperationCode().equals(OperationCode.CHANGE_SYNCHRONOUS_STANDBYS.id()))
+                .map(member -> status.getPrimary() + " is changing the synchronous standbys");
+    }
+
+    /** Reports standbys that stream old WAL. They also reconnect at the end of every earlier timeline. */
+    private Stream<String> standbysBehind() {
+        Optional<Integer> timeline =
+                members.stream().filter(this::isPrimary).findFirst().flatMap(MemberView::timeline);
+        Stream<String> onEarlierTimeline = members.stream()
+                .filter(member -> member.isIn(MemberState.STREAMING))
+                .filter(member -> timeline.isPresent() && !member.timeline().equals(timeline))
+                .map(member -> member.name() + " has not reached the timeline of the primary");
+        return Stream.of(
+                        onEarlierTimeline,
+                        withProblem(ProblemCode.REPLICATION_LAG)
+                                .map(node -> node + " lags by more than max_lag_on_failover"),
+                        withProblem(ProblemCode.WRONG_UPSTREAM).map(node -> node + " does not stream from the primary"))
+                .flatMap(texts -> texts);
+    }
+
+    private Stream<String> withProblem(ProblemCode code) {
+        return ProblemList.of(status).stream()
+                .filter(problem -> problem.getCode().equals(code.id()))
+                .map(Problem::getNode);
     }
 
     private Stream<String> primary(Optional<String> node) {

@@ -32,7 +32,7 @@ import picocli.CommandLine.TypeConversionException;
         sortOptions = false,
         description = {
             "Wait until a majority of the voters confirms that the cluster is in the given state.",
-            "  healthy           the primary accepts writes, all standbys stream, all nodes are reachable",
+            "  healthy           the primary accepts writes, all standbys have caught up, all nodes are reachable",
             "  primary[=NODE]    a primary (or that node) accepts writes",
             "  epoch=N           a primary accepts writes in epoch N or later, as after a failover from N - 1",
             "  streaming[=NODE]  all standbys are (or that node is) streaming",

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.client.Statuses;
+import io.quorate.common.ProblemCode;
 import io.quorate.common.status.ProblemList;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
@@ -79,6 +80,37 @@ class UnmetConditionsTest {
         assertThat(missing("healthy", alone))
                 .containsExactly("n2 is not a synchronous standby yet", "n3 is not a synchronous standby yet");
         assertThat(missing("primary", alone)).isEmpty();
+    }
+
+    @Test
+    void a_cluster_is_not_healthy_while_a_streaming_standby_is_behind() {
+        ClusterStatus.Builder behind = Statuses.healthy()
+                .setMembers(2, Statuses.changeStatus(Statuses.standby("n3"), node -> node.setTimeline(1)))
+                .addProblems(ProblemList.problem("n2", ProblemCode.REPLICATION_LAG, "the replication lag is 80 MB"));
+
+        assertThat(missing("healthy", behind))
+                .containsExactly(
+                        "n3 has not reached the timeline of the primary", "n2 lags by more than max_lag_on_failover");
+        assertThat(missing("streaming", behind)).isEmpty();
+    }
+
+    /** The change that adds the standby makes all standbys reconnect. */
+    @Test
+    void a_cluster_is_not_healthy_before_the_last_change_of_its_synchronous_standbys() {
+        ClusterStatus.Builder before = Statuses.healthy()
+                .setSync(Statuses.sync(3, "n1", "n2"))
+                .setMembers(2, Statuses.changeRecord(Statuses.standby("n3"), record -> record.setPriority(50)));
+        ClusterStatus.Builder during = Statuses.healthy()
+                .setMembers(
+                        0,
+                        Statuses.changeStatus(
+                                Statuses.primary("n1"), node -> node.setOperationCode("change_synchronous_standbys")));
+
+        assertThat(missing("healthy", before)).containsExactly("n3 is not a synchronous standby yet");
+        assertThat(missing("healthy", during)).containsExactly("n1 is changing the synchronous standbys");
+        assertThat(missing("healthy", before.setMembers(2, Statuses.standby("n3"))))
+                .as("a standby with priority 0 is added only if it is needed")
+                .isEmpty();
     }
 
     @Test
