@@ -3,8 +3,10 @@ package io.quorate.deploy.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
@@ -91,6 +93,25 @@ final class BackupRepository implements AutoCloseable {
             List<String> words = List.of(NodeProcesses.commandLine(process).split("\0", -1));
             return words.contains("--stanza=" + stanza) && words.contains(command);
         });
+    }
+
+    /** Runs the steps while every listing of the backups hangs, because it opens a named pipe that has no writer. */
+    void whileListingHangs(Runnable steps) throws IOException, InterruptedException {
+        Path info = repository.resolve("backup/" + stanza + "/backup.info");
+        Path original = Files.move(info, info.resolveSibling("original"));
+        assertThat(new ProcessBuilder("mkfifo", "-m", "666", info.toString())
+                        .start()
+                        .waitFor())
+                .isZero();
+        try {
+            steps.run();
+        } finally {
+            // Opening and closing the pipe lets the programs that wait for it continue.
+            RandomAccessFile pipe = new RandomAccessFile(info.toFile(), "rw");
+            try (pipe) {
+                Files.move(original, info, StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
     }
 
     /** Simulates a mount that disappears or comes back. */

@@ -10,6 +10,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -81,6 +82,50 @@ class RejoinFaultsIT {
 
             cluster.awaitHealthy(STEP);
             assertThat(log.contains("CLONE")).as("%s", log.since()).isTrue();
+        }
+    }
+
+    @Test
+    void a_reinit_whose_repository_hangs_does_not_delay_a_failover() throws IOException, InterruptedException {
+        try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3));
+                BackupRepository repository = new BackupRepository(cluster)) {
+            repository.turnOn();
+            String former = cluster.awaitHealthy(STEP).primary().orElseThrow();
+            String standby = cluster.dataNamesExcept(former).get(0);
+
+            repository.whileListingHangs(() -> {
+                CompletableFuture<ProgramRun> reinit = CompletableFuture.supplyAsync(
+                        () -> cluster.run(STEP, "clusterctl", "reinit", standby, "--yes"));
+                cluster.await(
+                        "the checks run", STEP, status -> status.state(standby).equals("cloning"));
+                assertThat(cluster.isWithin(
+                                Duration.ofSeconds(5),
+                                status -> repository
+                                        .sql("SHOW synchronous_standby_names")
+                                        .contains(standby)))
+                        .isFalse();
+
+                cluster.crash(former, "host");
+
+                cluster.await(
+                        "the standby streams from the new primary",
+                        Duration.ofSeconds(40),
+                        status -> status.primary()
+                                        .filter(node -> !node.equals(former))
+                                        .isPresent()
+                                && cluster.dataNamesExcept(former).stream().anyMatch(status::isStreaming));
+                assertThat(reinit.join().output()).contains("interrupted by an election");
+                assertThat(reinit.join().exitCode()).isEqualTo(1);
+            });
+
+            // Each command directly follows the wait, as in a script.
+            cluster.start(former);
+            cluster.succeed("clusterctl", "wait", "--for=healthy", "--timeout=120");
+            cluster.succeed("clusterctl", "reinit", former, "--yes");
+            cluster.succeed("clusterctl", "wait", "--for=healthy", "--timeout=120");
+            assertThat(cluster.succeed("clusterctl", "status").stdout())
+                    .doesNotContain("cloning failed", "replication lag");
+            cluster.succeed("clusterctl", "switchover", "--to", former, "--yes");
         }
     }
 
