@@ -43,7 +43,7 @@ class PausedPrimaryIT {
                     "status",
                     "failover --yes --to " + incident.standbys().get(0),
                     "recover-quorum --lost " + lost,
-                    "member remove --yes " + lost,
+                    "member remove " + lost,
                     "check")) {
                 ProgramRun run = cluster.run("clusterctl", command.split(" "));
                 assertThat(run.output()).as(command).contains(hint).doesNotContain("wait:", "wait until");
