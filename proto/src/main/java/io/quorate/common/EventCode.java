@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Identifies an event that neither a rule nor an operator caused. The stored format of an event has no field for a
+ * Identifies an event that is neither a rule's decision nor an operator's request. The stored format of an event has no field for a
  * code, so it is stored as the first fact, where earlier versions display it harmlessly. A constant must never be
  * renamed.
  */
@@ -17,9 +17,9 @@ public enum EventCode {
     FENCED(true, "stopped PostgreSQL because the lease had expired"),
     LOG_FORMAT_UPGRADED(true, "upgraded the format of the Raft log"),
     OPERATION_FAILED(false, "an operation of the agent failed"),
-    REQUEST_SUCCEEDED(false, "an operation that an operator requested succeeded"),
+    REQUEST_SUCCEEDED(true, "an operation that an operator requested succeeded"),
     REQUEST_FAILED(false, "an operation that an operator requested failed"),
-    REQUEST_CANCELLED(false, "an operation was cancelled"),
+    REQUEST_CANCELLED(true, "an operation was cancelled"),
     HOOK_FAILED(false, "the role change hook failed"),
     POOL_NOT_PAUSED(false, "continued a switchover without waiting for a connection pool"),
     DISK_SWITCHOVER(false, "requested a switchover because the primary is out of disk space"),
@@ -67,7 +67,7 @@ public enum EventCode {
         return hasCode(facts) ? facts.subList(1, facts.size()) : facts;
     }
 
-    private static boolean hasCode(List<String> facts) {
+    public static boolean hasCode(List<String> facts) {
         return !facts.isEmpty() && facts.get(0).startsWith(FACT_PREFIX);
     }
 

@@ -26,6 +26,10 @@ public record RunningOperation(
         return OperationKind.of(kindId);
     }
 
+    public RunningOperation withProgress(String text) {
+        return new RunningOperation(id, kindId, node, description, requestedBy, startedAtMs, text, isCancellable);
+    }
+
     /** Returns the description with the node and the requester. */
     public String summary() {
         return "the " + description + (node.isEmpty() ? "" : " on " + node)

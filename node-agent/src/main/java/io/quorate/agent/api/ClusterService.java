@@ -1,5 +1,6 @@
 package io.quorate.agent.api;
 
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.backup.BackupCalls;
 import io.quorate.agent.backup.BackupSchedule;
@@ -10,7 +11,6 @@ import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.DryRunRetry;
@@ -18,6 +18,7 @@ import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
+import io.quorate.agent.rpc.UpgradeStream;
 import io.quorate.agent.settings.SettingsCalls;
 import io.quorate.agent.settings.SettingsValidator;
 import io.quorate.agent.upgrade.DataReplacement;
@@ -28,6 +29,7 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.AddMemberReply;
 import io.quorate.proto.v1.AddMemberRequest;
+import io.quorate.proto.v1.AnnounceRollingRestartRequest;
 import io.quorate.proto.v1.CancelOperationReply;
 import io.quorate.proto.v1.CancelOperationRequest;
 import io.quorate.proto.v1.ChangeMemberReply;
@@ -87,10 +89,8 @@ import io.quorate.proto.v1.TrySettingsRequest;
 import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import io.quorate.proto.v1.VersionReply;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -135,7 +135,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             RunningOperations operations,
             RecoveryCalls recoveryCalls,
             CheckCalls checkCalls,
-            BiFunction<ServerRequest, CloneOptions, CompletableFuture<ActionResult<List<PendingRestart>>>> orders,
+            ServerOrders orders,
             Optional<DataReplacement> upgrade,
             Optional<BackupSchedule> backups,
             SettingsValidator settingsValidator,
@@ -166,7 +166,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             RunningOperations operations,
             RecoveryCalls recoveryCalls,
             CheckCalls checkCalls,
-            BiFunction<ServerRequest, CloneOptions, CompletableFuture<ActionResult<List<PendingRestart>>>> orders,
+            ServerOrders orders,
             Optional<DataReplacement> upgrade,
             Optional<BackupSchedule> backups,
             SettingsValidator settingsValidator,
@@ -194,7 +194,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
     /** Restarts this node's server as a step of a scheduled operation, which records the result itself. */
     public CompletableFuture<? extends ActionResult<?>> restartScheduled() {
-        return serverCalls.submit(OperationKind.RESTART, ServerRequest.RESTART, CloneOptions.DEFAULT, "");
+        return serverCalls.submit(OperationKind.RESTART, ServerRequest.RESTART, CloneOptions.DEFAULT, "", entry -> {});
     }
 
     @Override
@@ -440,6 +440,11 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                     .toList());
             return CompletableFuture.completedFuture(CancelOperationReply.getDefaultInstance());
         });
+    }
+
+    @Override
+    public void announceRollingRestart(AnnounceRollingRestartRequest request, StreamObserver<UpgradeProgress> reply) {
+        serverCalls.announce(request, new UpgradeStream((ServerCallStreamObserver<UpgradeProgress>) reply));
     }
 
     /** Stops streaming the progress of switchovers. This method is idempotent. */

@@ -2,6 +2,7 @@ package io.quorate.agent.api;
 
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.decision.RestartTimeline;
+import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.CloneSources;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.ReinitPreflight;
@@ -10,18 +11,22 @@ import io.quorate.agent.decision.operator.TargetServer;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.ServerRequest;
+import io.quorate.agent.operations.OperationHandle;
 import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
+import io.quorate.agent.rpc.UpgradeStream;
 import io.quorate.common.CloneOptions;
 import io.quorate.common.OperationKind;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.proto.v1.AnnounceRollingRestartRequest;
 import io.quorate.proto.v1.ReinitServerReply;
 import io.quorate.proto.v1.ReinitServerRequest;
 import io.quorate.proto.v1.ReloadServerReply;
@@ -32,7 +37,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
+import java.util.function.Consumer;
 
 /**
  * Handles operator requests for this node's own PostgreSQL server. Any agent accepts them, whether or not it is the
@@ -43,14 +48,14 @@ final class ServerCalls {
     private final ClusterViews views;
     private final OperatorCommands commands;
     private final RunningOperations operations;
-    private final BiFunction<ServerRequest, CloneOptions, CompletableFuture<ActionResult<List<PendingRestart>>>> orders;
+    private final ServerOrders orders;
 
     ServerCalls(
             NodeId self,
             ClusterViews views,
             OperatorCommands commands,
             RunningOperations operations,
-            BiFunction<ServerRequest, CloneOptions, CompletableFuture<ActionResult<List<PendingRestart>>>> orders) {
+            ServerOrders orders) {
         this.self = self;
         this.views = views;
         this.commands = commands;
@@ -63,7 +68,7 @@ final class ServerCalls {
         Refusals.require(operations.refusals(OperationKind.RELOAD));
         Refusals.require(new TargetServer(views.now(), self).refusal().stream().toList());
         commands.recordRequest("reloading the PostgreSQL configuration", requestedBy);
-        return done(OperationKind.RELOAD, ServerRequest.RELOAD, CloneOptions.DEFAULT, requestedBy)
+        return done(OperationKind.RELOAD, ServerRequest.RELOAD, requestedBy)
                 .thenApply(waiting -> ReloadServerReply.newBuilder()
                         .addAllPendingRestarts(
                                 waiting.stream().map(ServerCalls::toProto).toList())
@@ -81,8 +86,29 @@ final class ServerCalls {
             return CompletableFuture.completedFuture(restartReply(timeline));
         }
         commands.recordRequest("restarting PostgreSQL", requestedBy);
-        return done(OperationKind.RESTART, ServerRequest.RESTART, CloneOptions.DEFAULT, requestedBy)
+        return done(OperationKind.RESTART, ServerRequest.RESTART, requestedBy)
                 .thenApply(waiting -> restartReply(timeline));
+    }
+
+    /** Lists a rolling restart for as long as its client keeps the call open. */
+    void announce(AnnounceRollingRestartRequest request, UpgradeStream caller) {
+        CompletableFuture<ActionResult<Void>> end = new CompletableFuture<>();
+        caller.observer().setOnCancelHandler(() -> end.complete(ActionResult.done()));
+        try {
+            String requestedBy = RequestChecks.requestedBy(request.getRequestedBy());
+            request.getNodesList()
+                    .forEach(
+                            node -> RequestChecks.requiredNode(node, views.now().state()));
+            CompletableFuture<Void> unused = operations
+                    .track(OperationKind.ROLLING_RESTART, "rolling restart", requestedBy, caller::sendPhase, entry -> {
+                        entry.onCancel(() -> end.complete(ActionResult.failed("cancelled")));
+                        entry.phase("restarting " + Wording.list(request.getNodesList()) + " in this order");
+                        return end;
+                    })
+                    .thenAccept(result -> caller.end(self, result));
+        } catch (RuntimeException e) {
+            GrpcResponses.fail(caller.observer(), "AnnounceRollingRestart", e);
+        }
     }
 
     /** Every recovery of a primary ends in a promotion, so an unchanged timeline shows that there was no recovery. */
@@ -123,8 +149,16 @@ final class ServerCalls {
                         + "; the old data directory is "
                         + (options.isInPlace() ? "overwritten" : options.discardsOldData() ? "deleted" : "retained"),
                 requestedBy);
-        return done(OperationKind.REINIT, ServerRequest.REINIT, options, requestedBy)
-                .thenApply(begun -> reply);
+        // The client follows the clone in the status, so it gets its reply as soon as the clone has begun.
+        CompletableFuture<ActionResult<List<PendingRestart>>> begun = new CompletableFuture<>();
+        CompletableFuture<?> unused = submit(
+                        OperationKind.REINIT,
+                        ServerRequest.REINIT,
+                        options,
+                        requestedBy,
+                        entry -> entry.onCommit(() -> begun.complete(ActionResult.done(List.of()))))
+                .thenAccept(begun::complete);
+        return valueOf(begun).thenApply(none -> reply);
     }
 
     private static CloneOptions options(ReinitServerRequest request) {
@@ -137,18 +171,24 @@ final class ServerCalls {
     }
 
     CompletableFuture<ActionResult<List<PendingRestart>>> submit(
-            OperationKind kind, ServerRequest order, CloneOptions options, String requestedBy) {
+            OperationKind kind,
+            ServerRequest order,
+            CloneOptions options,
+            String requestedBy,
+            Consumer<OperationHandle> watch) {
         return operations.track(kind, kind.id() + " of PostgreSQL", requestedBy, phase -> {}, entry -> {
+            watch.accept(entry);
             entry.phase("in progress");
-            return entry.commit()
-                    ? orders.apply(order, options)
-                    : CompletableFuture.completedFuture(ActionResult.failed("cancelled"));
+            return orders.submit(order, options, entry);
         });
     }
 
-    private CompletableFuture<List<PendingRestart>> done(
-            OperationKind kind, ServerRequest order, CloneOptions options, String requestedBy) {
-        return submit(kind, order, options, requestedBy).thenApply(result -> {
+    private CompletableFuture<List<PendingRestart>> done(OperationKind kind, ServerRequest order, String requestedBy) {
+        return valueOf(submit(kind, order, CloneOptions.DEFAULT, requestedBy, entry -> {}));
+    }
+
+    private CompletableFuture<List<PendingRestart>> valueOf(CompletableFuture<ActionResult<List<PendingRestart>>> end) {
+        return end.thenApply(result -> {
             if (result instanceof ActionResult.Failed<List<PendingRestart>> failed) {
                 throw Refusals.refused(self + ": " + failed.reason());
             }

@@ -401,7 +401,10 @@ public final class ServerBackups {
             } catch (VerificationNotPossible notFailed) {
                 throw notFailed;
             } catch (IOException | OperationFailed e) {
-                recordFailure(e);
+                // A cancellation makes file I/O fail, which says nothing about the backup.
+                if (!Thread.currentThread().isInterrupted()) {
+                    recordFailure(e);
+                }
                 throw e;
             }
             StoredBackup backup = result.backup();

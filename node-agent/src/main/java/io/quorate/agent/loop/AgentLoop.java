@@ -16,6 +16,7 @@ import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.operations.OperationHandle;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.RejoinSteps;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
@@ -175,14 +176,24 @@ public final class AgentLoop implements AutoCloseable {
      *     again; it never completes exceptionally
      */
     public CompletableFuture<ActionResult<List<PendingRestart>>> submit(ServerRequest order) {
-        return submit(order, CloneOptions.DEFAULT);
+        CompletableFuture<ActionResult<List<PendingRestart>>> answer = new CompletableFuture<>();
+        post(() -> requests.submit(order, answer));
+        return answer;
     }
 
-    /** Works like {@link #submit(ServerRequest)}, with the options that apply if the request is a reinit. */
-    public CompletableFuture<ActionResult<List<PendingRestart>>> submit(ServerRequest order, CloneOptions options) {
-        CompletableFuture<ActionResult<List<PendingRestart>>> answer = new CompletableFuture<>();
-        post(() -> requests.submit(order, options, answer));
-        return answer;
+    /**
+     * Works like {@link #submit(ServerRequest)} for a registered operation. Only a reinit can be cancelled, until it changes
+     * the data, and its future completes when the clone has ended.
+     */
+    public CompletableFuture<ActionResult<List<PendingRestart>>> submit(
+            ServerRequest order, CloneOptions options, OperationHandle entry) {
+        if (order != ServerRequest.REINIT) {
+            return entry.commit() ? submit(order) : CompletableFuture.completedFuture(ActionResult.failed("cancelled"));
+        }
+        ServerRequests.Reinit reinit = new ServerRequests.Reinit(options, entry, new CompletableFuture<>());
+        entry.onCancel(() -> post(() -> requests.withdraw(reinit)));
+        post(() -> requests.submit(reinit));
+        return reinit.end();
     }
 
     /**

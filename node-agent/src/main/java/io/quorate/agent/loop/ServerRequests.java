@@ -6,6 +6,7 @@ import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
+import io.quorate.agent.operations.OperationHandle;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Rebuilder;
@@ -62,9 +63,34 @@ final class ServerRequests {
     private Optional<Lsn> replayed = Optional.empty();
     private boolean isComingBack;
     private boolean isToBeCloned;
-    private CloneOptions cloneOptions = CloneOptions.DEFAULT;
+    private Optional<Reinit> reinit = Optional.empty();
+    /** The reinit whose clone is running. A later request may already be pending. */
+    private Optional<Reinit> cloning = Optional.empty();
+
     private Optional<Runnable> whileDown = Optional.empty();
     private Epoch epoch = Epoch.NONE;
+
+    /**
+     * A reinit that is registered as an operation.
+     *
+     * @param end completes when the clone has ended, or the request has failed before it
+     */
+    record Reinit(
+            CloneOptions options, OperationHandle entry, CompletableFuture<ActionResult<List<PendingRestart>>> end) {
+        /** Runs the clone on the operation thread. A cancellation has changed nothing, and so is no failure of the node. */
+        ActionResult<Void> run(Supplier<ActionResult<Void>> clone) {
+            ActionResult<Void> result = entry.interruptibly(clone);
+            return entry.isCancelled() ? ActionResult.done() : result;
+        }
+
+        /** Passes the point of no return, or else interrupts the calling thread and returns false. */
+        boolean commit() {
+            if (!entry.commit()) {
+                Thread.currentThread().interrupt();
+            }
+            return !entry.isCancelled();
+        }
+    }
 
     ServerRequests(LoopMemory memory, LongSupplier nanoTime) {
         this.memory = memory;
@@ -74,7 +100,9 @@ final class ServerRequests {
 
     void submit(ServerRequest request, CompletableFuture<ActionResult<List<PendingRestart>>> future) {
         if (pendingResult.isPresent()) {
-            future.complete(ActionResult.failed("a previous request for this server is still in progress"));
+            future.complete(ActionResult.failed(
+                    reinit.map(other -> other.entry().snapshot().refusal())
+                            .orElse("a previous request for this server is still in progress")));
             return;
         }
         pendingResult = Optional.of(future);
@@ -82,11 +110,23 @@ final class ServerRequests {
         waiting.restart();
     }
 
-    /** Submits a request with the options that apply if it is a reinit. */
-    void submit(
-            ServerRequest request, CloneOptions options, CompletableFuture<ActionResult<List<PendingRestart>>> future) {
-        cloneOptions = pendingResult.isEmpty() ? options : cloneOptions;
-        submit(request, future);
+    void submit(Reinit request) {
+        boolean isFree = pendingResult.isEmpty();
+        CompletableFuture<ActionResult<List<PendingRestart>>> begun = new CompletableFuture<>();
+        CompletableFuture<Void> unused = begun.thenAccept(result -> {
+            if (result instanceof ActionResult.Failed) {
+                request.end().complete(result);
+            }
+        });
+        submit(ServerRequest.REINIT, begun);
+        reinit = isFree ? Optional.of(request) : reinit;
+    }
+
+    /** Ends a cancelled reinit that has not started. One that has started is interrupted instead. */
+    void withdraw(Reinit request) {
+        if (reinit.equals(Optional.of(request)) && memory.view().request() == ServerRequest.REINIT) {
+            complete(ActionResult.failed("cancelled"));
+        }
     }
 
     /** Requests a restart with a task that runs on the operation thread between the stop and the start. */
@@ -179,27 +219,42 @@ final class ServerRequests {
         isToBeCloned = true;
         boolean isResponsive =
                 observation.process() == ServerProcess.IN_RECOVERY || observation.process() == ServerProcess.DOWN;
+        Optional<Reinit> registered = reinit;
+        cloning = registered;
         Runnable begins = () -> {
-            if (mayBegin.getAsBoolean()) {
+            if (mayBegin.getAsBoolean() && registered.map(Reinit::commit).orElse(true)) {
                 boolean unused = isResponsive || server.kill(KILL_TIMEOUT);
-                wake.post(() -> cloned(ActionResult.done()));
+                wake.post(() -> begun(ActionResult.done()));
             }
         };
-        Optional<CloneOptions> request = Optional.of(cloneOptions);
-        return () -> rebuilder.isPresent()
+        Optional<CloneOptions> request =
+                Optional.of(registered.map(Reinit::options).orElse(CloneOptions.DEFAULT));
+        Supplier<ActionResult<Void>> clone = () -> rebuilder.isPresent()
                 ? rebuilder.get().rebuild(cluster, request, limit, begins)
                 : server.cloneFrom(upstream, limit, begins);
+        return () -> registered.isPresent() ? registered.get().run(clone) : clone.get();
     }
 
     /** Completes a reinit request when the clone has started, or has failed before it could start. */
-    void cloned(ActionResult<Void> result) {
+    private void begun(ActionResult<Void> result) {
         if (isToBeCloned) {
             isToBeCloned = false;
-            complete(
-                    result instanceof ActionResult.Failed<Void> failed
-                            ? ActionResult.failed(failed.reason())
-                            : ActionResult.done(List.of()));
+            complete(withoutValue(result));
         }
+    }
+
+    /** Records the end of a clone. */
+    void cloned(ActionResult<Void> result) {
+        begun(result);
+        cloning.ifPresent(ended -> ended.end()
+                .complete(ended.entry().isCancelled() ? ActionResult.failed("cancelled") : withoutValue(result)));
+        cloning = Optional.empty();
+    }
+
+    private static ActionResult<List<PendingRestart>> withoutValue(ActionResult<Void> result) {
+        return result instanceof ActionResult.Failed<Void> failed
+                ? ActionResult.failed(failed.reason())
+                : ActionResult.done(List.of());
     }
 
     /**
@@ -281,6 +336,7 @@ final class ServerRequests {
 
     void complete(ActionResult<List<PendingRestart>> result) {
         markStarted();
+        reinit = Optional.empty();
         whileDown = Optional.empty();
         isComingBack = false;
         returning.stop();

@@ -31,6 +31,7 @@ public final class OperationHandle {
     private volatile boolean isCancelledByOperator;
     private volatile Optional<String> cancellation = Optional.empty();
     private Runnable cancelAction = () -> {};
+    private Runnable commitAction = () -> {};
 
     OperationHandle(
             NodeId node,
@@ -60,12 +61,23 @@ public final class OperationHandle {
      */
     public synchronized boolean commit() {
         isCommitted = cancellation.isEmpty();
+        if (isCommitted) {
+            commitAction.run();
+        }
         return isCommitted;
     }
 
-    /** Sets the action that makes the operation end early. It runs at most once, and must not block. */
+    /** Sets the action that runs at the point of no return. It must not block. */
+    public synchronized void onCommit(Runnable action) {
+        commitAction = action;
+    }
+
+    /** Sets the action that makes the operation end early. It runs at most once, at once if the operation is already cancelled, and must not block. */
     public synchronized void onCancel(Runnable action) {
         cancelAction = action;
+        if (isCancelled()) {
+            action.run();
+        }
     }
 
     /** Runs the work on the calling thread, which a cancellation interrupts. That also kills its external programs. */

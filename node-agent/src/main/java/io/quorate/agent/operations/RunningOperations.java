@@ -147,7 +147,9 @@ public final class RunningOperations implements AutoCloseable {
         onChange.run();
         ActionResult<T> reported = result;
         if (!(result instanceof ActionResult.Failed<T> failed)) {
-            note(entry, EventCode.REQUEST_SUCCEEDED, "the " + entry.description + " succeeded");
+            // Only the client knows whether a rolling restart was complete. Each of its steps has an event of its own.
+            String outcome = entry.kind == OperationKind.ROLLING_RESTART ? " ended" : " succeeded";
+            note(entry, EventCode.REQUEST_SUCCEEDED, "the " + entry.description + outcome);
         } else if (entry.isCancelled()) {
             reported = ActionResult.failed(entry.cancellation().orElseThrow());
             note(entry, EventCode.REQUEST_CANCELLED, entry.cancellation().orElseThrow());

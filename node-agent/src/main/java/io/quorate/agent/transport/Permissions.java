@@ -78,6 +78,7 @@ final class Permissions {
                         "UpgradeServer",
                         "RunBackup",
                         "CancelOperation",
+                        "AnnounceRollingRestart",
                         "PlanRecovery",
                         "TakeRecoveryOrder"));
     }

@@ -86,7 +86,7 @@ public final class ApiFixture implements AutoCloseable {
                 new RunningOperations(self, views::now, notes::add),
                 recovery.apply(log),
                 withoutServer(self, log),
-                (order, options) -> take(order),
+                (order, options, entry) -> take(order),
                 Optional.empty(),
                 Optional.empty(),
                 validation,

@@ -8,9 +8,13 @@ import io.quorate.agent.observation.Replication;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
+import io.quorate.agent.operations.Registries;
+import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
+import io.quorate.common.CloneOptions;
 import io.quorate.common.OperationCode;
+import io.quorate.common.OperationKind;
 import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
 import java.util.List;
@@ -43,6 +47,24 @@ class ServerRequestsTest {
 
         assertThat(answer)
                 .isCompletedWithValue(ActionResult.failed("the primary changed before the request could start"));
+        assertThat(memory.view().request()).isEqualTo(ServerRequest.NONE);
+    }
+
+    @Test
+    void a_reinit_that_is_cancelled_before_it_starts_is_withdrawn() {
+        RunningOperations operations = Registries.alone();
+        var answer =
+                operations.<List<PendingRestart>>track(OperationKind.REINIT, "reinit", "anna", phase -> {}, entry -> {
+                    var reinit = new ServerRequests.Reinit(CloneOptions.DEFAULT, entry, new CompletableFuture<>());
+                    entry.onCancel(() -> coordinator.withdraw(reinit));
+                    coordinator.submit(reinit);
+                    return reinit.end();
+                });
+        assertThat(memory.view().request()).isEqualTo(ServerRequest.REINIT);
+
+        assertThat(operations.cancel(OperationKind.REINIT, "bob")).isEmpty();
+
+        assertThat(answer).isCompletedWithValue(ActionResult.failed("the reinit was cancelled by bob"));
         assertThat(memory.view().request()).isEqualTo(ServerRequest.NONE);
     }
 

@@ -158,7 +158,8 @@ final class ThreeAgentsTest {
                     new RunningOperations(node, views::now, Journal.NONE),
                     ApiFixture.withoutRecovery(node, log),
                     ApiFixture.withoutServer(node, log),
-                    (order, options) -> CompletableFuture.completedFuture(ActionResult.failed("there is no server")),
+                    (order, options, entry) ->
+                            CompletableFuture.completedFuture(ActionResult.failed("there is no server")),
                     Optional.empty(),
                     Optional.empty(),
                     ApiFixture.withoutValidation(node),

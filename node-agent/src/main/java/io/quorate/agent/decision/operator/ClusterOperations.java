@@ -4,6 +4,7 @@ import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
 import io.quorate.common.OperationKind;
 import io.quorate.common.RunningOperation;
 import io.quorate.common.TimeText;
@@ -16,6 +17,7 @@ import io.quorate.consensus.model.ScheduledOperation;
 import io.quorate.consensus.model.Switchover;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Lists the operations of a cluster: those that the Raft log records, and those that the reachable agents report. This
@@ -27,7 +29,38 @@ public final class ClusterOperations {
     public static List<RunningOperation> of(ClusterView view) {
         List<RunningOperation> all = new ArrayList<>(recorded(view));
         for (NodeId node : view.state().members().keySet()) {
-            view.fresh(node).flatMap(status -> status.remarks().operations()).ifPresent(all::addAll);
+            view.fresh(node).map(ClusterOperations::reported).ifPresent(all::addAll);
+        }
+        return all;
+    }
+
+    /**
+     * Returns the operations of one node. A clone or a rewind runs in the control loop, also without a request, and reports
+     * its progress in a note.
+     */
+    private static List<RunningOperation> reported(NodeStatus status) {
+        List<RunningOperation> all =
+                new ArrayList<>(status.remarks().operations().orElse(List.of()));
+        Optional<Operation> rebuild = status.operation()
+                .filter(step -> step.code() == OperationCode.CLONE || step.code() == OperationCode.REWIND);
+        if (rebuild.isPresent()) {
+            String node = status.node().name();
+            String id = OperationKind.REINIT.on(node);
+            Optional<RunningOperation> requested =
+                    all.stream().filter(each -> each.id().equals(id)).findFirst();
+            requested.ifPresent(all::remove);
+            all.add(requested
+                    .orElse(new RunningOperation(
+                            id,
+                            OperationKind.REINIT.id(),
+                            node,
+                            "automatic " + rebuild.get().id(),
+                            "",
+                            0,
+                            "",
+                            false))
+                    .withProgress(
+                            status.remarks().progress().orElse(rebuild.get().text())));
         }
         return all;
     }

@@ -53,7 +53,8 @@ final class EventsDocument {
 
     private static void write(ObjectNode event, LoggedDecision decision) {
         String rule = decision.rule();
-        boolean isOwnSentence = !rule.isEmpty() || !decision.requestedBy().isEmpty();
+        boolean isOwnSentence =
+                !rule.isEmpty() || (!decision.requestedBy().isEmpty() && !EventCode.hasCode(decision.facts()));
         String code = isOwnSentence ? "" : EventCode.idOf(decision.what(), decision.facts());
         String what = isOwnSentence
                 ? Redactor.redactRuleText(decision.what())

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.agent.decision.Wording;
+import io.quorate.agent.decision.operator.ClusterOperations;
 import io.quorate.agent.http.MemberUrls;
 import io.quorate.agent.http.Site;
 import io.quorate.agent.observation.ClusterView;
@@ -48,6 +49,15 @@ final class NowDocument {
         PageProblem.all(model).stream().map(NowDocument::problem).distinct().forEach(problems::add);
         ArrayNode nodes = json.putArray("nodes");
         state.members().values().forEach(member -> node(nodes.addObject(), member, model.view(), identity.node()));
+        ArrayNode operations = json.putArray("operations");
+        ClusterOperations.of(model.view())
+                .forEach(each -> operations
+                        .addObject()
+                        .put("id", each.id())
+                        .put("what", each.description())
+                        .put("requested_by", each.requestedBy())
+                        .put("progress", Redactor.ofProgress(each))
+                        .put("cancellable", each.isCancellable()));
         state.lease().ifPresent(lease -> lease(json.putObject("lease"), lease, model.view()));
         DurabilitySummary durability = DurabilitySummary.of(status);
         json.putObject("commits")

@@ -5,6 +5,7 @@ import io.quorate.common.LegacyText;
 import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
 import io.quorate.common.Remark;
+import io.quorate.common.RunningOperation;
 import java.util.Optional;
 
 /**
@@ -27,6 +28,11 @@ final class Redactor {
         return code == OperationCode.SWITCHOVER_POSTPONED || code == OperationCode.UNKNOWN
                 ? code.summary() + ELLIPSIS
                 : redactRuleText(operation.text());
+    }
+
+    /** Returns the progress of an operation without the details after a colon, which can quote paths or statements. */
+    static String ofProgress(RunningOperation operation) {
+        return redactRuleText(operation.progress().replaceFirst("(?s): .*", ELLIPSIS));
     }
 
     /** Returns the public description of an event that neither a rule nor an operator caused. */

@@ -91,6 +91,15 @@ function nodes(now) {
   return [heading('Nodes', now), element('table', element('tr', headings), now.nodes.map(line))];
 }
 
+function operations(now) {
+  const item = each => [
+    row(element('b', each.what), element('small', each.id)),
+    element('p', element('small', each.progress, each.requested_by && ` · requested by ${each.requested_by}`)),
+    each.cancellable && command(`clusterctl operations cancel ${each.id}`),
+  ];
+  return now.operations.length > 0 && [heading('Operations in progress', now), now.operations.map(item)];
+}
+
 // The bar and the time that is left are drawn by the page's tick.
 function lease(now) {
   const held = now.lease ? `${now.lease.holder}, epoch ${now.lease.epoch}` : 'No lease holder';
