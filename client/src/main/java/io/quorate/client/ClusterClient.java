@@ -6,7 +6,10 @@ import io.quorate.proto.v1.AccessServiceGrpc;
 import io.quorate.proto.v1.AddMemberReply;
 import io.quorate.proto.v1.AddMemberRequest;
 import io.quorate.proto.v1.AddScheduledRequest;
+import io.quorate.proto.v1.AnnounceRollingRestartRequest;
 import io.quorate.proto.v1.AuthorityRotation;
+import io.quorate.proto.v1.CancelOperationReply;
+import io.quorate.proto.v1.CancelOperationRequest;
 import io.quorate.proto.v1.CancelScheduledRequest;
 import io.quorate.proto.v1.ChangeMemberReply;
 import io.quorate.proto.v1.ChangeMemberRequest;
@@ -500,6 +503,37 @@ public final class ClusterClient implements AutoCloseable {
 
     public RetainedRequests retained() {
         return new RetainedRequests(channels);
+    }
+
+    /** Asks a member's agent to cancel its operation of the given kind. {@link #status} lists it until it has ended. */
+    public Outcome<CancelOperationReply> cancelOperation(
+            ClusterStatus status, String node, String kind, String requestedBy, Duration timeout) {
+        CancelOperationRequest request = CancelOperationRequest.newBuilder()
+                .setKind(kind)
+                .setRequestedBy(requestedBy)
+                .build();
+        return callMember(status, node, ClusterServiceGrpc.getCancelOperationMethod(), request, timeout);
+    }
+
+    /**
+     * Lists a rolling restart among a member's operations until the calling thread is interrupted.
+     *
+     * @param listed is called once the operation is listed
+     * @return Refused if another operation conflicts with it, or if an operator cancels it
+     */
+    public Outcome<UpgradeProgress> announceRollingRestart(
+            ClusterStatus status,
+            String node,
+            AnnounceRollingRestartRequest request,
+            Runnable listed,
+            Duration timeout) {
+        return MemberRequests.stream(
+                channels,
+                ClusterServiceGrpc.getAnnounceRollingRestartMethod(),
+                request,
+                MemberRequests.addresses(status, Set.of(node)).values(),
+                message -> listed.run(),
+                after(timeout));
     }
 
     public BackupQuestions backups() {

@@ -113,6 +113,9 @@ final class RotateAuthorityCommand implements Callable<Integer> {
                 && !Confirmation.isGiven(invocation, question)) {
             return ExitCode.REFUSED;
         }
+        invocation.continuesIfInterrupted(
+                isCancellation ? "cancellation" : "rotation",
+                isCancellation ? "" : "clusterctl access rotate-ca --cancel");
         return invocation.report(send(client, false), rotation -> {
             RotationState state = await(rotation.getAuthority());
             print(rotation.getAuthority(), state);

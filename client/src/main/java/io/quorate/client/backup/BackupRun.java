@@ -7,6 +7,7 @@ import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.output.ProgressLine;
+import io.quorate.common.OperationKind;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.RunBackupRequest;
 import io.quorate.proto.v1.UpgradeProgress;
@@ -47,6 +48,8 @@ final class BackupRun {
 
     private Outcome<UpgradeProgress> run(
             ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
+        OperationKind kind = request.getProve() ? OperationKind.VERIFICATION : OperationKind.BACKUP;
+        invocation.continuesIfInterrupted(kind.id(), "clusterctl operations cancel " + kind.on(node));
         ProgressWait wait = invocation.progressWait(TIMEOUT);
         return wait.call(
                 timeout -> client.backups().run(status, node, request, wait.counting(this::printProgress), timeout));

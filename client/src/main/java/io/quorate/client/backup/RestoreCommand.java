@@ -7,7 +7,9 @@ import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Timeouts;
+import io.quorate.client.operations.OperationsCancelCommand;
 import io.quorate.client.output.ProgressLine;
+import io.quorate.common.OperationKind;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.UpgradeProgress;
@@ -90,6 +92,11 @@ public final class RestoreCommand implements Callable<Integer> {
                     "Return to the data that the last restore replaced. What was written since the restore is lost.")
     private boolean isUndo;
 
+    @Option(
+            names = "--cancel",
+            description = "Cancel the restore that is in progress. This is possible until it stops PostgreSQL.")
+    private boolean isCancel;
+
     @Mixin
     private final ConfirmationOptions steps = new ConfirmationOptions();
 
@@ -99,6 +106,9 @@ public final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (isCancel) {
+            return OperationsCancelCommand.forOption(invocation, spec, OperationKind.RESTORE, OperationKind.ROLLBACK);
+        }
         if (isUndo) {
             return new RestoreUndo(invocation, spec, steps).run().number();
         }
@@ -217,6 +227,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
     private ExitCode restore(ClusterClient client, ClusterStatus status, RestoreTarget wanted, List<String> announced) {
         Timeouts since = Timeouts.of(invocation.timeout(RESTORE_TIMEOUT));
+        invocation.continuesIfInterrupted("restore", "clusterctl restore --cancel");
         return invocation.report(
                 invocation
                         .progressWait(RESTORE_TIMEOUT)

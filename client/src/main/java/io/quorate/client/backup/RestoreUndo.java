@@ -98,6 +98,7 @@ final class RestoreUndo {
         // Name the expected data, because another restore may finish while the confirmation prompt is open.
         UpgradeServerRequest request =
                 request().setExpectedSystem(data.getSystemIdentifier()).build();
+        invocation.continuesIfInterrupted("undo", "clusterctl restore --cancel");
         Timeouts since = Timeouts.of(invocation.timeout(UNDO_TIMEOUT));
         Outcome<UpgradeProgress> outcome = invocation
                 .progressWait(UNDO_TIMEOUT)

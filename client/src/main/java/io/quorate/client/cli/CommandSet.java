@@ -8,6 +8,7 @@ import io.quorate.client.detach.DetachCommand;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.ParentCommand;
 import io.quorate.client.member.MemberCommand;
+import io.quorate.client.operations.OperationsCommand;
 import io.quorate.client.policy.PolicyCommand;
 import io.quorate.client.pool.FollowCommand;
 import io.quorate.client.pool.PgBouncerCommand;
@@ -49,7 +50,8 @@ import picocli.CommandLine.Command;
  */
 final class CommandSet {
     static final List<CommandGroup> GROUPS = List.of(
-            CommandGroup.of("Monitoring", "status", "check", "wait", "events", "history", "explain", "lease"),
+            CommandGroup.of(
+                    "Monitoring", "status", "check", "wait", "operations", "events", "history", "explain", "lease"),
             CommandGroup.of(
                     "Switchover and failover", "switchover", "failover", "schedule", "pause", "resume", "declare-down"),
             CommandGroup.of(
@@ -136,6 +138,7 @@ final class CommandSet {
             case "status" -> new StatusCommand(invocation);
             case "switchover" -> new SwitchoverCommand(invocation);
             case "failover" -> new FailoverCommand(invocation);
+            case "operations" -> new OperationsCommand(invocation);
             case "schedule" -> new ScheduleCommand();
             case "reload" -> new ReloadCommand(invocation);
             case "restart" -> new RestartCommand(invocation);

@@ -85,6 +85,13 @@ final class RootCommand implements Callable<Integer> {
         describeExitCodes(commandLine);
         commandLine.getSubcommands().values().forEach(RootCommand::describeExitCodes);
         return commandLine
+                .setExecutionStrategy(parsed -> {
+                    try {
+                        return new CommandLine.RunLast().execute(parsed);
+                    } finally {
+                        invocation.finish();
+                    }
+                })
                 .setOut(shell.out())
                 .setErr(shell.err())
                 .setUsageHelpWidth(HELP_WIDTH)

@@ -105,6 +105,7 @@ public final class DetachCommand implements Callable<Integer> {
         if (mustAsk && !Confirmation.isGiven(invocation, "Detach cluster " + status.getCluster() + " from Quorate?")) {
             return ExitCode.REFUSED;
         }
+        invocation.continuesIfInterrupted("detach", "clusterctl detach --cancel");
         Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
         return invocation.report(
                 client.release(request().build(), invocation.atLeast(QUERY_TIMEOUT)),

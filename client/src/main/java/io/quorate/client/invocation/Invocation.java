@@ -32,6 +32,7 @@ public final class Invocation {
     private Optional<AccessFile> accessFile = Optional.empty();
     private boolean isAccessFileKnown;
     private Optional<Access> access = Optional.empty();
+    private Optional<Thread> interruptNotice = Optional.empty();
     private Timeouts clock = Timeouts.of(Duration.ZERO);
 
     public Invocation(Shell shell, GlobalOptions options) {
@@ -215,6 +216,30 @@ public final class Invocation {
     /** Reports a wait that is neither a request nor a {@link ProgressWait}, and returns the action that ends it. */
     public Runnable beginWait(String reason) {
         return heartbeat.begin(reason);
+    }
+
+    /**
+     * Makes the process report, if SIGINT or SIGTERM ends it from now on, that the operation continues without it.
+     *
+     * @param cancelCommand the command that cancels the operation; empty if there is none
+     */
+    public void continuesIfInterrupted(String operation, String cancelCommand) {
+        finish();
+        String notice = "clusterctl: interrupted, but the " + operation
+                + " continues if the cluster has accepted it: see 'clusterctl operations'"
+                + (cancelCommand.isEmpty() ? "" : ". To cancel it while that is safe, run '" + cancelCommand + "'");
+        interruptNotice = Optional.of(new Thread(() -> shell.err().println(notice), "interrupt-notice"));
+        Runtime.getRuntime().addShutdownHook(interruptNotice.get());
+    }
+
+    /** Withdraws the notice of {@link #continuesIfInterrupted}, because the command has reported its result. */
+    public void finish() {
+        try {
+            interruptNotice.ifPresent(Runtime.getRuntime()::removeShutdownHook);
+        } catch (IllegalStateException interrupted) {
+            // A signal has arrived, and the notice is being printed.
+        }
+        interruptNotice = Optional.empty();
     }
 
     /** Returns true if the output format is JSON or YAML instead of a table. */

@@ -7,7 +7,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** A command that only groups subcommands, such as {@code member}. Running it without one is a usage error. */
+/** A command that only groups subcommands, such as {@code member}. Running it without one is a usage error by default. */
 @Command
 public abstract class ParentCommand implements Callable<Integer> {
     @Spec
@@ -17,7 +17,7 @@ public abstract class ParentCommand implements Callable<Integer> {
     public abstract List<Callable<Integer>> subcommands(Invocation invocation);
 
     @Override
-    public final Integer call() {
+    public Integer call() {
         throw new ParameterException(
                 spec.commandLine(),
                 "command is missing: expected one of "

@@ -105,6 +105,7 @@ final class PolicySetCommand implements Callable<Integer> {
                 && !Confirmation.isGiven(invocation, "Change the policy?")) {
             return ExitCode.REFUSED;
         }
+        invocation.continuesIfInterrupted("change of the policy", "");
         // The warnings apply only to the version that the dry run has seen.
         ChangePolicyRequest request =
                 request().setAfter(plan.getBefore().getNumber()).build();

@@ -60,6 +60,7 @@ final class PrimaryChangeRunner {
     }
 
     ExitCode follow(Command command) {
+        invocation.continuesIfInterrupted("change of the primary", "");
         ProgressWait wait = invocation.progressWait(TIMEOUT);
         Outcome<SwitchoverProgress> outcome =
                 wait.call(timeout -> command.run(wait.counting(this::printProgress), timeout));

@@ -120,6 +120,7 @@ public final class ReinitCommand implements Callable<Integer> {
                         return ExitCode.REFUSED;
                     }
                     Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
+                    invocation.continuesIfInterrupted("reinit", "clusterctl operations cancel reinit@" + node);
                     Outcome<ReinitServerReply> begun =
                             client.reinit(status, node, request(false), invocation.atLeast(COMMAND_TIMEOUT));
                     return invocation.report(begun, reply -> await(client, reply.getIncarnation(), waiting));

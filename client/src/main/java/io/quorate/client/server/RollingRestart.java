@@ -78,13 +78,22 @@ final class RollingRestart {
     }
 
     ExitCode run() {
+        invocation.continuesIfInterrupted("restart of the current node (but of no further node)", "");
+        try (RestartAnnouncement announcement = RestartAnnouncement.of(invocation, status, plan.nodes())) {
+            return run(announcement);
+        }
+    }
+
+    private ExitCode run(RestartAnnouncement announcement) {
         List<String> nodes = plan.nodes();
         int restarted = 0;
         Outcome<String> last = new Outcome.Done<>(DONE);
         while (restarted < nodes.size() && last.obstacle().isEmpty()) {
             String node = nodes.get(restarted);
             Outcome<String> result = plan.isAfterPrimary(restarted) ? awaitLowered(node) : new Outcome.Done<>(DONE);
-            last = result.then(lowered -> awaitPossible(node))
+            last = result.then(announcement::unlessRefused)
+                    .then(lowered -> awaitPossible(node))
+                    .then(announcement::unlessRefused)
                     .then(ready -> restart(node))
                     .then(back -> requireNewSettings(node));
             restarted += last.obstacle().isEmpty() ? 1 : 0;

@@ -2,6 +2,7 @@ package io.quorate.client.status;
 
 import io.quorate.client.output.DisplayNames;
 import io.quorate.client.output.JsonText;
+import io.quorate.client.output.OperationsText;
 import io.quorate.common.Operation;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.MemberState;
@@ -59,6 +60,7 @@ public final class StatusJson {
         writeSwitchover(json, status);
         writeRelease(json, status);
         writeBackups(json, BackupState.of(status));
+        OperationsText.write(json, status);
         writeProblems(json, "problems", ProblemList.of(status));
         writeProblems(json, "notes", ProblemList.notesOf(status));
     }

@@ -1,6 +1,7 @@
 package io.quorate.client.status;
 
 import io.quorate.client.output.LineWidth;
+import io.quorate.client.output.OperationsText;
 import io.quorate.client.output.Style;
 import io.quorate.client.output.TextTable;
 import io.quorate.client.output.TextTable.Cell;
@@ -9,6 +10,7 @@ import io.quorate.common.status.EpochBegin;
 import io.quorate.common.status.MemberRole;
 import io.quorate.common.status.MemberState;
 import io.quorate.common.status.MemberView;
+import io.quorate.common.status.OperationMessages;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.ClusterStatus;
@@ -45,6 +47,7 @@ public final class StatusTable {
         return width.fit(new StatusHeader(style).render(status))
                 + "\n"
                 + table(members)
+                + operations(status)
                 + width.fit(operationsInProgress(members) + new ProblemText(style).render(status));
     }
 
@@ -71,6 +74,7 @@ public final class StatusTable {
                         + new ProblemText(style).render(status))
                 + "\n"
                 + table(members)
+                + operations(status)
                 + width.fit(operationsInProgress(members) + "\n" + header.details(status)
                         + epochs.map(known -> HistoryText.lastEpochs(known, style))
                                 .orElse(""));
@@ -111,6 +115,12 @@ public final class StatusTable {
 
     private static String text(Optional<?> value) {
         return value.map(Object::toString).orElse(UNKNOWN);
+    }
+
+    private static String operations(ClusterStatus status) {
+        return status.getOperations().getEntriesCount() == 0
+                ? ""
+                : "\n" + OperationsText.table(OperationMessages.fromProto(status.getOperations()));
     }
 
     private static String operationsInProgress(List<MemberView> members) {

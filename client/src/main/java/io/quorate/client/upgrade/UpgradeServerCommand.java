@@ -10,7 +10,9 @@ import io.quorate.client.invocation.Requester;
 import io.quorate.client.invocation.TimeOfDay;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.model.DataNodes;
+import io.quorate.client.operations.OperationsCancelCommand;
 import io.quorate.client.output.ProgressLine;
+import io.quorate.common.OperationKind;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
@@ -73,6 +75,11 @@ public final class UpgradeServerCommand implements Callable<Integer> {
                     "Return to the data that the last upgrade, restore or --back replaced. Everything written since then is lost.")
     private boolean isBack;
 
+    @Option(
+            names = "--cancel",
+            description = "Cancel the upgrade that is in progress. This is possible until it stops PostgreSQL.")
+    private boolean isCancel;
+
     @Mixin
     private final ConfirmationOptions steps = new ConfirmationOptions();
 
@@ -82,6 +89,10 @@ public final class UpgradeServerCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (isCancel) {
+            return OperationsCancelCommand.forOption(
+                    invocation, spec, OperationKind.UPGRADE, OperationKind.ROLLBACK, OperationKind.ANALYZE);
+        }
         if (isBack == (majorVersion > 0) || majorVersion < 0 || (isBack && isLinked)) {
             throw new ParameterException(
                     spec.commandLine(),
@@ -120,6 +131,7 @@ public final class UpgradeServerCommand implements Callable<Integer> {
                         .map(RetainedData::getSystemIdentifier)
                         .orElse(0L))
                 .build();
+        invocation.continuesIfInterrupted(isBack ? "rollback" : "upgrade", "clusterctl upgrade-server --cancel");
         Timeouts waiting = Timeouts.of(invocation.timeout(UPGRADE));
         Outcome<UpgradeProgress> outcome = invocation
                 .progressWait(UPGRADE)

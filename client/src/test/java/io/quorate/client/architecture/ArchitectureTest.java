@@ -24,6 +24,7 @@ class ArchitectureTest {
             "io.quorate.client.output",
             "io.quorate.client.model",
             "io.quorate.client.invocation",
+            "io.quorate.client.operations",
             "io.quorate.client.settings",
             "io.quorate.client.policy",
             "io.quorate.client.member",

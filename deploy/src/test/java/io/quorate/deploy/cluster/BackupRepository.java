@@ -18,6 +18,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The pgBackRest repository of a cluster, with helpers for manual restores as a DBA would run them. Closing it removes
@@ -110,6 +111,23 @@ final class BackupRepository implements AutoCloseable {
             RandomAccessFile pipe = new RandomAccessFile(info.toFile(), "rw");
             try (pipe) {
                 Files.move(original, info, StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+    }
+
+    /** Returns true if pgBackRest is copying a backup out of the repository. */
+    boolean isRestoring() {
+        return !pgBackRestProcesses("restore:local").isEmpty();
+    }
+
+    /** Makes every restore hang in its copy, by replacing one file of each backup with a named pipe. */
+    void blockRestores() throws IOException {
+        try (Stream<Path> files = Files.walk(repository)) {
+            for (Path file : files.filter(each -> each.toString().matches(".*/pg_data/PG_VERSION[.a-z0-9]*"))
+                    .toList()) {
+                Files.move(file, file.resolveSibling("original"));
+                ProgramRun run = ProgramRun.of(Map.of(), LONG, List.of("mkfifo", "--mode=666", file.toString()));
+                assertThat(run.exitCode()).as(run.output()).isZero();
             }
         }
     }

@@ -68,6 +68,56 @@ class RestoreIT {
     }
 
     @Test
+    void a_running_restore_is_listed_refuses_a_switchover_and_ends_with_a_cancellation_or_a_failover()
+            throws IOException {
+        LocalCluster cluster = LocalCluster.up(3, BackupRepository.LONG_LEASE);
+        try (BackupRepository backups = new BackupRepository(cluster)) {
+            backups.turnOn();
+            backups.sql("CREATE TABLE t AS SELECT 1 AS id");
+            cluster.succeed("clusterctl", "operations", "wait", "verification");
+            backups.blockRestores();
+            String primary = cluster.status().primary().orElseThrow();
+            Path incoming = cluster.node(primary).resolve("data.quorate-incoming");
+
+            CompletableFuture<ProgramRun> first = startBlockedRestore(cluster, backups, incoming);
+            assertThat(cluster.run("clusterctl", "switchover", "--yes").stderr())
+                    .contains("refused: the restore to", "(requested by ", "operations cancel restore@" + primary);
+            assertThat(cluster.run("clusterctl", "status").stdout())
+                    .contains("restore@" + primary)
+                    .doesNotContain("restore check");
+            ProcessHandle.current()
+                    .descendants()
+                    .filter(each -> NodeProcesses.commandLine(each.pid()).contains("--to=latest"))
+                    .filter(each -> each.info().command().orElse("").endsWith("/java"))
+                    .forEach(ProcessHandle::destroy);
+            assertThat(first.join().stderr()).contains("the restore continues", "clusterctl restore --cancel");
+            assertThat(cluster.succeed("clusterctl", "restore", "--cancel").stdout())
+                    .contains("was cancelled");
+            assertThat(backups.isRestoring()).isFalse();
+            assertThat(incoming).doesNotExist();
+            assertThat(cluster.run("clusterctl", "events").stdout()).contains("was cancelled by ");
+
+            CompletableFuture<ProgramRun> second = startBlockedRestore(cluster, backups, incoming);
+            cluster.killPostmaster(primary);
+            assertThat(second.join().stderr()).contains("cancelled because " + primary + " is no longer the primary");
+            assertThat(incoming).doesNotExist();
+            cluster.awaitHealthy(LONG);
+            assertThat(backups.sql(ROWS)).isEqualTo("1");
+        }
+    }
+
+    private static CompletableFuture<ProgramRun> startBlockedRestore(
+            LocalCluster cluster, BackupRepository backups, Path incoming) {
+        CompletableFuture<ProgramRun> run = CompletableFuture.supplyAsync(() -> restore(cluster, "latest"));
+        cluster.awaitThat(
+                "the backup is being copied",
+                LONG,
+                () -> run.isDone() || (Files.exists(incoming.resolve("base")) && backups.isRestoring()));
+        assertThat(run).isNotDone();
+        return run;
+    }
+
+    @Test
     void tablespaces_are_restored_next_to_the_current_ones_and_the_restore_can_be_undone() throws IOException {
         LocalCluster cluster = LocalCluster.up(1, Map.of());
         try (BackupRepository backups = new BackupRepository(cluster)) {
