@@ -14,6 +14,9 @@ import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.common.OperationKind;
 import io.quorate.common.RunningOperation;
 import io.quorate.consensus.model.PauseState;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -35,6 +38,11 @@ final class OperationConflictsTest {
 
         assertThatThrownBy(() -> OperationConflicts.parse(withoutRow)).hasMessageContaining("expected backup");
         assertThatThrownBy(() -> OperationConflicts.parse(withoutColumn)).hasMessageContaining("expected restore");
+    }
+
+    @Test
+    void the_manual_shows_the_table() throws IOException {
+        assertThat(Files.readString(Path.of("../deploy/docs/operations.md"))).contains(OperationConflicts.TABLE);
     }
 
     @Test
