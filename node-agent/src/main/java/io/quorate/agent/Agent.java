@@ -81,7 +81,9 @@ import io.quorate.agent.settings.SettingsValidator;
 import io.quorate.agent.transport.LocalTransport;
 import io.quorate.agent.transport.TlsMigrationStage;
 import io.quorate.agent.upgrade.DataReplacement;
+import io.quorate.agent.upgrade.RestoreWithoutPrimary;
 import io.quorate.agent.upgrade.StandbyImageService;
+import io.quorate.agent.upgrade.model.MajorUpgrade;
 import io.quorate.common.EventCode;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
@@ -235,9 +237,8 @@ public final class Agent implements AutoCloseable {
                 recoveryCalls(bootstrap, log, loop),
                 checks,
                 loop::submit,
-                local.upgrade()
-                        .map(server -> opened(
-                                new DataReplacement(self, log, board::all, router, operations, server, loop::restart))),
+                dataReplacement(log, board, router, operations, loop),
+                restoreWithoutPrimary(log, views, router, operations, loop),
                 local.backups().map(server -> opened(BackupSchedule.start(self, log, board, operations, server))),
                 startBackgroundTasks(log, board, channels, journal),
                 joins,
@@ -275,6 +276,21 @@ public final class Agent implements AutoCloseable {
     private static void announce(AgentRestarts restarts, StatusExchange exchange, ClusterLog log) {
         exchange.own()
                 .ifPresent(own -> restarts.announce(own.status(), log.applied().state()));
+    }
+
+    private Optional<DataReplacement> dataReplacement(
+            ClusterLog log, StatusBoard board, Proposals router, RunningOperations operations, AgentLoop loop) {
+        return local.upgrade()
+                .map(server -> opened(new DataReplacement(
+                        config.node(), log, board::all, router, operations, server, loop::restart)));
+    }
+
+    private Optional<RestoreWithoutPrimary> restoreWithoutPrimary(
+            ClusterLog log, ClusterViews views, Proposals router, RunningOperations operations, AgentLoop loop) {
+        return local.upgrade()
+                .flatMap(MajorUpgrade::offlineRestore)
+                .map(files -> opened(new RestoreWithoutPrimary(
+                        config.node(), log, views::now, router, operations, files, loop::restore)));
     }
 
     private BindableService startAccessService(

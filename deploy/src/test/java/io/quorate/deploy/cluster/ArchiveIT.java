@@ -92,7 +92,7 @@ class ArchiveIT {
                             && cluster.dataNamesExcept(node).stream().anyMatch(now::isStreaming)
                             && now.problemsOf(node).stream()
                                     .anyMatch(what -> what.contains("left untouched")
-                                            && what.contains("create the cluster again")));
+                                            && what.contains("clusterctl restore --directory")));
 
             assertThat(backups.ids(cluster.data(node), TABLE)).isEqualTo(written);
         }

@@ -22,6 +22,7 @@ import io.quorate.agent.rpc.UpgradeStream;
 import io.quorate.agent.settings.SettingsCalls;
 import io.quorate.agent.settings.SettingsValidator;
 import io.quorate.agent.upgrade.DataReplacement;
+import io.quorate.agent.upgrade.RestoreWithoutPrimary;
 import io.quorate.agent.upgrade.UpgradeCalls;
 import io.quorate.common.CloneOptions;
 import io.quorate.common.OperationKind;
@@ -137,6 +138,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             CheckCalls checkCalls,
             ServerOrders orders,
             Optional<DataReplacement> upgrade,
+            Optional<RestoreWithoutPrimary> restore,
             Optional<BackupSchedule> backups,
             SettingsValidator settingsValidator,
             JoinProvisioner joinProvisioner,
@@ -151,6 +153,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                 checkCalls,
                 orders,
                 upgrade,
+                restore,
                 backups,
                 settingsValidator,
                 joinProvisioner,
@@ -168,6 +171,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             CheckCalls checkCalls,
             ServerOrders orders,
             Optional<DataReplacement> upgrade,
+            Optional<RestoreWithoutPrimary> restore,
             Optional<BackupSchedule> backups,
             SettingsValidator settingsValidator,
             JoinProvisioner joinProvisioner,
@@ -185,7 +189,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         this.pauseCalls = new PauseCalls(views, commands);
         this.detachCalls = new DetachCalls(views, commands);
         this.serverCalls = new ServerCalls(identity.node(), views, commands, operations, orders);
-        this.upgradeCalls = new UpgradeCalls(identity.node(), views, commands, operations, upgrade);
+        this.upgradeCalls = new UpgradeCalls(identity.node(), views, commands, operations, upgrade, restore);
         this.backupCalls = new BackupCalls(identity.node(), views, commands, backups);
         this.settingsCalls = new SettingsCalls(views, commands, settingsValidator);
         this.policyCalls = new PolicyCalls(views, commands);

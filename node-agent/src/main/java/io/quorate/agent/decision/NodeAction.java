@@ -46,7 +46,9 @@ public enum NodeAction {
      */
     ASK_UPSTREAM(true),
     REWIND(true),
-    CLONE(true);
+    CLONE(true),
+    /** Kills the server and completes a restore. The data directory is replaced only after the Raft log has accepted the new data. */
+    RESTORE(true);
 
     private final boolean isLong;
 

@@ -120,6 +120,14 @@ public final class NodeRules {
                             && facts.identity() == Identity.SAME,
                     NodeAction.REOPEN_PORT));
 
+    /** This rule precedes those that start the server, which may fail forever, and those that leave foreign data alone. */
+    private static final NodeRule RESTORE = new NodeRule(
+            "N90",
+            "an operator requested a restore while no node can become primary: kill PostgreSQL, and replace the data once the Raft log has accepted the new data",
+            facts -> facts.request() == ServerRequest.RESTORE
+                    && !facts.standing().isMine(),
+            NodeAction.RESTORE);
+
     private static final NodeRule LAST = new NodeRule("N99", "no action is needed", facts -> true, NodeAction.WAIT);
 
     private static final List<NodeRule> RULES = Stream.of(
@@ -132,6 +140,7 @@ public final class NodeRules {
                     PauseRules.PAUSED,
                     List.of(DETACHED),
                     MAINTENANCE,
+                    List.of(RESTORE),
                     PORT,
                     HolderRules.RULES,
                     StandbyRules.RULES,

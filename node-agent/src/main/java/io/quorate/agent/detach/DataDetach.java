@@ -159,8 +159,9 @@ public final class DataDetach {
         }
         throw new OperationFailed(what
                 + ". No node could distinguish those writes from the cluster's own. To make this node a standby of the primary,"
-                + " move the directory away and start the agent. To keep those writes, create the cluster again from this"
-                + " directory, with postgres.adopt set to true");
+                + " move the directory away and start the agent. To keep those writes instead of the cluster's data, start the agent and run"
+                + " 'clusterctl restore --directory " + context.files().data() + " --node "
+                + context.settings().node() + "'");
     }
 
     private List<String> detachData(Deadline deadline, boolean mayRun)

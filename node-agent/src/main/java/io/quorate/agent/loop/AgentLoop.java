@@ -211,6 +211,17 @@ public final class AgentLoop implements AutoCloseable {
     }
 
     /**
+     * Runs a step of a restore as an operation, during which no rule starts the server or makes a promise.
+     *
+     * @return a future that completes after the step, or without it if this node keeps the lease or is busy
+     */
+    public CompletableFuture<ActionResult<List<PendingRestart>>> restore(Runnable step) {
+        CompletableFuture<ActionResult<List<PendingRestart>>> answer = new CompletableFuture<>();
+        post(() -> requests.submitRestore(step, answer));
+        return answer;
+    }
+
+    /**
      * Shuts the server down cleanly and permanently. A primary first hands over to another node, if one can take over.
      * May be called once, from any thread.
      *

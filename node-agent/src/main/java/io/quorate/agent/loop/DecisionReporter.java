@@ -78,7 +78,8 @@ final class DecisionReporter {
                     REOPEN_PORT,
                     FOLLOW,
                     REWIND,
-                    CLONE -> true;
+                    CLONE,
+                    RESTORE -> true;
             case WAIT,
                     ENSURE_GUARD,
                     GUARD_NO_LEASE,

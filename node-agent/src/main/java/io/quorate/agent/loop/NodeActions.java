@@ -34,6 +34,7 @@ import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -52,6 +53,8 @@ final class NodeActions {
     private static final Operation STARTING = OperationCode.START.named("starting");
     private static final Operation RESTARTING = OperationCode.RESTART.named("restarting");
     private static final Operation PROMOTING = OperationCode.PROMOTE.named("promoting");
+    private static final Operation RESTORING =
+            OperationCode.REPLACE_DATA.named("restore: replacing the data without a primary");
     private static final Duration INITIALISE = Duration.ofMinutes(2);
 
     /** How long a start may go without progress. */
@@ -144,6 +147,8 @@ final class NodeActions {
             case ASK_UPSTREAM -> standby.queryPrimary(view);
             case REWIND -> standby.rewind(view);
             case CLONE -> standby.rebuild(view);
+            case RESTORE ->
+                run(RESTORING, false, requests.restoring(), done -> requests.complete(ActionResult.done(List.of())));
         };
     }
 

@@ -84,7 +84,7 @@ final class Operations implements AutoCloseable {
     }
 
     /**
-     * Interrupts a rejoin when the operator has asked for a new clone, so that the request does not wait for hours. The
+     * Interrupts a rejoin when the operator has asked for a new clone or a restore, so that the request does not wait for hours. The
      * loop calls this in every iteration, because the operation may not have reached its thread yet. It is interrupted
      * only once, which leaves it time to clean up.
      */
@@ -93,7 +93,8 @@ final class Operations implements AutoCloseable {
                 .map(Operation::code)
                 .filter(REJOINING::contains)
                 .isPresent();
-        if (memory.request() == ServerRequest.REINIT && isRejoining && runningThread != null && !isAbortedForReinit) {
+        boolean isReplaced = memory.request() == ServerRequest.REINIT || memory.request() == ServerRequest.RESTORE;
+        if (isReplaced && isRejoining && runningThread != null && !isAbortedForReinit) {
             isAbortedForReinit = true;
             runningThread.interrupt();
         }

@@ -136,6 +136,22 @@ final class ServerRequests {
         whileDown = isFree ? Optional.of(meanwhile) : whileDown;
     }
 
+    /** Requests that a restore without a primary run on the operation thread. */
+    void submitRestore(Runnable restore, CompletableFuture<ActionResult<List<PendingRestart>>> future) {
+        whileDown = pendingResult.isEmpty() ? Optional.of(restore) : whileDown;
+        submit(ServerRequest.RESTORE, future);
+    }
+
+    /** Returns the operation for {@link #submitRestore}. The task reports its own result. */
+    Supplier<ActionResult<Void>> restoring() {
+        Runnable restore = whileDown.orElseThrow();
+        markStarted();
+        return () -> {
+            restore.run();
+            return ActionResult.done();
+        };
+    }
+
     /** Records that the rule table has started the request. */
     void markStarted() {
         memory.setRequest(ServerRequest.NONE);

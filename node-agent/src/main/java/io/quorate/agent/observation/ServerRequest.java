@@ -8,5 +8,7 @@ public enum ServerRequest {
     /** Restarts the server in the same role. */
     RESTART,
     /** Replaces the node's data with a new clone. */
-    REINIT
+    REINIT,
+    /** Replaces the node's data while the cluster has no primary. */
+    RESTORE
 }

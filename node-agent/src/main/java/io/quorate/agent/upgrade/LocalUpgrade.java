@@ -15,10 +15,12 @@ import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
 import io.quorate.agent.upgrade.check.UpgradeCheck;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.MajorUpgrade;
+import io.quorate.agent.upgrade.model.OfflineRestore;
 import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.agent.upgrade.staging.ReplacementDirectories;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -56,6 +58,11 @@ public final class LocalUpgrade implements MajorUpgrade {
                     isPreparing.set(true);
                     return run.prepare(findings, isDryRun, phases, deadline);
                 });
+    }
+
+    @Override
+    public Optional<OfflineRestore> offlineRestore() {
+        return Optional.of(new LocalOfflineRestore(context));
     }
 
     @Override

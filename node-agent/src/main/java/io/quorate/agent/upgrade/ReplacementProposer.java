@@ -41,14 +41,17 @@ final class ReplacementProposer {
      * applied only once.
      */
     Outcome record(DatabaseReplacement replacement) {
+        return record(new ReplaceDatabase(replacement));
+    }
+
+    Outcome record(ReplaceDatabase command) {
         for (int i = 0; i < TRIES; i++) {
-            ProposalOutcome outcome = proposals
-                    .propose(new ReplaceDatabase(replacement), PROPOSAL_TIMEOUT)
-                    .join();
+            ProposalOutcome outcome =
+                    proposals.propose(command, PROPOSAL_TIMEOUT).join();
             if (outcome instanceof ProposalOutcome.Rejected refused) {
                 return new Outcome.Refused(refused.rejection().detail());
             }
-            if (outcome.isApplied() && isAppliedLocally(replacement)) {
+            if (outcome.isApplied() && isAppliedLocally(command.replacement())) {
                 return new Outcome.Recorded();
             }
             if (!pause()) {

@@ -44,6 +44,9 @@ public abstract class ReplacementRun {
         if (order instanceof Replacement.Upgrade upgrade) {
             return new UpgradeRun(context, upgrade);
         }
+        if (order instanceof Replacement.FromDirectory supplied) {
+            return new DirectoryRun(context, supplied.path());
+        }
         return order instanceof Replacement.Restore restore
                 ? new RestoreSteps(context, restore)
                 : new RollbackRun(context, (Replacement.Rollback) order);

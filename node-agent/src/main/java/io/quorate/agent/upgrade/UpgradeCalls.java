@@ -1,10 +1,12 @@
 package io.quorate.agent.upgrade;
 
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.restore.RestoreMessages;
 import io.quorate.agent.decision.operator.OperatorRule;
+import io.quorate.agent.decision.operator.RestorePreflight;
 import io.quorate.agent.decision.operator.UpgradePreflight;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.operations.RunningOperations;
@@ -24,6 +26,7 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -38,13 +41,16 @@ public final class UpgradeCalls {
     private final OperatorCommands commands;
     private final RunningOperations operations;
     private final Optional<DataReplacement> upgrade;
+    private final Optional<RestoreWithoutPrimary> withoutPrimary;
 
     public UpgradeCalls(
             NodeId self,
             ClusterViews views,
             OperatorCommands commands,
             RunningOperations operations,
-            Optional<DataReplacement> upgrade) {
+            Optional<DataReplacement> upgrade,
+            Optional<RestoreWithoutPrimary> withoutPrimary) {
+        this.withoutPrimary = withoutPrimary;
         this.self = self;
         this.views = views;
         this.commands = commands;
@@ -59,18 +65,23 @@ public final class UpgradeCalls {
             ClusterView view = views.now();
             // The three replacements have the same conflicts, and a dry run reports those of the real run.
             List<String> conflicts = operations.refusals(OperationKind.RESTORE);
-            List<String> refusals =
-                    conflicts.isEmpty() ? UpgradePreflight.check(view, self, request.getDryRun()) : conflicts;
+            List<String> refusals = conflicts.isEmpty() ? preflight(request, view) : conflicts;
             if (!refusals.isEmpty() && !request.getDryRun()) {
-                commands.recordRejection(OperatorRule.UPGRADE, refusals, name);
+                commands.recordRejection(
+                        request.getWithoutPrimary() ? OperatorRule.RESTORE : OperatorRule.UPGRADE, refusals, name);
             }
             Refusals.require(refusals);
             Replacement order = order(request, view);
+            if (request.getWithoutPrimary()) {
+                requireNoPossiblePrimary(request, order, view);
+            }
             if (!request.getDryRun()) {
                 commands.recordRequest(order.event(), name);
             }
-            CompletableFuture<Void> unused = upgrade.map(
-                            server -> server.run(order, request.getDryRun(), name, caller::sendPhase))
+            CompletableFuture<Void> unused = (request.getWithoutPrimary()
+                            ? withoutPrimary.map(restore ->
+                                    restore.run(order, view.state(), request.getDryRun(), name, caller::sendPhase))
+                            : upgrade.map(server -> server.run(order, request.getDryRun(), name, caller::sendPhase)))
                     .orElseGet(() -> CompletableFuture.completedFuture(ActionResult.failed(Refusals.NO_SERVER)))
                     .thenAccept(result -> {
                         if (!request.getDryRun() && result instanceof ActionResult.Done<Findings> done) {
@@ -86,6 +97,43 @@ public final class UpgradeCalls {
         } catch (RuntimeException e) {
             GrpcResponses.fail(caller.observer(), "UpgradeServer", e);
         }
+    }
+
+    private List<String> preflight(UpgradeServerRequest request, ClusterView view) {
+        return request.getWithoutPrimary()
+                ? RestorePreflight.check(view, self)
+                : UpgradePreflight.check(
+                        view,
+                        self,
+                        request.getDryRun() && request.getDirectory().isEmpty());
+    }
+
+    /** Fails with UNAVAILABLE while a node may still become primary, so that the client asks again. */
+    private static void requireNoPossiblePrimary(UpgradeServerRequest request, Replacement order, ClusterView view) {
+        if (order.kind() != OperationKind.RESTORE) {
+            throw Refusals.invalid("without_primary requires restore or directory");
+        }
+        Optional<String> possible = RestorePreflight.possiblePrimary(view, request.getNodeIsChosen());
+        if (possible.isPresent()) {
+            throw Status.UNAVAILABLE
+                    .withDescription("there is no primary, but " + possible.get())
+                    .asRuntimeException();
+        }
+    }
+
+    private static Replacement fromDirectory(UpgradeServerRequest request) {
+        String directory = request.getDirectory();
+        if (!directory.startsWith("/") || directory.chars().anyMatch(Character::isISOControl)) {
+            throw Refusals.invalid("invalid value \"" + directory + "\" for directory: expected an absolute path");
+        }
+        if (request.getBack()
+                || request.getUndoRestore()
+                || request.getRelease() != 0
+                || request.getReleaseKeepingStandbys() != 0
+                || !request.getRestore().isEmpty()) {
+            throw Refusals.invalid("directory cannot be combined with back, undo_restore, release or restore");
+        }
+        return new Replacement.FromDirectory(Path.of(directory).normalize());
     }
 
     private static UpgradeProgress.Builder lastMessage(ActionResult<Findings> result) {
@@ -144,6 +192,9 @@ public final class UpgradeCalls {
     }
 
     private Replacement order(UpgradeServerRequest request, ClusterView view) {
+        if (!request.getDirectory().isEmpty()) {
+            return fromDirectory(request);
+        }
         if (request.getReleaseKeepingStandbys() != 0) {
             return keepingStandbys(request);
         }

@@ -89,6 +89,7 @@ public final class ApiFixture implements AutoCloseable {
                 (order, options, entry) -> take(order),
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 validation,
                 newcomers,
                 System::nanoTime,

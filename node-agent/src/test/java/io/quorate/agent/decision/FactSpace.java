@@ -68,7 +68,7 @@ final class FactSpace {
     }
 
     /**
-     * Returns the operator requests to try. No request starts during an operation, and only a rebuild applies to a
+     * Returns the operator requests to try. No request starts during an operation, and only a rebuild or a restore applies to a
      * server that is not running.
      */
     private static List<ServerRequest> requests(Server server, Work work) {
@@ -79,7 +79,9 @@ final class FactSpace {
                 || server == Server.REFUSING_PRIMARY
                 || server == Server.SLOW_PRIMARY
                 || server == Server.STANDBY;
-        return runs ? List.of(ServerRequest.values()) : List.of(ServerRequest.NONE, ServerRequest.REINIT);
+        return runs
+                ? List.of(ServerRequest.values())
+                : List.of(ServerRequest.NONE, ServerRequest.REINIT, ServerRequest.RESTORE);
     }
 
     private record BaseCase(

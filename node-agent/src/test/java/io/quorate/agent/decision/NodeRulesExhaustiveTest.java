@@ -95,6 +95,15 @@ class NodeRulesExhaustiveTest {
     }
 
     @Test
+    void a_restore_runs_only_on_request_and_never_on_the_lease_holder_or_a_writable_server() {
+        everywhere((facts, action) -> action != NodeAction.RESTORE
+                || (facts.request() == ServerRequest.RESTORE
+                        && facts.standing().isKnown()
+                        && !facts.standing().isMine()
+                        && !facts.isWritable()));
+    }
+
+    @Test
     void a_standby_is_rewound_or_cloned_only_when_its_data_is_known_to_be_unusable() {
         everywhere((facts, action) -> switch (action) {
             case REWIND -> facts.lineage() == Lineage.DIVERGED || facts.is(Fact.REWIND_RESUMABLE);
@@ -351,6 +360,8 @@ class NodeRulesExhaustiveTest {
                 || switch (action) {
                     case WAIT, RELEASE, STOP, FENCE_AND_EXIT -> true;
                     case DISMISS_GUARD -> facts.guard() != Guard.DEAD;
+                    // A restore fails if a foreign server is running, and retains a foreign directory.
+                    case RESTORE -> facts.request() == ServerRequest.RESTORE;
                     default -> false;
                 });
     }

@@ -162,6 +162,7 @@ final class ThreeAgentsTest {
                             CompletableFuture.completedFuture(ActionResult.failed("there is no server")),
                     Optional.empty(),
                     Optional.empty(),
+                    Optional.empty(),
                     ApiFixture.withoutValidation(node),
                     ApiFixture.withoutSecrets(node),
                     System::nanoTime);

@@ -89,6 +89,17 @@ public final class RestoredData {
      */
     public RecoveryPlan plan(LocalData local, List<Long> retained, Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
+        return plan(DataDirectoryProbe.systemIdentifier(context.files()), local, retained, phases, deadline);
+    }
+
+    /**
+     * Works like the other method.
+     *
+     * @param present the database system of this node's running primary; empty if there is none
+     */
+    public RecoveryPlan plan(
+            Optional<Long> present, LocalData local, List<Long> retained, Consumer<String> phases, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
         Optional<String> missing = new BackupPlanValidation(context, point.plan()).programProblem(deadline);
         if (missing.isPresent()) {
             throw new OperationNotStarted(missing.get());
@@ -99,7 +110,6 @@ public final class RestoredData {
                     + now.truncatedTo(ChronoUnit.SECONDS) + "); specify an earlier time, or latest");
         }
         BackupInfo info = tool.infoWithFileCheck(deadline);
-        Optional<Long> present = DataDirectoryProbe.systemIdentifier(context.files());
         Optional<RecoveryPlanner.Running> running = present.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new RecoveryPlanner.Running(
@@ -233,11 +243,7 @@ public final class RestoredData {
                     point.plan(), lastSegment(wal, lineage), origin.map(ServerFiles::wal), hasOtherTablespaces);
             RecoveryEnd end = replay(plan, lineage, supply, known, wal, deadline);
             Optional<Instant> lastCommit = lastCommit(wal, lineage, end);
-            Instant since = point.time()
-                    .map(OffsetDateTime::toInstant)
-                    .or(() -> lastCommit)
-                    .orElse(plan.backup().end());
-            Loss estimate = new Loss(since, stopped, Optional.empty());
+            Loss estimate = new Loss(lostSince(plan, lastCommit), stopped, Optional.empty());
             Optional<Loss> loss =
                     origin.filter(same -> same.data().equals(replaced.data())).isEmpty()
                             ? Optional.of(estimate)
@@ -248,16 +254,54 @@ public final class RestoredData {
                                     shutdown.orElseThrow().lsn(),
                                     estimate,
                                     point.time().isPresent());
-            RecoveryResult result = result(plan, end, lastCommit, loss);
-            long system = new NewIdentity(context.writer(), server.programs(deadline)).assignTo(files, deadline);
-            // pg_resetwal records a wal_level with which no start behind the fence is possible. Running the server once
-            // records its own value.
-            server.serve(supply, "could not start a server on the restored data", deadline);
-            shutDown(deadline);
-            return new Recovered(system, result);
+            return asNewSystem(result(plan, end, lastCommit, loss), supply, deadline);
         } finally {
             server.stopAndCleanUp();
         }
+    }
+
+    /**
+     * Works like {@link #recoverAsNew} when no primary has been shut down, so that it is unknown where its WAL ended and
+     * how much is lost.
+     *
+     * @param origin a data directory of the backup's database system, of which only {@code pg_wal} is read
+     */
+    public Recovered recoverWithoutPrimary(
+            RecoveryPlan plan, Optional<ServerFiles> origin, boolean hasOtherTablespaces, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        try (SystemWal wal = wal(tool.info(deadline), plan.backup().system(), origin, deadline)) {
+            Optional<Lineage> lineage = plan.lineage();
+            // A local segment is usually incomplete, so recovery has ended correctly if it has passed the last record.
+            Optional<WalPosition> last = point.isLatest() && origin.isPresent()
+                    ? wal.last(lineage.orElseThrow(), Lineage.START, Lineage.END, record -> true)
+                            .map(record -> new WalPosition(lineage.get().timeline(), record.start()))
+                    : Optional.empty();
+            WalSupply supply = new WalSupply(
+                    point.plan(), lastSegment(wal, lineage), origin.map(ServerFiles::wal), hasOtherTablespaces);
+            RecoveryEnd end = replay(plan, lineage, supply, last, wal, deadline);
+            Optional<Instant> lastCommit = lastCommit(wal, lineage, end);
+            Loss loss = new Loss(lostSince(plan, lastCommit), Instant.now(), Optional.empty());
+            return asNewSystem(result(plan, end, lastCommit, Optional.of(loss)), supply, deadline);
+        } finally {
+            server.stopAndCleanUp();
+        }
+    }
+
+    private Instant lostSince(RecoveryPlan plan, Optional<Instant> lastCommit) {
+        return point.time()
+                .map(OffsetDateTime::toInstant)
+                .or(() -> lastCommit)
+                .orElse(plan.backup().end());
+    }
+
+    private Recovered asNewSystem(RecoveryResult result, WalSupply supply, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        long system = new NewIdentity(context.writer(), server.programs(deadline)).assignTo(files, deadline);
+        // pg_resetwal records a wal_level with which no start behind the fence is possible. Running the server once
+        // records its own value.
+        server.serve(supply, "could not start a server on the restored data", deadline);
+        server.shutDown(deadline);
+        return new Recovered(system, result);
     }
 
     private Optional<String> lastSegment(SystemWal wal, Optional<Lineage> lineage)
@@ -295,7 +339,7 @@ public final class RestoredData {
         if (point.time().isPresent() || plan.stop().isPresent()) {
             requireNoPartialDrop(lastCommit(wal, lineage, end), deadline);
         }
-        shutDown(deadline);
+        server.shutDown(deadline);
         return end;
     }
 
@@ -365,13 +409,6 @@ public final class RestoredData {
                             .map(time -> "--to '" + time
                                     + "' stops just before the preceding commit, which is then lost too")
                             .orElse("pass the backup's label to --to, because nothing was committed since"));
-        }
-    }
-
-    private void shutDown(Deadline deadline) throws OperationFailed, InterruptedException {
-        server.stop(deadline);
-        if (!server.programs(deadline).controlData(files.data(), deadline).isShutDownAsPrimary()) {
-            throw new OperationFailed("the server on the restored data was not shut down cleanly");
         }
     }
 }

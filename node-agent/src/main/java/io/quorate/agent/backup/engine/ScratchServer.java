@@ -3,6 +3,7 @@ package io.quorate.agent.backup.engine;
 import io.quorate.agent.fencing.StartLock;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.FileTree;
+import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.ProcessWork;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.RawText;
@@ -34,6 +35,8 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A temporary server on restored data, which runs while the data is recovered and checked. Only the PostgreSQL user can
@@ -41,6 +44,8 @@ import java.util.stream.Stream;
  * libraries.
  */
 final class ScratchServer {
+    private static final Logger LOG = LoggerFactory.getLogger(ScratchServer.class);
+
     /**
      * Maps parameters to their pg_controldata labels. Recovery needs each to be at least as high as on the server that
      * wrote the WAL.
@@ -126,8 +131,18 @@ final class ScratchServer {
      */
     void serve(WalSupply supply, String failure, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
+        serve(supply.script(data, work, programs(deadline).directory()), failure, deadline);
+    }
+
+    /** Works like {@link #serve} without an archive, so that recovery ends with the WAL in the directory. */
+    void serveWithOwnWal(String failure, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        serve("exit 1\n", failure, deadline);
+    }
+
+    private void serve(String walScript, String failure, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
         PostgresPrograms programs = programs(deadline);
-        start(supply, deadline);
+        start(walScript, deadline);
         await(
                 failure,
                 whileWorking(deadline),
@@ -156,11 +171,11 @@ final class ScratchServer {
         return maintenanceDatabase;
     }
 
-    private void start(WalSupply supply, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+    private void start(String walScript, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         PostgresPrograms programs = programs(deadline);
         removeWork();
         context.writer().makeDirectory(work);
-        context.writer().writeForThisRun(work.resolve("fetch-wal.sh"), supply.script(data, work, programs.directory()));
+        context.writer().writeForThisRun(work.resolve("fetch-wal.sh"), walScript);
         context.writer().writeForThisRun(work.resolve("hba.conf"), "local all all trust\n");
         context.writer().writeForThisRun(work.resolve("postgresql.conf"), configuration(programs, deadline));
         keepOnlyRecovery();
@@ -214,12 +229,23 @@ final class ScratchServer {
                 .filter(directory ->
                         DataDirectoryProbe.majorVersion(directory).equals(DataDirectoryProbe.majorVersion(data)))
                 .findFirst();
-        ControlData present = current.isPresent() ? programs.controlData(current.get(), deadline) : control;
+        ControlData present = current.isPresent() ? readOr(control, programs, current.get(), deadline) : control;
         CONTROL_DATA_LABELS.forEach((name, field) -> Stream.of(control, present)
                 .flatMap(each -> Stream.ofNullable(each.fields().get(field)))
                 .max(Comparator.comparingInt(Integer::parseInt))
                 .ifPresent(most -> settings.put(name, most)));
         return settings;
+    }
+
+    /** Reads the control data of the data that is being replaced, which may be damaged. */
+    private static ControlData readOr(ControlData fallback, PostgresPrograms programs, Path current, Deadline deadline)
+            throws InterruptedException {
+        try {
+            return programs.controlData(current, deadline);
+        } catch (OperationFailed e) {
+            LOG.atInfo().log("using only the parameters of the restored data: {}", e.getMessage());
+            return fallback;
+        }
     }
 
     /**
@@ -350,6 +376,23 @@ final class ScratchServer {
     /** Returns the query results of the last script. */
     String scriptOutput() throws IOException {
         return RawText.readable(Files.readAllBytes(work.resolve(SCRIPT_OUTPUT))).strip();
+    }
+
+    /** Returns true if a temporary server of this kind runs in the directory, even one that an earlier agent started. */
+    boolean isRunning() {
+        return processes
+                .postmaster()
+                .map(ProcessStatus::settledArgumentsOf)
+                .filter(arguments -> arguments.contains("config_file=" + work.resolve("postgresql.conf")))
+                .isPresent();
+    }
+
+    /** Stops the server, and verifies that it has written a shutdown checkpoint. */
+    void shutDown(Deadline deadline) throws OperationFailed, InterruptedException {
+        stop(deadline);
+        if (!programs(deadline).controlData(data, deadline).isShutDownAsPrimary()) {
+            throw new OperationFailed("the server on the restored data was not shut down cleanly");
+        }
     }
 
     /** Stops the server cleanly. */

@@ -22,6 +22,7 @@ import io.quorate.agent.upgrade.check.UserFileCopier;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.staging.ReplacementDirectories;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -44,12 +45,26 @@ public final class RestoreRun {
     private final ServerFiles fresh;
     private final RestoredData restored;
 
+    /** The cluster's system identifier if there is no primary. The data directory may then be damaged or missing. */
+    private final Optional<Long> withoutPrimary;
+
     public RestoreRun(ServerContext context, RestorePoint point) {
+        this(context, point, Staging.RESTORE.incoming(context.files()), Optional.empty());
+    }
+
+    /** Creates a restore into the given directory that neither needs a server nor changes the data directory. The caller removes the copy after a failure. */
+    public static RestoreRun withoutPrimary(
+            ServerContext context, RestorePoint point, Path directory, long clusterSystem) {
+        return new RestoreRun(context, point, directory, Optional.of(clusterSystem));
+    }
+
+    private RestoreRun(ServerContext context, RestorePoint point, Path directory, Optional<Long> withoutPrimary) {
+        this.withoutPrimary = withoutPrimary;
         this.context = context;
         this.point = point;
         this.places = new ReplacementDirectories(context, Staging.RESTORE);
         this.old = at(Staging.RESTORE.outgoing(context.files()));
-        this.fresh = at(Staging.RESTORE.incoming(context.files()));
+        this.fresh = at(directory);
         this.restored = new RestoredData(context, point, fresh.data());
     }
 
@@ -60,13 +75,18 @@ public final class RestoreRun {
     /** Chooses the backup and the timeline, and copies the backup unless this is a dry run. */
     public Findings prepare(boolean isDryRun, Consumer<String> phases, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        ReplacementDirectories.clear(context);
-        List<String> subscriptions = prepareServer(deadline);
-        List<Long> retained = new ArrayList<>();
+        List<String> subscriptions = List.of();
+        if (withoutPrimary.isEmpty()) {
+            ReplacementDirectories.clear(context);
+            subscriptions = prepareServer(deadline);
+        }
+        List<Long> retained = new ArrayList<>(withoutPrimary.stream().toList());
         for (Path data : new RetainedDirectories(context.files()).moved()) {
             DataDirectoryProbe.systemIdentifier(at(data)).ifPresent(retained::add);
         }
-        RecoveryPlan plan = restored.plan(system -> dataOf(system, context.files()), retained, phases, deadline);
+        RecoveryPlan plan = withoutPrimary.isPresent()
+                ? restored.plan(Optional.empty(), this::remainingWal, retained, phases, deadline)
+                : restored.plan(system -> dataOf(system, context.files()), retained, phases, deadline);
         StoredBackup source = plan.backup();
         DiskSpaceCheck space = new DiskSpaceCheck();
         space.add(fresh.data(), source.databaseBytes());
@@ -103,6 +123,10 @@ public final class RestoreRun {
     private List<String> versionObstacles(Path data, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         Optional<Integer> version = DataDirectoryProbe.majorVersion(data);
+        if (withoutPrimary.isPresent()) {
+            // There is no primary to lose, and no data directory with which to validate the settings.
+            return List.of();
+        }
         return version.isEmpty()
                 ? List.of()
                 : UpgradeCheck.versionObstacles(
@@ -142,6 +166,7 @@ public final class RestoreRun {
 
     private boolean keepsEverything(RecoveryPlan plan) throws IOException {
         return point.isLatest()
+                && withoutPrimary.isEmpty()
                 && DataDirectoryProbe.systemIdentifier(context.files())
                         .equals(Optional.of(plan.backup().system()))
                 && point.timeline()
@@ -156,8 +181,14 @@ public final class RestoreRun {
         if (keepsEverything(plan)) {
             return "no transaction in this node's WAL will be lost";
         }
-        String more =
-                ", as will those committed until the backup has been copied; stop the clients now if that matters";
+        if (withoutPrimary.isPresent() && point.isLatest()) {
+            return "transactions that are not in the archive"
+                    + (remainingWal(plan.backup().system()).isPresent() ? " or in this node's WAL" : "")
+                    + " will be lost";
+        }
+        String more = withoutPrimary.isPresent()
+                ? ""
+                : ", as will those committed until the backup has been copied; stop the clients now if that matters";
         if (point.isLatest() || plan.stop().isPresent()) {
             return "transactions committed after " + point + " will be lost" + more;
         }
@@ -181,7 +212,7 @@ public final class RestoreRun {
             isUsable = obstacles.isEmpty();
             return obstacles;
         } finally {
-            if (!isUsable) {
+            if (!isUsable && withoutPrimary.isEmpty()) {
                 places.discardNew();
             }
         }
@@ -193,6 +224,16 @@ public final class RestoreRun {
      */
     public RestoredData.Recovered recover(RecoveryPlan plan, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
+        if (withoutPrimary.isPresent()) {
+            // The configuration files in the data directory may be damaged too, so the copy keeps those of the backup.
+            RestoredData.Recovered recovered = restored.recoverWithoutPrimary(
+                    plan,
+                    remainingWal(plan.backup().system()),
+                    new RetainedDirectories(context.files()).haveTablespaces(),
+                    deadline);
+            new RestoreLayout(context).moveWal(context.files(), fresh);
+            return recovered;
+        }
         places.begin(DataDirectoryProbe.majorVersion(fresh.data()));
         places.moveOld();
         RestoredData.Recovered recovered = restored.recoverAsNew(
@@ -209,6 +250,20 @@ public final class RestoreRun {
     /** Returns the data of a database system: either the current data, or data that an earlier restore has retained. */
     private Optional<ServerFiles> dataOf(long system, ServerFiles present) throws IOException {
         return DataDirectoryProbe.systemIdentifier(present).equals(Optional.of(system))
+                ? Optional.of(present)
+                : new RetainedDirectories(context.files()).replaced(system).map(this::at);
+    }
+
+    /**
+     * Returns the data whose WAL may continue the archive, although it cannot be started. A data directory without the
+     * fence may have been written to outside the cluster. One without pg_control is assumed to be the cluster's.
+     */
+    private Optional<ServerFiles> remainingWal(long system) throws IOException {
+        ServerFiles present = context.files();
+        boolean isOfSystem = DataDirectoryProbe.systemIdentifier(present)
+                .or(() -> withoutPrimary)
+                .equals(Optional.of(system));
+        return isOfSystem && Files.isDirectory(present.wal()) && context.fence().isMarked()
                 ? Optional.of(present)
                 : new RetainedDirectories(context.files()).replaced(system).map(this::at);
     }

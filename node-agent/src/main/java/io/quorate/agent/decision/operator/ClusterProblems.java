@@ -174,6 +174,11 @@ final class ClusterProblems {
                             LegacyText.NO_PRIMARY + ": the running server has not been adopted yet")
                     .withHint(Hint.of("this is expected, and that server still serves its clients")));
         }
+        if (obstacle.isPresent()
+                && Candidacy.of(view).promises().isEmpty()
+                && RestorePreflight.possiblePrimary(view, false).isEmpty()) {
+            return Stream.of(finding.withHint(RestorePreflight.NO_USABLE_DATA));
+        }
         return Stream.of(obstacle.map(Obstacle::hint)
                 .filter(hint -> !hint.equals(Hint.NONE))
                 .map(finding::withHint)

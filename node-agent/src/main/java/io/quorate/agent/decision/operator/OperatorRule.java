@@ -41,6 +41,10 @@ public enum OperatorRule {
             "O10",
             "a policy change",
             "requires that it does not block commits, and that every guard is fast enough for the lease"),
+    RESTORE(
+            "O11",
+            "a restore without a primary",
+            "requires that no node can become primary, and that all agents support the operation"),
     STOP("O12", "a stop of the cluster", "requires that the primary's agent can shut down PostgreSQL"),
     DECLARE_DOWN(
             "O13",
@@ -87,6 +91,7 @@ public enum OperatorRule {
             case STOP -> ClusterStop.CONDITIONS;
             case RELEASE -> DetachPreflight.CONDITIONS;
             case POLICY -> PolicyChange.CONDITIONS;
+            case RESTORE -> RestorePreflight.CONDITIONS;
             case DECLARE_DOWN -> DeclareDown.CONDITIONS;
             case UPGRADE -> UpgradePreflight.CONDITIONS;
         };

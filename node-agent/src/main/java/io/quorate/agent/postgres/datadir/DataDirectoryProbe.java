@@ -77,10 +77,10 @@ public final class DataDirectoryProbe {
         }
     }
 
-    /** Returns the unsigned system identifier, or empty if pg_control cannot be read. */
+    /** Returns the unsigned system identifier, or empty if pg_control cannot be read or was overwritten with zeros. */
     public static Optional<Long> systemIdentifier(ServerFiles files) {
         try (InputStream control = Files.newInputStream(files.control())) {
-            return ControlFile.systemIdentifier(control.readNBytes(Long.BYTES));
+            return ControlFile.systemIdentifier(control.readNBytes(Long.BYTES)).filter(system -> system != 0);
         } catch (IOException e) {
             return Optional.empty();
         }

@@ -130,6 +130,11 @@ public final class DataIncarnation {
         return begin(DirectoryIdentity.of(files), false, "an initdb, a clone or a rewind has finished");
     }
 
+    /** Durably starts the incarnation under which the Raft log has recorded restored data. */
+    public synchronized void assign(String id) throws IOException, InterruptedException {
+        record(new IncarnationRecord(id, creationTime(files), false, DirectoryIdentity.of(files)));
+    }
+
     /** Durably starts a new incarnation that is marked as damaged. Both are one write, so a crash cannot separate them. */
     public synchronized void renewAsDamaged() throws IOException, InterruptedException {
         String unused = begin(DirectoryIdentity.of(files), true, "it has lost flushed WAL");

@@ -11,8 +11,12 @@ public final class DataUnusable extends OperationFailed {
     private static final long serialVersionUID = 1L;
 
     /** The messages that PostgreSQL logs when recovery fails, or when its control file is invalid or too short. */
-    private static final List<String> DATA_ERRORS =
-            List.of("startup process failure", "in control file", "global/pg_control\": read");
+    private static final List<String> DATA_ERRORS = List.of(
+            "startup process failure",
+            "in control file",
+            "global/pg_control\": read",
+            // The agent's own finding for a control file that consists of zeros.
+            "invalid value \"0\" for timeline");
 
     /** The environmental causes for which recovery also fails, and would fail with any other data. */
     private static final List<String> ENVIRONMENT_ERRORS = List.of(

@@ -320,13 +320,13 @@ public final class DataDirectoryOwnership {
                     + ", but this cluster's is " + Long.toUnsignedString(clusterSystem.orElseThrow());
         } else if (DataDirectoryProbe.exists(files.detachRecord())) {
             origin = "was detached from Quorate";
-            hint =
-                    "to use it in the cluster again, stop its server and run 'quorate-agent detach-data --undo'; otherwise ";
+            hint = "to use it in the cluster again, stop its server and run 'quorate-agent detach-data --undo',"
+                    + " or 'clusterctl restore --directory' if you have repaired it; otherwise ";
         } else if (hasHadData()) {
             origin =
                     "has no Quorate fence: it was detached by an earlier Quorate version, or was placed there manually";
             hint =
-                    "to continue with this data on all nodes, as after a restore, create the cluster again from it (see remove.md in the manual); otherwise ";
+                    "to continue with this data on all nodes, use 'clusterctl restore --directory' (see restore-without-primary.md in the manual); otherwise ";
         } else {
             origin = "existed before Quorate was set up";
             hint = mayAdopt && isServerRunning

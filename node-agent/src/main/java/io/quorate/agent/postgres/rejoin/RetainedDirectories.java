@@ -61,7 +61,7 @@ public final class RetainedDirectories {
     }
 
     /** Returns the directories that the other data directories own. */
-    List<Owned> ownedByOthersThan(Path data) throws IOException {
+    public List<Owned> ownedByOthersThan(Path data) throws IOException {
         return ownedBy(all().stream().filter(other -> !other.equals(data)).toList());
     }
 

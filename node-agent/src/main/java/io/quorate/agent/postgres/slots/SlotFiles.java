@@ -45,6 +45,18 @@ public final class SlotFiles {
         return dropped;
     }
 
+    /** Returns the slots that do not belong to the cluster's nodes. */
+    public List<String> userSlots() throws IOException {
+        return names().stream().filter(name -> !UpstreamConfig.isOurSlot(name)).toList();
+    }
+
+    /** Drops every slot, because the WAL that they refer to is about to be reset. */
+    public void dropAll() throws IOException {
+        for (String name : names()) {
+            writer.rename(directory.resolve(name), directory.resolve(name + TEMPORARY_SUFFIX));
+        }
+    }
+
     /**
      * Returns true if the slot is a physical slot. Returns false for a damaged state file, which PostgreSQL reports in
      * more detail at startup.

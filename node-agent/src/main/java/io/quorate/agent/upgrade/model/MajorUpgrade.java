@@ -37,6 +37,11 @@ public interface MajorUpgrade {
     /** Abandons the new data because it will never be recorded in the Raft log. The next start uses the old data. */
     ActionResult<Void> abandon();
 
+    /** Returns the steps of a restore without a primary, if this adapter has them. */
+    default Optional<OfflineRestore> offlineRestore() {
+        return Optional.empty();
+    }
+
     /** Rebuilds the planner statistics in stages on the running primary. */
     ActionResult<Void> analyze(int majorVersion, Duration limit);
 

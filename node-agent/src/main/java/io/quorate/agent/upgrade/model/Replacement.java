@@ -2,6 +2,7 @@ package io.quorate.agent.upgrade.model;
 
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.common.OperationKind;
+import java.nio.file.Path;
 
 /** A request to replace the cluster's data with another database system. */
 public sealed interface Replacement {
@@ -88,6 +89,39 @@ public sealed interface Replacement {
         @Override
         public boolean showsWarnings() {
             return false;
+        }
+    }
+
+    /** A restore from a data directory on this node, which the operator has repaired or restored with another tool. */
+    record FromDirectory(Path path) implements Replacement {
+        @Override
+        public OperationKind kind() {
+            return OperationKind.RESTORE;
+        }
+
+        @Override
+        public String operation() {
+            return "restore";
+        }
+
+        @Override
+        public String description() {
+            return "restore from a data directory";
+        }
+
+        @Override
+        public String event() {
+            return "restoring from a data directory";
+        }
+
+        @Override
+        public String work() {
+            return "switching to the supplied data directory";
+        }
+
+        @Override
+        public boolean showsWarnings() {
+            return true;
         }
     }
 

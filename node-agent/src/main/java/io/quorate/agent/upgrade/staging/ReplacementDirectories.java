@@ -231,8 +231,7 @@ public final class ReplacementDirectories {
             if (made.endsWith(BACK)) {
                 context.writer().rename(fresh.data(), retainedPathFor(fresh.data(), false));
             } else {
-                removeLinkedDirectories();
-                RetainedRejoinData.remove(fresh.data());
+                delete(context, fresh);
             }
         }
         end();
@@ -244,10 +243,10 @@ public final class ReplacementDirectories {
     }
 
     /**
-     * Deletes the directories that the new data links to. A link may point into a tablespace of the current data or of
+     * Deletes new data and the directories that it links to. A link may point into a tablespace of the current data or of
      * retained data.
      */
-    private void removeLinkedDirectories() throws IOException {
+    public static void delete(ServerContext context, ServerFiles fresh) throws IOException {
         RetainedDirectories retained = new RetainedDirectories(context.files());
         // Without a version, it is unknown which directories in a tablespace location belong to the new data.
         boolean hasVersion = DataDirectoryProbe.majorVersion(fresh.data()).isPresent();
@@ -261,6 +260,7 @@ public final class ReplacementDirectories {
                 retained.removeUnlessOwned(location);
             }
         }
+        RetainedRejoinData.remove(fresh.data());
     }
 
     private String read() throws IOException {

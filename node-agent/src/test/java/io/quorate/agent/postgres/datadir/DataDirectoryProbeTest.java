@@ -35,6 +35,14 @@ class DataDirectoryProbeTest {
     }
 
     @Test
+    void a_control_file_of_zeros_is_not_that_of_another_database_system() throws IOException {
+        Files.write(Files.createDirectory(data.resolve("global")).resolve("pg_control"), new byte[8192]);
+
+        assertThat(DataDirectoryProbe.systemIdentifier(new ServerFiles(data, directory)))
+                .isEmpty();
+    }
+
+    @Test
     void an_unreadable_directory_is_not_treated_as_missing() throws IOException {
         // This simulates a broken disk, which gives an error other than "no such file".
         Files.writeString(data.resolve("global"), "no directory");

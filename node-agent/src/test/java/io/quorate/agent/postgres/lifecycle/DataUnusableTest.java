@@ -15,6 +15,7 @@ class DataUnusableTest {
             value = {
                 "FATAL:  incorrect checksum in control file; false; true",
                 "PANIC:  could not read file \"global/pg_control\": read 0 of 8192; false; true",
+                "could not parse the output of pg_controldata: invalid value \"0\" for timeline; false; true",
                 "PANIC:  could not locate a valid checkpoint record; true; true",
                 "FATAL:  could not access status of transaction 731; true; true",
                 "PANIC:  could not write to file \"pg_wal/000000010000000000000002\": No space left on device; true; false",
