@@ -492,11 +492,21 @@ public final class ClusterClient implements AutoCloseable {
      */
     public Outcome<UpgradeProgress> upgrade(
             ClusterStatus status, UpgradeServerRequest request, Consumer<UpgradeProgress> phases, Duration timeout) {
+        return upgrade(status, status.getPrimary(), request, phases, timeout);
+    }
+
+    /** Sends the request to the given node instead of the primary, as a restore without a primary needs. */
+    public Outcome<UpgradeProgress> upgrade(
+            ClusterStatus status,
+            String node,
+            UpgradeServerRequest request,
+            Consumer<UpgradeProgress> phases,
+            Duration timeout) {
         return MemberRequests.stream(
                 channels,
                 ClusterServiceGrpc.getUpgradeServerMethod(),
                 request,
-                MemberRequests.addresses(status, Set.of(status.getPrimary())).values(),
+                MemberRequests.addresses(status, Set.of(node)).values(),
                 phases,
                 after(timeout));
     }

@@ -10,9 +10,10 @@ import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.operations.OperationsCancelCommand;
 import io.quorate.client.output.ProgressLine;
 import io.quorate.common.OperationKind;
-import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.UpgradeProgress;
+import io.quorate.proto.v1.UpgradeServerRequest;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -38,11 +39,13 @@ import picocli.CommandLine.Spec;
         description = {
             "Restore the whole cluster to an earlier state from a backup and the WAL archive.",
             "Clients can keep working while the backup is copied, and must then wait while the WAL is replayed. The other nodes are cloned again.",
-            "If a step fails, the current data stays in use. After a restore, it is retained next to the restored data; --undo returns to it."
+            "If a step fails, the current data stays in use. After a restore, it is retained next to the restored data; --undo returns to it.",
+            "The command also works if no node can become primary, as long as a majority of the agents is running."
         },
         footer = {
             "  clusterctl restore --to '2026-12-23 07:33:11+00' --dry-run",
             "  clusterctl restore --to name:before_migration",
+            "  clusterctl restore --directory /var/lib/quorate/repaired --node n1",
             "  clusterctl restore --undo"
         })
 public final class RestoreCommand implements Callable<Integer> {
@@ -87,6 +90,20 @@ public final class RestoreCommand implements Callable<Integer> {
     private @Nullable String backup;
 
     @Option(
+            names = "--directory",
+            paramLabel = "PATH",
+            description =
+                    "Instead of a backup, use this data directory on the node of --node, such as one that you have repaired or restored with another tool. It is changed and moved into place.")
+    private @Nullable Path directory;
+
+    @Option(
+            names = "--node",
+            paramLabel = "NODE",
+            description =
+                    "Without a primary, restore on this node, even if other nodes are still trying to start. Default: the last primary if it has data, or else the node with the most WAL.")
+    private @Nullable String node;
+
+    @Option(
             names = "--undo",
             description =
                     "Return to the data that the last restore replaced. What was written since the restore is lost.")
@@ -112,12 +129,14 @@ public final class RestoreCommand implements Callable<Integer> {
         if (isUndo) {
             return new RestoreUndo(invocation, spec, steps).run().number();
         }
+        if (directory != null) {
+            requireDirectoryOptions(directory);
+        }
         RestoreTarget wanted = target();
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
-            DryRun dryRun = withPrimary(client, wanted);
             return invocation
-                    .report(dryRun.status(), status -> restore(client, status, dryRun.check(), wanted, mustAsk))
+                    .report(check(client, wanted), checked -> confirmAndRestore(client, checked, wanted, mustAsk))
                     .number();
         }
     }
@@ -136,96 +155,123 @@ public final class RestoreCommand implements Callable<Integer> {
         }
     }
 
-    /**
-     * The cluster status and the result of a dry run of the restore.
-     *
-     * @param check the result of the dry run on the primary named in that status
-     */
-    private record DryRun(Outcome<ClusterStatus> status, Outcome<UpgradeProgress> check) {
-        boolean lacksPrimary() {
-            return status instanceof Outcome.Done && check instanceof Outcome.Unreached;
+    private void requireDirectoryOptions(Path path) {
+        if (!path.isAbsolute() || node == null) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    node == null
+                            ? "--directory requires --node, the node that has the directory"
+                            : "invalid value \"" + path + "\" for --directory: expected an absolute path on " + node);
+        }
+        for (String option : List.of("--to", "--inclusive", "--timeline", "--backup")) {
+            if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
+                throw new ParameterException(spec.commandLine(), "--directory cannot be combined with " + option);
+            }
         }
     }
 
+    /** A restore that a dry run on this node has found possible. */
+    private record Checked(ClusterStatus status, RestoreNode node, UpgradeProgress possible) {}
+
     /**
-     * Repeats the dry run until a primary responds. The lease of an unreachable primary must expire first, so that only
-     * the next primary can write.
+     * Repeats the dry run until a primary responds, or until no node can become primary any more. The lease of an
+     * unreachable primary must expire first, so that only the next primary can write.
      */
-    private DryRun withPrimary(ClusterClient client, RestoreTarget wanted) {
+    private Outcome<Checked> check(ClusterClient client, RestoreTarget wanted) {
         Timeouts waiting = Timeouts.of(invocation.timeout(FAILOVER));
-        DryRun dryRun = dryRun(client, wanted);
-        if (dryRun.lacksPrimary()) {
-            invocation.progress("waiting for a primary that responds");
+        while (true) {
+            Outcome<ClusterStatus> status = client.status(invocation.atLeast(QUERY_TIMEOUT));
+            Outcome<Checked> checked = status.then(found -> RestoreNode.choose(found, Optional.ofNullable(node))
+                    .then(chosen -> dryRun(client, found, chosen, wanted)));
+            if (!(status instanceof Outcome.Done) || !(checked instanceof Outcome.Unreached<Checked> unreached)) {
+                return checked;
+            }
+            if (printedPhases.add(unreached.reason())) {
+                invocation.progress("waiting for a primary that responds: " + unreached.reason());
+            }
+            if (!waiting.pauseBeforeRetry()) {
+                return checked;
+            }
         }
-        while (dryRun.lacksPrimary() && waiting.pauseBeforeRetry()) {
-            dryRun = dryRun(client, wanted);
-        }
-        return dryRun;
     }
 
-    private DryRun dryRun(ClusterClient client, RestoreTarget wanted) {
-        Outcome<ClusterStatus> status = client.status(invocation.atLeast(QUERY_TIMEOUT));
-        if (!(status instanceof Outcome.Done<ClusterStatus> done) || !hasPrimary(done.value())) {
-            return new DryRun(
-                    status,
-                    new Outcome.Unreached<>(
-                            "there is no primary. If no node can become the primary, create the cluster again from the backup with 'quorate-agent restore'"));
-        }
+    private Outcome<Checked> dryRun(
+            ClusterClient client, ClusterStatus status, RestoreNode chosen, RestoreTarget wanted) {
         Timeouts since = Timeouts.of(CHECK);
         // The agent lists the whole repository, which can take longer than any fixed limit.
         Outcome<UpgradeProgress> check = invocation
                 .progressWaitAtLeast(wanted.needsSearch() ? RESTORE_TIMEOUT : CHECK)
                 .call(
                         client,
-                        done.value().getPrimary(),
+                        chosen.name(),
                         timeout -> client.upgrade(
-                                done.value(),
-                                wanted.request(true),
+                                status,
+                                chosen.name(),
+                                request(wanted, chosen, true),
                                 progress -> printProgress(progress, since),
                                 timeout));
-        if (check instanceof Outcome.Invalid<UpgradeProgress> invalid && wanted.needsCurrentAgent()) {
-            return new DryRun(
-                    status,
-                    new Outcome.Refused<>("the agent of " + done.value().getPrimary()
-                            + " does not support this target or its options (it responded: " + invalid.reason()
-                            + "). Install the current version of Quorate on that node"));
+        if (check instanceof Outcome.Invalid<UpgradeProgress> invalid
+                && (wanted.needsCurrentAgent() || directory != null)) {
+            return new Outcome.Refused<>("the agent of " + chosen.name()
+                    + " does not support this target or its options (it responded: " + invalid.reason()
+                    + "). Install the current version of Quorate on that node");
         }
-        return new DryRun(status, check);
+        return check.map(possible -> new Checked(status, chosen, possible));
     }
 
-    private static boolean hasPrimary(ClusterStatus status) {
-        return WritablePrimary.isEstablished(status)
-                && status.getMembersList().stream()
-                        .anyMatch(member -> member.getReachable()
-                                && member.getMember().getName().equals(status.getPrimary()));
+    private UpgradeServerRequest request(RestoreTarget wanted, RestoreNode chosen, boolean isDryRun) {
+        UpgradeServerRequest.Builder request = wanted.request(isDryRun).toBuilder();
+        if (directory != null) {
+            request.clearRestore()
+                    .clearRestoreOptions()
+                    .setDirectory(directory.toString())
+                    .setShowsWarnings(true);
+        }
+        return request.setWithoutPrimary(!chosen.isPrimary())
+                .setNodeIsChosen(!chosen.isPrimary() && node != null)
+                .build();
     }
 
-    private ExitCode restore(
-            ClusterClient client,
-            ClusterStatus status,
-            Outcome<UpgradeProgress> check,
-            RestoreTarget wanted,
-            boolean mustAsk) {
-        return invocation.report(check, possible -> {
-            RestoreText plan = new RestoreText(possible.getRestore(), possible.getWarningsList(), RestoreCommand::time);
-            if (steps.isDryRun()) {
-                invocation.result(
-                        () -> plan.json("possible", 0),
-                        () -> wanted.describe() + " can be restored (nothing was changed)\n" + plan.warningLines());
-                return ExitCode.OK;
-            }
-            if (mustAsk
-                    && !Confirmation.isGiven(
-                            invocation,
-                            "Restore cluster " + status.getCluster() + " to " + wanted.describe()
-                                    + "? Everything written after that point is lost, including what clients write from now on.")) {
-                return ExitCode.REFUSED;
-            }
-            return restore(client, status, wanted.from(possible.getRestore().getBackup()), plan.warnings());
-        });
+    private ExitCode confirmAndRestore(ClusterClient client, Checked checked, RestoreTarget wanted, boolean mustAsk) {
+        UpgradeProgress possible = checked.possible();
+        RestoreNode chosen = checked.node();
+        RestoreText plan = new RestoreText(
+                possible.getRestore(),
+                Stream.concat(possible.getWarningsList().stream(), chosen.warning(checked.status()).stream())
+                        .toList(),
+                RestoreCommand::time);
+        String target = directory == null ? wanted.describe() : "the data in " + directory + " on " + chosen.name();
+        String primary =
+                chosen.isPrimary() ? "" : "The cluster has no primary; " + chosen.name() + " will become it.\n";
+        if (steps.isDryRun()) {
+            invocation.result(
+                    () -> plan.json("possible", 0),
+                    () -> target + " can be restored (nothing was changed)\n" + primary + plan.warningLines());
+            return ExitCode.OK;
+        }
+        String loss = directory != null
+                ? "Everything that this directory lacks is lost."
+                : chosen.isPrimary()
+                        ? "Everything written after that point is lost, including what clients write from now on."
+                        : "Everything written after that point is lost.";
+        // The agent reports the warnings about a backup as phases.
+        String warnings = directory != null
+                ? plan.warningLines()
+                : chosen.warning(checked.status())
+                        .map(text -> "Warning: " + text + "\n")
+                        .orElse("");
+        if (mustAsk
+                && !Confirmation.isGiven(
+                        invocation,
+                        primary + warnings + "Restore cluster "
+                                + checked.status().getCluster() + " to " + target + "? " + loss)) {
+            return ExitCode.REFUSED;
+        }
+        return restore(client, checked, wanted.from(possible.getRestore().getBackup()), plan.warnings());
     }
 
-    private ExitCode restore(ClusterClient client, ClusterStatus status, RestoreTarget wanted, List<String> announced) {
+    private ExitCode restore(ClusterClient client, Checked checked, RestoreTarget wanted, List<String> announced) {
+        RestoreNode chosen = checked.node();
         Timeouts since = Timeouts.of(invocation.timeout(RESTORE_TIMEOUT));
         invocation.continuesIfInterrupted("restore", "clusterctl restore --cancel");
         return invocation.report(
@@ -233,10 +279,11 @@ public final class RestoreCommand implements Callable<Integer> {
                         .progressWait(RESTORE_TIMEOUT)
                         .call(
                                 client,
-                                status.getPrimary(),
+                                chosen.name(),
                                 timeout -> client.upgrade(
-                                        status,
-                                        wanted.request(false),
+                                        checked.status(),
+                                        chosen.name(),
+                                        request(wanted, chosen, false),
                                         progress -> printProgress(progress, since),
                                         timeout)),
                 last -> {
@@ -249,10 +296,12 @@ public final class RestoreCommand implements Callable<Integer> {
                             RestoreCommand::time);
                     invocation.result(
                             () -> text.json("restored", elapsed),
-                            () -> ProgressLine.of(elapsed, "restored", status.getPrimary() + " accepts writes")
-                                    + "\n" + text.result()
+                            () -> ProgressLine.of(elapsed, "restored", chosen.name() + " accepts writes")
+                                    + "\n" + (directory == null ? text.result(chosen.isPrimary()) : text.warningLines())
                                     + "The other nodes will be cloned from it again; run 'clusterctl wait --for healthy' to wait for them.\n"
-                                    + "The previous data is retained next to the restored data; run 'clusterctl restore --undo' to return to it.\n");
+                                    + (chosen.isPrimary()
+                                            ? "The previous data is retained next to the restored data; run 'clusterctl restore --undo' to return to it.\n"
+                                            : "Each node retains its previous data next to its data directory.\n"));
                     return ExitCode.OK;
                 });
     }

@@ -24,6 +24,11 @@ public record RestoreText(RestoreReport report, List<String> warnings, LongFunct
 
     /** Returns the recovery point, the loss and the warnings, each on a line of its own. */
     public String result() {
+        return result(true);
+    }
+
+    /** Works like {@link #result()}. Without a primary, it is unknown whether any commit followed the recovery point. */
+    String result(boolean hadPrimary) {
         if (report.getLsn().isEmpty()) {
             return "The agent is an older version, which neither checks nor reports the recovery point and the data loss.\n";
         }
@@ -32,7 +37,9 @@ public record RestoreText(RestoreReport report, List<String> warnings, LongFunct
                 + lastCommit()
                         .map(time -> "; the last replayed commit was at " + time)
                         .orElse("") + ".\n"
-                + loss()
+                + (hadPrimary
+                        ? loss()
+                        : "Any commits after " + time(report.getLoss().getSinceUs()) + " are lost.\n")
                 + warningLines();
     }
 

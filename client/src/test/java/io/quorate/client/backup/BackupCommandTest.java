@@ -210,4 +210,52 @@ class BackupCommandTest {
             assertThat(answers.get("n2")).isInstanceOf(Outcome.Unknown.class);
         }
     }
+
+    @Test
+    void without_a_primary_the_restore_runs_on_a_node_that_responds_and_warns_about_the_others() {
+        primary.service()
+                .status(with(Statuses.healthy()
+                        .clearPrimary()
+                        .clearLease()
+                        .clearMembers()
+                        .addMembers(Statuses.unreachable("n1", 60_000))
+                        .addMembers(at(Statuses.standby("n2"), standby))
+                        .build()));
+
+        ClusterctlRunner.Result result = run("restore", "--yes");
+
+        assertThat(result.out()).contains("n2 accepts writes").doesNotContain("--undo");
+        assertThat(standby.service().commands())
+                .map(UpgradeServerRequest.class::cast)
+                .hasSize(2)
+                .allMatch(request -> request.getWithoutPrimary() && !request.getNodeIsChosen());
+        assertThat(run("restore", "--dry-run").out()).contains("n2 will become it", "the data of n1 is unknown");
+    }
+
+    @Test
+    void a_directory_needs_its_node_and_only_a_working_primary_may_use_one() {
+        assertThat(run("restore", "--directory", "/srv/copy", "--yes").err()).contains("requires --node");
+        assertThat(run("restore", "--directory", "copy", "--node", "n1", "--yes")
+                        .err())
+                .contains("expected an absolute path");
+        assertThat(run("restore", "--directory", "/srv/copy", "--node", "n1", "--to", "latest", "--yes")
+                        .err())
+                .contains("cannot be combined with --to");
+        assertThat(run("restore", "--directory", "/srv/copy", "--node", "n9", "--yes")
+                        .err())
+                .contains("\"n9\"", "n1, n2");
+        assertThat(run("restore", "--directory", "/srv/copy", "--node", "n2", "--yes")
+                        .status())
+                .isEqualTo(ExitCode.REFUSED.number());
+        assertThat(primary.service().commands()).isEmpty();
+
+        assertThat(run("restore", "--directory", "/srv/copy", "--node", "n1", "--yes")
+                        .status())
+                .isZero();
+        assertThat(primary.service().commands())
+                .map(UpgradeServerRequest.class::cast)
+                .allMatch(request -> request.getDirectory().equals("/srv/copy")
+                        && request.getRestore().isEmpty()
+                        && !request.getWithoutPrimary());
+    }
 }
