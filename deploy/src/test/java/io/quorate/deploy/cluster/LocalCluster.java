@@ -270,7 +270,11 @@ final class LocalCluster implements AutoCloseable {
 
     /** Detaches the adopted data directory with the packaged agent, as its owner would after {@code down}. */
     ProgramRun detachData() {
-        return runAgent(ServerAccount.command(agentCommand(ADOPTER, "detach-data")));
+        return detachData(ADOPTER);
+    }
+
+    ProgramRun detachData(String name) {
+        return runAgent(ServerAccount.command(agentCommand(name, "detach-data")));
     }
 
     /** Stops the whole node with {@code quorate-agent stop}, as the user that runs the tests, even if that is root. */
