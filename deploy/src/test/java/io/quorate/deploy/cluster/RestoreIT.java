@@ -329,7 +329,7 @@ class RestoreIT {
             assertThat(run.exitCode()).as(run::output).isZero();
             String psql = run.stdout().replaceFirst("(?s).*\\n  (psql [^\\n]*).*", "$1");
             assertThat(ProgramRun.of(Map.of(), LONG, List.of("sh", "-c", psql + " -AtXc \"$0\"", "SHOW archive_mode"))
-                            .output())
+                            .stdout())
                     .isEqualToIgnoringWhitespace("off");
         } finally {
             run = cluster.agent(config, "restore-copy", "--remove", copy.toString());
@@ -339,7 +339,7 @@ class RestoreIT {
 
     @Test
     void retained_data_is_listed_and_deleted_only_by_a_listed_name() throws IOException {
-        LocalCluster cluster = LocalCluster.up(2, Map.of());
+        LocalCluster cluster = LocalCluster.up(3, Map.of());
         try (BackupRepository backups = new BackupRepository(cluster)) {
             backups.sql("CREATE TABLE t AS SELECT 1 AS id");
             backups.turnOn();
@@ -347,7 +347,7 @@ class RestoreIT {
             String standby = primary.equals("n1") ? "n2" : "n1";
             assertRestores(cluster, "latest");
             cluster.awaitHealthy(LONG);
-            cluster.succeed("clusterctl", "reinit", standby, "--discard-old-data", "--last-copy", "--yes");
+            cluster.succeed("clusterctl", "reinit", standby, "--discard-old-data", "--yes");
             assertThat(cluster.succeed("clusterctl", "check", "clone").stdout()).contains("would fit");
 
             String list = cluster.succeed("clusterctl", "retained", "list").stdout();
