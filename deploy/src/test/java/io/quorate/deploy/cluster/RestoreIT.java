@@ -118,6 +118,30 @@ class RestoreIT {
     }
 
     @Test
+    void a_restore_finishes_on_all_nodes_although_the_cluster_is_paused_meanwhile() throws IOException {
+        LocalCluster cluster = LocalCluster.up(3, Map.of());
+        try (BackupRepository backups = new BackupRepository(cluster)) {
+            backups.turnOn();
+            backups.sql("CREATE TABLE t AS SELECT 1 AS id");
+            String before = backups.sql("SELECT now()");
+            backups.sql("INSERT INTO t VALUES (2)");
+            Path data = cluster.data(cluster.status().primary().orElseThrow());
+            CompletableFuture<Void> restore = CompletableFuture.runAsync(() -> assertRestores(cluster, before));
+            cluster.awaitThat(
+                    "the copy has begun",
+                    LONG,
+                    () -> restore.isDone() || Files.exists(data.resolveSibling("data.quorate-incoming")));
+
+            cluster.succeed("clusterctl", "pause");
+
+            restore.join();
+            cluster.awaitHealthy(LONG);
+            assertThat(backups.sql(ROWS)).isEqualTo("1");
+            cluster.succeed("clusterctl", "wait", "--for", "paused");
+        }
+    }
+
+    @Test
     void tablespaces_are_restored_next_to_the_current_ones_and_the_restore_can_be_undone() throws IOException {
         LocalCluster cluster = LocalCluster.up(1, Map.of());
         try (BackupRepository backups = new BackupRepository(cluster)) {

@@ -7,6 +7,7 @@ import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.command.ClusterCommand.PauseCluster;
 import io.quorate.consensus.command.ClusterCommand.ResumeCluster;
+import io.quorate.consensus.command.ClusterCommand.UseFormat;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
@@ -40,11 +41,28 @@ class RandomScenarioTest {
 
     @RepeatedTest(3)
     void random_faults_leave_at_most_one_primary_and_exactly_one_after_healing(RepetitionInfo repetition) {
+        walk(repetition, () -> {});
+    }
+
+    @RepeatedTest(2)
+    void random_faults_during_switchovers_in_a_pause_leave_at_most_one_primary(RepetitionInfo repetition) {
+        cluster.propose(new UseFormat(ClusterCommand.PAUSE_FORMAT));
+        walk(repetition, () -> {
+            LoopNode to = List.of(cluster.a(), cluster.b(), cluster.c()).get(random.nextInt(3));
+            inject(to, "pause and switchover", () -> {
+                submit(new PauseCluster("a test"));
+                switchOver(to);
+            });
+        });
+    }
+
+    private void walk(RepetitionInfo repetition, Runnable beforeFault) {
         long seed = Long.getLong("quorate.walk.first", 0L) + repetition.getCurrentRepetition();
         random = new Random(seed);
         try (cluster) {
             for (int i = 0; i < FAULTS; i++) {
                 write();
+                beforeFault.run();
                 injectFault();
                 cluster.pass(Duration.ofMillis(250L * random.nextInt(10)));
                 restartExitedAgents();
