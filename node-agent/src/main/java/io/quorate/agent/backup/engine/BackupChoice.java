@@ -28,9 +28,6 @@ import java.util.TreeMap;
 public final class BackupChoice {
     private static final Duration CONNECT = Duration.ofSeconds(5);
 
-    /** The time limit for listing the repository. The operator who requested the rebuild waits for it. */
-    private static final Duration LISTING = Duration.ofMinutes(5);
-
     private BackupChoice() {}
 
     /** Implements {@link io.quorate.agent.postgres.rejoin.CloneSettings.Backups}. */
@@ -47,7 +44,7 @@ public final class BackupChoice {
                 .openUpstream(primary, context.secrets().replicationPassword(), Deadline.in(CONNECT))) {
             facts = PrimaryFacts.read(session);
         }
-        Deadline deadline = Deadline.in(LISTING);
+        Deadline deadline = Deadline.afterIdleProgram(plan.get().timeout());
         PgBackRest tool = new PgBackRest(context, plan.get());
         BackupInfo info;
         try {
