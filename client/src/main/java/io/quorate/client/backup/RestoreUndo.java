@@ -9,14 +9,17 @@ import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
 import io.quorate.client.invocation.TimeOfDay;
 import io.quorate.client.invocation.Timeouts;
+import io.quorate.client.model.DataNodes;
 import io.quorate.client.output.ProgressLine;
 import io.quorate.client.output.RetainedText;
+import io.quorate.common.RetainedDataAdvice;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import java.time.Duration;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -72,6 +75,21 @@ final class RestoreUndo {
             return new Outcome.Refused<>(
                     "the agent of " + status.getPrimary() + " does not support --undo (it responded: "
                             + invalid.reason() + "). Install the current version of Quorate on that node");
+        }
+        if (answer.obstacle().filter(RetainedDataAdvice::isIn).isPresent()) {
+            // Advise the switchover only if no standby knows that it would be in vain.
+            return client
+                    .checkUpgrade(
+                            status,
+                            new TreeSet<>(DataNodes.names(status)),
+                            request().setDryRun(true).build(),
+                            invocation.atLeast(STATUS))
+                    .values()
+                    .stream()
+                    .filter(other -> other instanceof Outcome.Refused<UpgradeProgress> refused
+                            && !RetainedDataAdvice.isIn(refused.reason()))
+                    .findFirst()
+                    .orElse(answer);
         }
         return answer.then(last -> last.hasReturnsTo()
                 ? new Outcome.Done<>(last)

@@ -19,6 +19,7 @@ import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ReinitServerReply;
 import io.quorate.proto.v1.ReinitServerRequest;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -45,7 +46,7 @@ import picocli.CommandLine.Spec;
 public final class ReinitCommand implements Callable<Integer> {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
 
-    /** Includes the time that the agent may take to list the backup repository and to measure the source. */
+    /** The least wait for the agent's checks. Listing a slow backup repository can take longer. */
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(10);
 
     private static final Duration TIMEOUT = Duration.ofDays(1);
@@ -121,8 +122,8 @@ public final class ReinitCommand implements Callable<Integer> {
                     }
                     Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
                     invocation.continuesIfInterrupted("reinit", "clusterctl operations cancel reinit@" + node);
-                    Outcome<ReinitServerReply> begun =
-                            client.reinit(status, node, request(false), invocation.atLeast(COMMAND_TIMEOUT));
+                    Duration checks = Collections.max(List.of(COMMAND_TIMEOUT, invocation.timeout(TIMEOUT)));
+                    Outcome<ReinitServerReply> begun = client.reinit(status, node, request(false), checks);
                     return invocation.report(begun, reply -> await(client, reply.getIncarnation(), waiting));
                 });
     }

@@ -1,6 +1,7 @@
 package io.quorate.client.upgrade;
 
 import io.quorate.client.Outcome;
+import io.quorate.common.RetainedDataAdvice;
 import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
 import java.util.ArrayList;
@@ -49,6 +50,10 @@ public record UpgradeReport(
                 }
             }
         });
+        if (obstacles.size() > 1) {
+            // A switchover disconnects the clients, and is advised only if nothing else prevents the rollback.
+            obstacles.removeIf(RetainedDataAdvice::isIn);
+        }
         List<String> warnings = new ArrayList<>();
         nodesByWarning.forEach((text, nodes) -> warnings.add(String.join(", ", nodes) + ": " + text));
         return new UpgradeReport(

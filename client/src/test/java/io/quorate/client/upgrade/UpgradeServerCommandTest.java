@@ -17,6 +17,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class UpgradeServerCommandTest {
     private static final UpgradeProgress DONE = UpgradeProgress.newBuilder()
@@ -197,5 +199,22 @@ class UpgradeServerCommandTest {
             assertThat(result.err()).contains("--to with a major version such as 18");
         }
         assertThat(primary.service().commands()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"upgrade-server --back --yes", "restore --undo --yes"})
+    void a_switchover_is_advised_only_if_the_other_node_still_has_the_retained_data(String command) {
+        primary.service()
+                .upgrade(failing(Status.FAILED_PRECONDITION.withDescription(
+                        "the retained data is on n2: run 'clusterctl switchover --to n2' first")));
+        ClusterctlRunner.Result retained = run(command.split(" ", -1));
+        assertThat(retained.out() + retained.err()).contains("switchover --to n2");
+
+        standby.service().upgrade(failing(Status.FAILED_PRECONDITION.withDescription("n2: the data was removed")));
+        ClusterctlRunner.Result removed = run(command.split(" ", -1));
+        assertThat(removed.out() + removed.err())
+                .contains("the data was removed")
+                .doesNotContain("switchover");
+        assertThat(removed.status()).isEqualTo(ExitCode.REFUSED.number());
     }
 }

@@ -111,7 +111,15 @@ public record NodeSnapshot(
         return status().filter(reported -> reported.role() == NodeRole.STANDBY)
                 .filter(said -> said.admitsClients().orElse(false))
                 .filter(said -> !said.leavesSync())
+                .filter(said -> !hasReplacedData(said))
                 .isPresent();
+    }
+
+    /** Returns true after an upgrade or a restore that this node has not followed, as in maintenance mode. */
+    private boolean hasReplacedData(NodeStatus reported) {
+        return reported.systemIdentifier().isPresent()
+                && state.systemIdentifier().isPresent()
+                && !reported.systemIdentifier().equals(state.systemIdentifier());
     }
 
     /** Returns true if this node is a standby to which load balancers may send clients. */

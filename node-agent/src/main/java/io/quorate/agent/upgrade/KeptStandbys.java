@@ -49,11 +49,12 @@ final class KeptStandbys {
 
     /**
      * Returns true if the standbys stream the new data, and one is synchronous unless the durability is {@code async}. A
-     * standby that is unreachable or is being cloned may need hours, and is ignored.
+     * standby that is unreachable, is being cloned or is in maintenance mode may need hours, and is ignored.
      */
     static boolean areReady(ClusterView view) {
         ClusterState state = view.state();
         List<NodeStatus> kept = view.dataMembersExcept(view.holder()).stream()
+                .filter(member -> !member.isMaintenanceRequested())
                 .flatMap(member -> view.fresh(member.id()).stream())
                 .filter(status -> status.remarks().notes().stream()
                         .noneMatch(note -> note.code() == ProblemCode.STANDBY_NOT_KEPT))

@@ -21,7 +21,9 @@ import io.quorate.agent.transport.CallerGate;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.common.OperationKind;
+import io.quorate.common.RetainedDataAdvice;
 import io.quorate.consensus.model.DatabaseReplacement;
+import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
@@ -78,6 +80,13 @@ public final class UpgradeCalls {
             if (!request.getDryRun()) {
                 commands.recordRequest(order.event(), name);
             }
+            List<String> warnings = request.getWithoutPrimary() || view.holder().equals(Optional.of(self))
+                    ? maintenanceWarnings(view)
+                    : List.of();
+            if (order instanceof Replacement.Restore) {
+                // The client prints only the phases before it asks for the confirmation of a restore.
+                warnings.forEach(warning -> caller.sendPhase("warning: " + warning));
+            }
             CompletableFuture<Void> unused = (request.getWithoutPrimary()
                             ? withoutPrimary.map(restore ->
                                     restore.run(order, view.state(), request.getDryRun(), name, caller::sendPhase))
@@ -92,7 +101,7 @@ public final class UpgradeCalls {
                                     .recovered()
                                     .ifPresent(recovery -> commands.recordRequest(recovery.summary(), name));
                         }
-                        caller.end(self, result, lastMessage(result));
+                        caller.end(self, result, lastMessage(result).addAllWarnings(warnings));
                     });
         } catch (RuntimeException e) {
             GrpcResponses.fail(caller.observer(), "UpgradeServer", e);
@@ -134,6 +143,16 @@ public final class UpgradeCalls {
             throw Refusals.invalid("directory cannot be combined with back, undo_restore, release or restore");
         }
         return new Replacement.FromDirectory(Path.of(directory).normalize());
+    }
+
+    /** Returns a warning for each standby whose agent leaves PostgreSQL alone, so that it keeps the replaced data. */
+    static List<String> maintenanceWarnings(ClusterView view) {
+        return view.dataMembersExcept(view.holder()).stream()
+                .filter(Member::isMaintenanceRequested)
+                .map(member -> member.id() + " is in maintenance mode: it keeps the old data, fails the health check"
+                        + " /replica, and may have to be cloned when that mode ends. To include it now, run"
+                        + " 'clusterctl member set " + member.id() + " --maintenance off' first")
+                .toList();
     }
 
     private static UpgradeProgress.Builder lastMessage(ActionResult<Findings> result) {
@@ -232,8 +251,8 @@ public final class UpgradeCalls {
             throw Refusals.refused("the cluster's data was replaced after the check: run the command again");
         }
         if (!replacement.holder().equals(self) && view.primary().equals(Optional.of(self))) {
-            throw Refusals.refused("the retained data is on " + replacement.holder()
-                    + ": run 'clusterctl switchover --to " + replacement.holder() + "' first");
+            throw Refusals.refused(
+                    RetainedDataAdvice.switchOverTo(replacement.holder().toString()));
         }
         return new Replacement.Rollback(replacement.before(), request.getUndoRestore(), request.getShowsWarnings());
     }

@@ -187,6 +187,14 @@ class HealthCheckTest {
         assertThat(codeOf("/replica", snapshot)).isEqualTo(HttpAnswer.UNAVAILABLE);
     }
 
+    @Test
+    void a_standby_with_data_that_the_cluster_has_replaced_serves_no_clients() {
+        NodeSnapshotBuilder snapshot =
+                NodeSnapshotBuilder.standby().reports(standby().system(1));
+
+        assertThat(passingPaths(snapshot)).containsExactly("/health", "/liveness");
+    }
+
     /** Killing the agent would not help, because no other node may take over during a pause. */
     @Test
     void a_stalled_loop_counts_as_alive_during_a_pause() {

@@ -77,7 +77,8 @@ final class NodeSnapshotBuilder {
     }
 
     private NodeSnapshotBuilder reports(StatusBuilder status, Duration age) {
-        NodeStatus built = status.build();
+        boolean hasDefaultData = status.build().systemIdentifier().equals(Optional.of(StatusBuilder.SYSTEM));
+        NodeStatus built = (hasDefaultData ? status.system(ClusterStates.SYSTEM_IDENTIFIER) : status).build();
         statuses.put(built.node(), new SeenStatus(built, age));
         return this;
     }

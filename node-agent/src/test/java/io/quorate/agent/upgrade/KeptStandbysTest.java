@@ -8,8 +8,10 @@ import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.common.ProblemCode;
+import io.quorate.consensus.model.Member;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -56,5 +58,19 @@ class KeptStandbysTest {
 
     private static boolean areReady(TestCluster cluster) {
         return KeptStandbys.areReady(cluster.view());
+    }
+
+    @Test
+    void a_standby_in_maintenance_mode_is_not_waited_for() {
+        Member standby = Objects.requireNonNull(cluster.state().members().get(TestCluster.B));
+        cluster.with(Member.Change.of(TestCluster.B).withMaintenance(true).appliedTo(standby))
+                .sync(TestCluster.established(TestCluster.C))
+                .reports(standby().system(1));
+
+        assertThat(areReady(cluster)).isTrue();
+        assertThat(UpgradeCalls.maintenanceWarnings(cluster.view()))
+                .singleElement()
+                .asString()
+                .startsWith("node-b is in maintenance mode");
     }
 }

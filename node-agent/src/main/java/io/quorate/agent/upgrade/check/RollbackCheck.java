@@ -38,6 +38,10 @@ final class RollbackCheck {
      * last clone has retained.
      */
     Findings checkStandby(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        if (wasReplacedHere()
+                && new RetainedDirectories(context.files()).replaced(system).isEmpty()) {
+            return notFound();
+        }
         Optional<Path> copy = new RetainedDirectories(context.files()).copyOf(system);
         Optional<Integer> version = copy.flatMap(DataDirectoryProbe::majorVersion);
         if (version.isPresent()) {
@@ -49,12 +53,27 @@ final class RollbackCheck {
         return new Findings(List.of(), List.of(new Findings.Warning(unknown, false)), Optional.empty());
     }
 
+    /** Returns true if this node was the primary when the data was last replaced, so that no other node can return to it. */
+    private boolean wasReplacedHere() {
+        return context.cluster().get().stream()
+                .flatMap(state -> state.replacements().stream())
+                .filter(replacement -> replacement.before() == system)
+                .reduce((earlier, later) -> later)
+                .filter(last -> last.holder().equals(context.settings().node()))
+                .isPresent();
+    }
+
+    private Findings notFound() {
+        return Findings.of(List.of("the retained data (system identifier " + Long.toUnsignedString(system)
+                + ") was not found next to " + context.files().data() + ": it was removed"
+                + (isUndo ? ", or has no pg_control" : ", or shared its files with the new data (--link)")
+                + ". Restore that state from a backup with 'clusterctl restore --to'"));
+    }
+
     Findings checkPrimary(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException {
         Optional<Path> found = new RetainedDirectories(context.files()).replaced(system);
         if (found.isEmpty()) {
-            return Findings.of(List.of("the retained data (system identifier " + Long.toUnsignedString(system)
-                    + ") was not found next to " + context.files().data() + ": it was removed"
-                    + (isUndo ? ", or has no pg_control" : ", or shared its files with the new data (--link)")));
+            return notFound();
         }
         Path path = found.get();
         int version = DataDirectoryProbe.majorVersion(path)
