@@ -6,6 +6,8 @@ import io.quorate.agent.loop.FakeSteps.Step;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.consensus.command.ClusterCommand.PauseCluster;
+import io.quorate.consensus.command.ClusterCommand.ResumeCluster;
+import io.quorate.consensus.model.PauseState;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -30,6 +32,33 @@ class PausedRequestScenarioTest {
 
         pause();
         stopped.open();
+
+        awaitSuccess(answer);
+        assertThat(cluster.isServedIn(1)).isTrue();
+    }
+
+    @Test
+    void a_restart_in_place_keeps_the_lease_although_a_resume_comes_just_before_its_last_check() {
+        Gate lowered = cluster.a().server().holdAt(Step.LOWERED);
+        var answer = cluster.a().restart(() -> {});
+        cluster.passUntil(SOON, "node-a is about to check its lease", lowered::isHolding);
+        // Simulated time passes during an operation only while some step is held.
+        Gate observation = cluster.a().server().holdAt(Step.OBSERVE);
+        cluster.passUntil(SOON, "an observation is held", observation::isHolding);
+        long renewals = cluster.state().lease().orElseThrow().renewals();
+        cluster.passUntil(
+                SOON,
+                "node-a has just renewed its lease",
+                () -> cluster.state().lease().orElseThrow().renewals() > renewals);
+        pause();
+
+        assertThat(cluster.propose(new ResumeCluster("a test")).isApplied()).isTrue();
+        cluster.settle();
+        assertThat(cluster.state().pause().kind()).isEqualTo(PauseState.Kind.RESUMING);
+        lowered.open();
+        cluster.passUntil(
+                SOON, "the resume is complete", () -> !cluster.state().pause().blocksLeaseChanges());
+        observation.open();
 
         awaitSuccess(answer);
         assertThat(cluster.isServedIn(1)).isTrue();
