@@ -146,6 +146,17 @@ final class DeclareDownCallsTest {
         assertThat(state().pause().kind()).isEqualTo(Kind.RUNNING);
     }
 
+    @Test
+    void with_async_the_operator_is_warned_that_the_lag_limit_does_not_cover_the_pause() {
+        cluster = healthy().async().pause(Kind.PAUSED).silent(A);
+        log.state(cluster.state());
+
+        DeclareDownReply reply = declare(REQUEST.toBuilder().setDryRun(true).build());
+
+        assertThat(reply.getFindingsList())
+                .anyMatch(finding -> finding.contains("max_lag_on_failover does not limit the loss"));
+    }
+
     private ClusterState lose(Kind pause) {
         cluster = healthy().pause(pause).silent(A);
         log.state(cluster.state());

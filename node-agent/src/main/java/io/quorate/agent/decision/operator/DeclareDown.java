@@ -95,7 +95,8 @@ public record DeclareDown(ClusterView view, NodeId node, Epoch epoch) {
                                         .map(obstacle -> ": " + obstacle.message())
                                         .orElse("")),
                 view.state().activeSettings().isAsync()
-                        ? "durability is async: writes that no standby has received will be lost"
+                        ? "durability is async: writes that no standby has received will be lost, and"
+                                + " max_lag_on_failover does not limit the loss of writes made during the pause"
                         : "the election will lose no acknowledged write");
     }
 
