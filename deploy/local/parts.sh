@@ -154,6 +154,7 @@ long_parts() {
     done
     part "endurance on real nodes" -Pendurance -pl deploy -am -Dendurance.record="$project_root/target/endurance-$commit.txt"
     container_part "endurance with random faults" SoakIT
+    test_part "endurance with a random operator" deploy RandomOperatorIT -Doperator.minutes=60
     for class in LargeRejoinIT LargeCatchUpIT LargeRebuildIT LargeUpgradeIT; do
         test_part "10 GB trial $class" deploy "$class" -Dlarge.megabytes=10240
     done

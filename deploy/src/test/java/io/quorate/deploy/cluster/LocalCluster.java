@@ -344,6 +344,17 @@ final class LocalCluster implements AutoCloseable {
         return ProgramRun.of(environment, limit, command);
     }
 
+    /** Starts a script from {@code deploy/local} in the background, with both output streams combined. */
+    Process begin(String script, List<String> arguments) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(SCRIPTS.resolve(script).toString());
+        builder.command().addAll(arguments);
+        builder.environment().keySet().retainAll(List.of("PATH"));
+        builder.environment().putAll(environment);
+        return builder.redirectInput(Path.of("/dev/null").toFile())
+                .redirectErrorStream(true)
+                .start();
+    }
+
     ProgramRun succeed(String script, String... arguments) {
         ProgramRun run = run(script, arguments);
         if (run.exitCode() != 0) {
