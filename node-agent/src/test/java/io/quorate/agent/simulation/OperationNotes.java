@@ -176,8 +176,9 @@ public final class OperationNotes implements Parts {
         }
 
         @Override
-        public ActionResult<Void> cloneFrom(Upstream upstream, Duration deadline) {
-            return noted(Operation.CLONE, Optional.of(upstream.node()), () -> super.cloneFrom(upstream, deadline));
+        public ActionResult<Void> cloneFrom(Upstream upstream, Duration deadline, Runnable begins) {
+            return noted(
+                    Operation.CLONE, Optional.of(upstream.node()), () -> super.cloneFrom(upstream, deadline, begins));
         }
 
         @Override

@@ -19,7 +19,7 @@ class PageProblemTest {
             node_unreachable   | false | systemctl status quorate-agent
             start_failed       | true  | clusterctl status
             postgres_stopped   | false | journalctl -u quorate-agent -n 100
-            data_replaced      | false | ``
+            even_voter_count   | false | ``
             """)
     void a_remedy_has_its_commands_to_copy(String code, boolean isCut, String commands) {
         PageProblem problem = new PageProblem(
