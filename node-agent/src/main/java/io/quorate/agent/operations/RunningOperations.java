@@ -116,8 +116,7 @@ public final class RunningOperations implements AutoCloseable {
             String requestedBy,
             Consumer<String> phases,
             Function<OperationHandle, CompletableFuture<ActionResult<T>>> work) {
-        OperationHandle entry = new OperationHandle(
-                self, kind, description, requestedBy, ownLease(views.get().state()), phases);
+        OperationHandle entry = new OperationHandle(self, kind, description, requestedBy, requiredLease(kind), phases);
         List<String> refusals = add(entry);
         if (!refusals.isEmpty()) {
             return CompletableFuture.completedFuture(end(entry, ActionResult.failed(String.join("; ", refusals))));
@@ -227,6 +226,16 @@ public final class RunningOperations implements AutoCloseable {
 
     private static boolean conflict(OperationKind request, OperationHandle running, Conflict conflict) {
         return OperationConflicts.of(request, running.kind) == conflict;
+    }
+
+    /**
+     * Returns the lease whose end cancels a new operation. A restore that begins in an epoch that is not established has
+     * no primary, and waits for that lease to end.
+     */
+    private Optional<Epoch> requiredLease(OperationKind kind) {
+        ClusterState state = views.get().state();
+        boolean isRestore = kind == OperationKind.RESTORE || kind == OperationKind.REPLACEMENT_CHECK;
+        return isRestore && state.established().isEmpty() ? Optional.empty() : ownLease(state);
     }
 
     private Optional<Epoch> ownLease(ClusterState state) {

@@ -6,6 +6,7 @@ import static io.quorate.consensus.model.ClusterStates.NODE_B;
 import static io.quorate.consensus.model.ClusterStates.healthy;
 import static io.quorate.consensus.model.ClusterStates.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.ClusterView;
@@ -26,6 +27,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -90,6 +92,18 @@ final class RunningOperationsTest {
         apply(new ClusterCommand.ExpireLease(EPOCH, 5));
 
         assertThat(failure(backup)).contains("no longer the primary");
+    }
+
+    @Test
+    void a_restore_without_a_primary_outlasts_a_lease_that_was_never_established() throws Exception {
+        state = state.change().sync(Optional.empty()).build();
+        var restore = start(OperationKind.RESTORE);
+
+        operations.update(false);
+
+        assertThatThrownBy(() -> restore.get(500, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
+        end.countDown();
+        assertThat(restore.get(20, TimeUnit.SECONDS)).isInstanceOf(ActionResult.Done.class);
     }
 
     @Test
