@@ -190,6 +190,15 @@ public final class IsolatedCopy {
     }
 
     private void clear() throws IOException, OperationFailed, InterruptedException {
+        Path tablespaces = directory.path().resolve("tablespaces");
+        if (!DataDirectoryProbe.isEmpty(tablespaces)
+                && !DataDirectoryProbe.exists(context.files().data())
+                && !DataDirectoryProbe.exists(FreshRestore.staging(context))) {
+            throw new OperationFailed(
+                    context.files().data() + " has been moved away, for example by 'clusterctl restore"
+                            + " --directory', and may still use the tablespaces in " + tablespaces
+                            + ": delete that directory yourself once no server uses it");
+        }
         // An interrupted restore leaves pgBackRest running.
         List<Long> unused = context.programs().killLeftOver();
         for (Path data : List.of(context.files().data(), FreshRestore.staging(context))) {
@@ -209,6 +218,10 @@ public final class IsolatedCopy {
                 throw new OperationFailed("could not stop the server in " + data);
             }
             Files.deleteIfExists(new ServerFiles(data, directory.path()).control());
+        }
+        // The tablespaces go first, so that an interrupted removal is not mistaken for data that was moved away.
+        if (DataDirectoryProbe.exists(tablespaces)) {
+            FileTree.remove(tablespaces);
         }
         for (String name : OWN_DIRECTORIES) {
             if (DataDirectoryProbe.exists(directory.path().resolve(name))) {
