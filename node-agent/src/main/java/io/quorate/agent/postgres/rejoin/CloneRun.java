@@ -159,7 +159,8 @@ public final class CloneRun {
     /**
      * Stops the standby, which is running again by now if a rewind has failed. A server in an unfinished directory is
      * killed without being queried: one that an agent was starting when it crashed may never respond, and has no data
-     * worth keeping.
+     * worth keeping. A fenced server on data that the cluster has replaced is stopped even if it rejects the agent,
+     * because it will never receive the WAL that would release a lock or repair a role.
      */
     ServerSnapshot stopStandby(Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -174,7 +175,11 @@ public final class CloneRun {
             }
         } catch (SQLException e) {
             if (!isUnfinished) {
-                throw e;
+                if (isSameSystem() || !context.fence().isMarked()) {
+                    throw e;
+                }
+                new ServerStop(context).run(deadline.atMost(STOP_TIMEOUT));
+                return ServerSnapshot.NOTHING;
             }
         }
         if (isUnfinished) {
