@@ -141,6 +141,7 @@ class RestoreWithoutPrimaryIT {
             Path spare = cluster.data(standby).resolveSibling("spare");
             runAsServer("cp -a \"$0\" \"$1\"", cluster.data(standby), spare);
             cluster.names().forEach(cluster::start);
+            cluster.await("the agents have a coordinator", LONG, ClusterStatus::isQuorum);
             restore(
                     cluster,
                     "--node",
