@@ -87,7 +87,7 @@ public enum ProblemCode {
     RESUMING(
             ProblemSeverity.NO_SUCCESSOR,
             "automatic failover is being resumed",
-            Hint.of("start the agent of the lease holder or, if its host is off, run 'clusterctl declare-down'")),
+            Hint.of("start the agent of the lease holder or, if its host is off, declare that node down")),
     NO_FAILOVER_CANDIDATE(
             ProblemSeverity.NO_SUCCESSOR,
             "no standby could be promoted",
