@@ -98,7 +98,7 @@ public enum ProblemCode {
             ProblemSeverity.ADVICE,
             "a change of the policy is not active yet",
             Hint.of(
-                    "'clusterctl policy show' names what delays the change, and 'clusterctl policy set' with the previous values withdraws it; until the primary activates the change, failover follows the previous policy and is never eager",
+                    "'clusterctl policy show' names what delays the change, and setting the previous values withdraws it; until the primary activates the change, failover follows the previous policy and is never eager",
                     "clusterctl policy show")),
     SCHEDULED_OPERATION_FAILED(
             ProblemSeverity.ADVICE,
