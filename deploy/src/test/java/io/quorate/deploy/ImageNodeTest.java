@@ -83,7 +83,7 @@ class ImageNodeTest {
         assertThat(exitCode(started)).isZero();
         assertThat(folder.resolve("stopped")).content().isEqualTo("stop\n");
         assertThat(folder.resolve("ended")).doesNotExist();
-        assertThat(server.isAlive()).isFalse();
+        assertThat(isServerRunning()).isFalse();
     }
 
     @Test
@@ -94,7 +94,7 @@ class ImageNodeTest {
         started.destroy();
         assertThat(exitCode(started)).isZero();
         assertThat(folder.resolve("ended")).content().isEqualTo("before the server\n");
-        assertThat(server.isAlive()).isFalse();
+        assertThat(isServerRunning()).isFalse();
     }
 
     @Test
@@ -105,7 +105,7 @@ class ImageNodeTest {
         Files.delete(folder.resolve("agent.pid"));
         ProcessHandle.of(Long.parseLong(first)).ifPresent(ProcessHandle::destroyForcibly);
         awaitFile("agent.pid");
-        assertThat(server.isAlive()).isTrue();
+        assertThat(isServerRunning()).isTrue();
         assertThat(folder.resolve("started")).content().isEqualTo("run --bootstrap\nrun --bootstrap\n");
         started.destroy();
         assertThat(exitCode(started)).isZero();
@@ -116,7 +116,12 @@ class ImageNodeTest {
         Files.writeString(folder.resolve("exit"), "5");
         assertThat(exitCode(start())).isEqualTo(5);
         assertThat(folder.resolve("started")).content().isEqualTo("run --bootstrap\n");
-        assertThat(server.isAlive()).isFalse();
+        assertThat(isServerRunning()).isFalse();
+    }
+
+    /** Asks the kernel, because {@link Process#isAlive} is true until a thread of this JVM has noticed the exit. */
+    private boolean isServerRunning() {
+        return Files.exists(Path.of("/proc", Long.toString(server.pid()), "cwd"));
     }
 
     private Process start() throws IOException {
