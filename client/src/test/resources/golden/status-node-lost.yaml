@@ -70,6 +70,7 @@ members:
 switchover: null
 release: null
 backups: null
+operations: null
 problems:
 - node: "n3"
   what: "the node is unreachable, last report 12.3 s ago"
