@@ -305,6 +305,14 @@ public enum ProblemCode {
             Hint.of("remove the cause, then restart PostgreSQL on that node")),
     SETTING_REVERTED(ProblemSeverity.NODE, "the agent reverted a parameter change", Hints.AGENT_LOG),
     SESSION_SETTING_UNSAFE(ProblemSeverity.NODE, "a role or database has an unsafe parameter", Hints.AGENT_LOG),
+    SUBSCRIPTION_NOT_DURABLE(
+            ProblemSeverity.NODE,
+            "a failover can lose rows that a subscription has received",
+            Hint.of("turn on synchronous_commit for the subscription, with the statement in the message")),
+    OUTPUT_PLUGIN_UNAVAILABLE(
+            ProblemSeverity.NODE,
+            "the output plugin of a logical slot is not installed or not allowed",
+            Hint.of("install the plugin on that node, and list it in output_plugin_libraries")),
     CONFIGURATION_SUSPECT(ProblemSeverity.NODE, "a configuration file looks incomplete or malformed", Hints.AGENT_LOG),
     TLS_SETTINGS_INVALID(
             ProblemSeverity.NODE,

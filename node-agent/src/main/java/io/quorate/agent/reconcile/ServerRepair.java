@@ -19,10 +19,12 @@ import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.agent.postgres.repair.ClusterRoles;
 import io.quorate.agent.postgres.repair.DebianRegistration;
 import io.quorate.agent.postgres.repair.ExternalPidFile;
+import io.quorate.agent.postgres.repair.OutputPlugins;
 import io.quorate.agent.postgres.repair.PreloadedLibraries;
 import io.quorate.agent.postgres.repair.RepairResult;
 import io.quorate.agent.postgres.repair.ServerTlsReconciler;
 import io.quorate.agent.postgres.repair.SessionWarnings;
+import io.quorate.agent.postgres.repair.SubscriptionWarnings;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.StandbySlots;
 import io.quorate.common.ProblemCode;
@@ -44,6 +46,8 @@ public final class ServerRepair {
     private static final Logger LOG = LoggerFactory.getLogger(ServerRepair.class);
     private static final String ROLES = "roles";
     private static final String SESSIONS = "settings for sessions";
+    private static final String SUBSCRIPTIONS = "subscriptions";
+    private static final String PLUGINS = "output plugins";
     private static final String LIBRARIES = "libraries";
     private static final Duration PROGRAM_CHECK_INTERVAL = Duration.ofSeconds(30);
 
@@ -187,6 +191,11 @@ public final class ServerRepair {
             new PendingRestarts(context.programs(), context.files()).report(session, context.problems(), deadline);
             new ManagedFiles(context).writePassFile();
             context.problems().report(LIBRARIES, ProblemCode.LIBRARY_MISSING, missingLibraries(session));
+            context.problems()
+                    .report(
+                            PLUGINS,
+                            ProblemCode.OUTPUT_PLUGIN_UNAVAILABLE,
+                            new OutputPlugins(context, session).problems());
             configFileCheck.check(session);
             lateSync.check(session);
             done.addAll(settings.reset(session, isInRecovery));
@@ -221,12 +230,18 @@ public final class ServerRepair {
         RepairResult kept = roles.reconcile(session);
         context.problems().report(ROLES, ProblemCode.ROLES_INVALID, kept.problems());
         context.problems().report(SESSIONS, ProblemCode.SESSION_SETTING_UNSAFE, warnings.check(session));
+        context.problems()
+                .report(
+                        SUBSCRIPTIONS,
+                        ProblemCode.SUBSCRIPTION_NOT_DURABLE,
+                        SubscriptionWarnings.check(context, session));
         return kept.done().stream().map(this::logRepair).toList();
     }
 
     private List<String> clearRoleProblems() {
         context.problems().report(ROLES, List.of());
         context.problems().report(SESSIONS, List.of());
+        context.problems().report(SUBSCRIPTIONS, List.of());
         return List.of();
     }
 

@@ -11,6 +11,11 @@ import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.ServerSessions;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.PermanentSlot;
+import io.quorate.consensus.model.PostgresSettings;
+import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.model.SyncSet;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -459,6 +464,81 @@ class ServerUpkeepIT {
                 .startsWith("ALTER DATABASE appdb SET synchronous_commit = 'local' is in effect: ")
                 .endsWith("ALTER DATABASE appdb RESET synchronous_commit");
         assertThat(a.queryAsApplication("SHOW synchronous_commit")).containsExactly("local");
+    }
+
+    @Test
+    void a_subscription_that_does_not_wait_for_standbys_is_reported_with_the_statement_that_fixes_it()
+            throws Exception {
+        a.execute("CREATE DATABASE \"odd db\"");
+        for (String name : List.of("\"It's\"", "disabled", "waits")) {
+            a.executeIn(
+                    "odd db",
+                    "CREATE SUBSCRIPTION " + name + " CONNECTION 'host=" + servers.root()
+                            + "' PUBLICATION p WITH (connect = false, slot_name = s)");
+        }
+        a.executeIn(
+                "odd db",
+                "ALTER SUBSCRIPTION waits SET (synchronous_commit = 'TRUE');"
+                        + " ALTER SUBSCRIPTION waits ENABLE; ALTER SUBSCRIPTION \"It's\" ENABLE");
+        String statement = "ALTER SUBSCRIPTION \"It's\" SET (synchronous_commit = on)";
+
+        reconcileIn(ClusterStates.healthy());
+        assertThat(a.server().problems()).isEmpty();
+        reconcileIn(ClusterStates.quorum(ClusterStates.healthy()));
+        assertThat(a.server().problems())
+                .singleElement()
+                .asString()
+                .endsWith("in database \"odd db\", run " + statement);
+
+        a.executeIn("odd db", statement);
+        assertThat(reconcile()).isEmpty();
+        assertThat(a.server().problems()).isEmpty();
+    }
+
+    private void reconcileIn(ClusterState state) throws IOException, InterruptedException {
+        a.server().context().cluster().set(state);
+        assertThat(reconcile()).isEmpty();
+    }
+
+    @Test
+    void a_missing_output_plugin_of_a_permanent_or_a_local_slot_is_reported() throws Exception {
+        Path plugin = Files.copy(
+                Path.of(
+                        a.query("SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'")
+                                .get(0),
+                        "test_decoding.so"),
+                servers.root().resolve("own.so"));
+        boolean hasList = !a.query("SELECT 1 FROM pg_settings WHERE name = 'output_plugin_libraries'")
+                .isEmpty();
+        Files.writeString(
+                a.settings().userConfig(),
+                "wal_level = logical\ndynamic_library_path = '$libdir:" + servers.root() + "'\n");
+        a.done(a.server().stopFast(LIMIT));
+        a.done(a.server().startFenced(LIMIT));
+        servers.promote(a, 3);
+        a.execute((hasList ? "SET output_plugin_libraries = own; " : "")
+                + "SELECT pg_create_logical_replication_slot('local', 'own')");
+        if (hasList) {
+            assertThat(reconcile()).isEmpty();
+            assertThat(a.server().problems())
+                    .singleElement()
+                    .asString()
+                    .startsWith("output plugin own of slot local is not allowed")
+                    .endsWith("output_plugin_libraries='pgoutput, test_decoding, own'");
+            a.execute("ALTER ROLE app SET output_plugin_libraries = pgoutput, own");
+        }
+        assertThat(reconcile()).isEmpty();
+        assertThat(a.server().problems()).isEmpty();
+
+        Files.delete(plugin);
+        PostgresSettings settings =
+                PostgresSettings.NONE.withSlots(List.of(new PermanentSlot("cdc", "postgres", "absent")));
+        a.nodeSettings().recorded(new SettingsVersion(1, settings, "ops", 1));
+
+        assertThat(reconcile()).isEmpty();
+        assertThat(a.server().problems())
+                .anyMatch(text -> text.startsWith("output plugin absent of slot cdc is not installed"))
+                .anyMatch(text -> text.startsWith("output plugin own of slot local is not installed"));
     }
 
     @Test
