@@ -19,9 +19,9 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.fetch.RestoreCommand;
-import io.quorate.agent.postgres.lifecycle.LogicalSlotsPresent;
 import io.quorate.agent.postgres.lifecycle.PausedRecovery;
 import io.quorate.agent.postgres.monitor.PendingRestarts;
+import io.quorate.agent.postgres.repair.OutputPlugins;
 import io.quorate.agent.postgres.repair.PreloadedLibraries;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.PermanentSlots;
@@ -173,8 +173,7 @@ public final class NodeSettings {
             }
             PostgresSettings recorded = context.shared().recorded().settings();
             problems.addAll(PreloadedLibraries.problems(session, settings.parameters(), recorded.parameters()));
-            problems.addAll(LogicalSlotsPresent.problems(
-                    session, context.programs().controlData(context.files().data(), deadline), settings, recorded));
+            problems.addAll(new OutputPlugins(context, session).refusals(settings));
         } catch (SQLException e) {
             if (haveLinesChanged) {
                 throw e;

@@ -9,16 +9,19 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.pki.ServerCertificate;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.RestartSteps;
 import io.quorate.agent.postgres.ServerStatistics;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.config.HbaText;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -421,32 +424,76 @@ class NodeSettingsIT {
      * PostgreSQL 18, and 16 and 17 since May 2025, refuse to start a standby that has logical slots but no hot standby.
      */
     @Test
-    void lower_limits_are_refused_if_logical_slots_would_prevent_the_start() throws Exception {
+    void a_restart_in_place_lowers_the_limits_and_keeps_the_logical_slots() throws Exception {
         Files.writeString(a.settings().userConfig(), "wal_level = logical\n");
         restart(3);
         a.execute("SELECT slot_name FROM pg_create_logical_replication_slot('changes', 'test_decoding')");
+        a.execute("CREATE TABLE written AS SELECT 7 AS id");
         int version = Integer.parseInt(show("server_version_num"));
-        boolean refuses = (version >= 160009 && version / 10000 != 17) || version >= 170005;
+        boolean isPromotionBlocked = (version >= 160009 && version / 10000 != 17) || version >= 170005;
         Map<String, String> less = Map.of("max_connections", "40");
 
-        List<String> problems = problems(less);
+        assertThat(problems(less)).isEmpty();
         apply(version(1, less));
         restart(4);
+        assertThat(show("max_connections")).isEqualTo(isPromotionBlocked ? "100" : "40");
+        assertThat(a.server().problems().toString().contains("needs a restart of the primary in place"))
+                .isEqualTo(isPromotionBlocked);
+        assertThat(a.log()).doesNotContain("exists on the standby");
 
-        assertThat(show("max_connections")).isEqualTo(refuses ? "100" : "40");
-        if (refuses) {
-            assertThat(problems)
+        WalPosition served = a.observe().position().orElseThrow();
+        RestartSteps steps = a.server().restartSteps().orElseThrow();
+        a.done(steps.stopForRestart(LIMIT));
+        a.done(steps.startAsPrimary(served, () -> true, LIMIT));
+
+        assertThat(show("max_connections")).isEqualTo("40");
+        apply(version(1, less));
+        assertThat(a.server().problems()).isEmpty();
+        assertThat(a.query("SELECT data FROM pg_logical_slot_peek_changes('changes', NULL, NULL)"))
+                .contains("table public.written: INSERT: id[integer]:7");
+    }
+
+    @Test
+    void a_new_slot_is_refused_if_its_output_plugin_is_not_installed_or_not_allowed() throws Exception {
+        Files.writeString(a.settings().userConfig(), "wal_level = logical\n");
+        restart(3);
+
+        assertThat(problemsOfSlot("test_decoding", Map.of())).isEmpty();
+        assertThat(problemsOfSlot("absent", Map.of()))
+                .singleElement()
+                .asString()
+                .startsWith("output plugin absent of slot cdc is not installed");
+        a.nodeSettings().recorded(new SettingsVersion(1, withSlot("absent", Map.of()), "ops", 1));
+        assertThat(problemsOfSlot("absent", Map.of("work_mem", "7MB")))
+                .as("once it is recorded")
+                .isEmpty();
+
+        if (!a.query("SELECT 1 FROM pg_settings WHERE name = 'output_plugin_libraries'")
+                .isEmpty()) {
+            String plugin = "$libdir/test_decoding";
+            Map<String, String> allowed = Map.of("output_plugin_libraries", "pgoutput, \"" + plugin + "\"");
+            assertThat(problemsOfSlot(plugin, Map.of()))
                     .singleElement()
                     .asString()
-                    .startsWith(
-                            "max_connections cannot be lowered from 100 to 40: logical replication slots (changes) prevent");
-            assertThat(a.server().problems())
-                    .anyMatch(problem -> problem.startsWith("logical replication slots (changes) prevent"));
-            assertThat(a.log()).doesNotContain("exists on the standby");
-        } else {
-            assertThat(problems).isEmpty();
+                    .contains("is not allowed");
+            assertThat(problemsOfSlot(plugin, allowed)).isEmpty();
+            apply(new SettingsVersion(2, withSlot(plugin, allowed), "ops", 1));
+            assertThat(problemsOfSlot(plugin, Map.of()))
+                    .as("a reset")
+                    .singleElement()
+                    .asString()
+                    .contains("is not allowed");
         }
-        assertThat(problems(less)).as("once it is recorded").isEmpty();
+    }
+
+    private static PostgresSettings withSlot(String plugin, Map<String, String> parameters) {
+        return new PostgresSettings(parameters, List.of(), List.of())
+                .withSlots(List.of(new PermanentSlot("cdc", "postgres", plugin)));
+    }
+
+    private List<String> problemsOfSlot(String plugin, Map<String, String> parameters)
+            throws IOException, InterruptedException {
+        return a.nodeSettings().problems(withSlot(plugin, parameters), LIMIT);
     }
 
     @Test

@@ -38,6 +38,14 @@ final class LoweredPromotion {
      */
     private static final long NOTHING_TO_REPLAY = 512;
 
+    /**
+     * Tests for logical slots in a version that does not start with them in recovery without hot standby: 16.9, 17.5, 18
+     * and later ({@code RestoreSlotFromDisk} in slot.c). {@link PrimaryStart} lowers the values in spite of them.
+     */
+    private static final String HAS_BLOCKING_SLOTS = "SELECT EXISTS (SELECT FROM pg_replication_slots,"
+            + " CAST(current_setting('server_version_num') AS int) AS number"
+            + " WHERE slot_type = 'logical' AND (number >= 170005 OR number BETWEEN 160009 AND 169999))";
+
     private final ServerContext context;
     private final CommitWaits waits;
     private final FencePassage passage;
@@ -58,13 +66,14 @@ final class LoweredPromotion {
         }
         try (ServerSession session = context.sessions().open(deadline)) {
             SessionObservation look = PromotableStandby.requirePromotable(session);
-            List<String> slots = LogicalSlotsPresent.blockingSlots(session);
-            if (!slots.isEmpty()) {
+            if (session.isTrue(HAS_BLOCKING_SLOTS)) {
                 context.problems()
                         .report(
                                 "minimums",
                                 ProblemCode.SLOTS_EXCEED_SETTINGS,
-                                List.of(LogicalSlotsPresent.remedy(slots)));
+                                List.of(
+                                        "lowered parameters are not in effect, because with logical replication slots"
+                                                + " that needs a restart of the primary in place; run 'clusterctl restart --pending'"));
                 return false;
             }
             Lsn redo = context.programs()
