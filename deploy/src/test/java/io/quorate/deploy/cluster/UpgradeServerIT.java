@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -109,6 +111,126 @@ class UpgradeServerIT {
             cluster.start(primary);
             cluster.awaitHealthy(CLONES);
         }
+    }
+
+    @Test
+    void logical_consumers_miss_nothing_when_a_limit_is_lowered_and_17_is_upgraded() throws IOException, SQLException {
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        link(fetch("17"), folder.resolve("17/bin"));
+        link(fetch(LATER), folder.resolve(LATER + "/bin"));
+        List<String> slots = List.of("permanent", "plain", "synchronized");
+        List<Process> consumers = new ArrayList<>();
+        try (LocalCluster cluster = LocalCluster.up(
+                3, Map.of("QUORATE_POSTGRES_BINARIES", folder.resolve("17/bin").toString()))) {
+            createSlots(cluster);
+            for (String slot : slots) {
+                consumers.add(consume(cluster, slot));
+            }
+            Acknowledgements written;
+            try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl(), TABLE)) {
+                cluster.succeed("clusterctl", "settings", "set", "max_connections=60");
+                cluster.succeed(
+                        "clusterctl", "restart", cluster.status().primary().orElseThrow(), "--in-place", "--yes");
+                assertThat(sql(cluster, "SHOW max_connections")).isEqualTo("60");
+
+                String[] upgrade = {"upgrade-server", "--to", LATER, "--link", "--keep-standbys", "--yes"};
+                awaitConsumers(cluster, load, slots.size());
+                assertThat(cluster.run("clusterctl", upgrade).output())
+                        .contains("have not confirmed all changes: idle.", "continues with the previous data");
+                sql(cluster, "SELECT pg_drop_replication_slot('idle')");
+                awaitConsumers(cluster, load, slots.size());
+                cluster.succeed("clusterctl", upgrade);
+                awaitConsumers(cluster, load, slots.size());
+                written = load.acknowledgements();
+            }
+
+            assertThat(sql(cluster, "SHOW server_version_num")).startsWith(LATER);
+            Set<Long> ids = idsOn(cluster);
+            assertThat(ids).containsAll(written.ids());
+            for (String slot : slots) {
+                cluster.awaitThat(
+                        slot + " has delivered every row",
+                        CLONES,
+                        () -> received(slot).equals(ids));
+            }
+            assertThat(sql(cluster, "SELECT slot_name FROM pg_replication_slots WHERE failover")
+                            .lines())
+                    .contains("synchronized")
+                    .doesNotContain("plain");
+            for (String standby :
+                    cluster.dataNamesExcept(cluster.status().primary().orElseThrow())) {
+                assertThat(cluster.node(standby).resolve("log/agent.log"))
+                        .content()
+                        .contains("without a clone");
+                assertThat(cluster.data(standby).resolve("pg_replslot/plain")).doesNotExist();
+            }
+            assertThat(cluster.run("clusterctl", "events").stdout()).doesNotContain("has missed");
+        } finally {
+            consumers.forEach(Process::destroyForcibly);
+        }
+    }
+
+    private static void createSlots(LocalCluster cluster) {
+        cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
+        cluster.succeed("clusterctl", "settings", "set", "wal_level=logical");
+        cluster.succeed("clusterctl", "restart", "--pending", "--in-place", "--yes");
+        sql(cluster, "CREATE ROLE consumer LOGIN REPLICATION PASSWORD 'secret'");
+        String database = sql(cluster, "SELECT current_database()");
+        cluster.succeed("clusterctl", "settings", "set", "--add-slot", "permanent:" + database + ":test_decoding");
+        sql(
+                cluster,
+                "SELECT pg_create_logical_replication_slot(name, 'test_decoding', failover => name = 'synchronized')"
+                        + " FROM unnest('{plain, synchronized, idle}'::name[]) name");
+        cluster.awaitThat(
+                "the permanent slot exists",
+                LocalCluster.STARTUP_TIMEOUT,
+                () -> sql(cluster, "SELECT count(confirmed_flush_lsn) FROM pg_replication_slots")
+                        .equals("4"));
+    }
+
+    /** Starts pg_recvlogical, which connects to the primary again after every failure. */
+    private Process consume(LocalCluster cluster, String slot) throws IOException {
+        String hosts = cluster.names().stream()
+                .map(node -> "127.0.0.1:" + cluster.postgresPort(node))
+                .collect(Collectors.joining(","));
+        String uri = "postgresql://consumer:secret@" + hosts + "/" + sql(cluster, "SELECT current_database()")
+                + "?target_session_attrs=primary";
+        return new ProcessBuilder(
+                        folder.resolve("17/bin/pg_recvlogical").toString(),
+                        "--start",
+                        "-d",
+                        uri,
+                        "-S",
+                        slot,
+                        "-s",
+                        "1",
+                        "-F",
+                        "1",
+                        "-f",
+                        "-")
+                .redirectOutput(folder.resolve(slot).toFile())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+    }
+
+    private static void awaitConsumers(LocalCluster cluster, InsertLoad load, int count) {
+        cluster.awaitHealthy(CLONES);
+        cluster.awaitThat(
+                "the consumers are connected",
+                CLONES,
+                () -> sql(
+                                cluster,
+                                "SELECT count(*) FROM pg_stat_replication WHERE usename = 'consumer' AND state = 'streaming'")
+                        .equals(String.valueOf(count)));
+        awaitMoreRows(cluster, load);
+    }
+
+    private Set<Long> received(String slot) throws IOException {
+        return Pattern.compile("INSERT: id\\[bigint]:([0-9]+)\n")
+                .matcher(Files.readString(folder.resolve(slot)))
+                .results()
+                .map(match -> Long.valueOf(match.group(1)))
+                .collect(Collectors.toSet());
     }
 
     /** Upgrades to 15, the latest version that pgBackRest 2.45 supports. */

@@ -6,10 +6,12 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.Staging;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
+import io.quorate.agent.postgres.slots.SlotFiles;
 import io.quorate.agent.upgrade.check.UpgradeCheck;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.agent.upgrade.staging.ReplacementDirectories;
+import io.quorate.agent.upgrade.staging.RetainedData;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -44,6 +46,10 @@ final class RollbackRun extends ReplacementRun {
                 .orElseThrow(() ->
                         new OperationNotStarted("the data of database system " + Long.toUnsignedString(order.system())
                                 + " no longer exists next to " + context.files().data()));
+        SlotFiles slots = new SlotFiles(kept, context.writer());
+        for (String slot : new RetainedData(context, kept).outdatedSlots()) {
+            slots.drop(slot);
+        }
         directories.begin(Optional.empty());
         directories.moveOld();
         context.writer().rename(kept, fresh);

@@ -10,7 +10,9 @@ import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.Staging;
 import io.quorate.agent.postgres.format.ControlData;
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.slots.SlotFiles;
 import io.quorate.agent.upgrade.check.UpgradeCheck;
 import io.quorate.agent.upgrade.check.UserFileCopier;
 import io.quorate.agent.upgrade.model.Findings;
@@ -18,6 +20,7 @@ import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.agent.upgrade.staging.ReplacementDirectories;
 import io.quorate.agent.upgrade.staging.UpgradeServerConfig;
 import io.quorate.agent.upgrade.standby.StandbyImage;
+import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -127,6 +130,7 @@ public final class UpgradeRun extends ReplacementRun {
         StandingFence fence = new StandingFence(old.data());
         fence.removePermanently();
         try {
+            prepareLogicalSlots(deadline);
             ProgramRun run = later.runIn(fresh, "pg_upgrade", arguments, deadline);
             List<String> errors = PgUpgradeErrors.of(run, fresh);
             if (!errors.isEmpty()) {
@@ -145,6 +149,24 @@ public final class UpgradeRun extends ReplacementRun {
                         new ServerFiles(fresh, context.files().state()))
                 .orElseThrow(() -> new OperationFailed("pg_upgrade did not create pg_control in " + fresh));
         return new Created(system, Optional.empty());
+    }
+
+    /** Fails unless pg_upgrade can keep every logical slot, including one that was created after the check. */
+    private void prepareLogicalSlots(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        List<String> slots = new SlotFiles(old.data(), context.writer()).logicalSlots();
+        if (slots.isEmpty()) {
+            return;
+        }
+        if (DataDirectoryProbe.majorVersion(old.data())
+                .filter(MajorVersions::upgradeKeepsLogicalSlots)
+                .isEmpty()) {
+            throw new OperationFailed("the upgrade does not preserve these logical slots: " + String.join(", ", slots));
+        }
+        Lsn shutdown = context.programs()
+                .controlData(old.data(), deadline)
+                .checkpoint()
+                .lsn();
+        new PendingChanges(context, old.data()).skipOrRefuse(shutdown, deadline);
     }
 
     private List<String> arguments(Path from, Deadline deadline) throws OperationFailed, InterruptedException {

@@ -113,19 +113,28 @@ class UpgradeReadinessIT {
     }
 
     private Findings upgrade() {
-        Findings findings = check(a, false);
+        Findings findings = replace(order(), 3);
+        assertThat(a.query("SHOW server_version_num").get(0)).startsWith(String.valueOf(target));
+        return findings;
+    }
+
+    private Findings replace(Replacement order, long timeline) {
+        Findings findings = prepare(a, order, false);
         assertThat(findings.obstacles()).isEmpty();
         a.done(a.server().stopFast(LIMIT));
-        MajorUpgrade.NewSystem made = a.done(a.upgrade().execute(order(), findings, LIMIT));
+        MajorUpgrade.NewSystem made = a.done(a.upgrade().execute(order, findings, LIMIT));
+        startSystem(made.after(), timeline);
+        return findings;
+    }
+
+    private void startSystem(long system, long timeline) {
         a.server()
                 .updateClusterState(ClusterStates.bootstrapped()
                         .change()
-                        .systemIdentifier(Optional.of(made.after()))
+                        .systemIdentifier(Optional.of(system))
                         .build());
         a.done(a.server().startFenced(LIMIT));
-        servers.promote(a, 3);
-        assertThat(a.query("SHOW server_version_num").get(0)).startsWith(String.valueOf(target));
-        return findings;
+        servers.promote(a, timeline);
     }
 
     /** Makes node-b a publisher. The table has no key, so a change that is applied twice shows too. */
@@ -210,6 +219,57 @@ class UpgradeReadinessIT {
                         "legacy",
                         "instead of libc: sorted",
                         "--missing-stats-only");
+    }
+
+    @Test
+    void logical_slots_of_17_are_kept_once_no_change_is_pending_and_a_rollback_drops_them() throws IOException {
+        install(17, 18);
+        serve(a, "wal_level = logical\nmax_wal_senders = 5\n");
+        a.execute("CREATE TABLE feed (i int)");
+        a.execute(
+                "SELECT set_config(name, '\"$libdir/test_decoding\"', false) FROM pg_settings WHERE name = 'output_plugin_libraries';"
+                        + " SELECT pg_create_logical_replication_slot('unlisted', '$libdir/test_decoding')");
+        assertThat(obstacles(check(a, true)))
+                .contains("does not allow the output plugin $libdir/test_decoding of slot unlisted");
+        a.execute("SELECT pg_drop_replication_slot('unlisted')");
+        a.execute("SELECT pg_create_logical_replication_slot('cdc', 'test_decoding', failover => true)");
+        a.execute("SELECT pg_create_logical_replication_slot('plain', 'pgoutput')");
+        a.execute("INSERT INTO feed VALUES (1)");
+        a.execute("SELECT pg_replication_slot_advance('plain', pg_current_wal_lsn())");
+        long old = Long.parseLong(
+                a.query("SELECT system_identifier FROM pg_control_system()").get(0));
+
+        Findings findings = check(a, false);
+        assertThat(findings.obstacles()).isEmpty();
+        assertThat(warnings(findings, false)).contains("slot cdc has no connected consumer");
+        a.done(a.server().stopFast(LIMIT));
+        assertThat(a.failed(a.upgrade().execute(order(), findings, LIMIT)))
+                .contains("have not confirmed all changes: cdc.");
+        startSystem(old, 3);
+        assertThat(consume()).containsExactly("table public.feed: INSERT: i[integer]:1");
+
+        // pg_upgrade would count all of these as changes.
+        a.execute("ANALYZE");
+        a.execute(
+                "SELECT pg_logical_emit_message(true, 'quorate', 'probe'), pg_logical_emit_message(false, 'quorate', 'flush')");
+        replace(order(), 4);
+        assertThat(a.query("SHOW server_version_num").get(0)).startsWith("18");
+        assertThat(a.query("SHOW max_wal_senders")).containsExactly("5");
+        assertThat(a.query(
+                        "SELECT slot_name || ' ' || failover FROM pg_replication_slots WHERE plugin <> '' ORDER BY 1"))
+                .containsExactly("cdc true", "plain false");
+        a.execute("INSERT INTO feed VALUES (2)");
+        assertThat(consume()).containsExactly("table public.feed: INSERT: i[integer]:2");
+
+        assertThat(warnings(replace(new Replacement.Rollback(old, false, true), 5), false))
+                .contains("slot cdc is dropped");
+        assertThat(a.query(ROWS)).containsExactly("1");
+        assertThat(a.query("SELECT slot_name FROM pg_replication_slots WHERE plugin <> ''"))
+                .isEmpty();
+    }
+
+    private List<String> consume() {
+        return a.query("SELECT data FROM pg_logical_slot_get_changes('cdc', NULL, NULL) WHERE data LIKE 'table%'");
     }
 
     @Test

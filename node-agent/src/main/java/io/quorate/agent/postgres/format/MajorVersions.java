@@ -46,4 +46,9 @@ public final class MajorVersions {
     public static boolean limitsMultixactMembers(int major) {
         return major < 19;
     }
+
+    /** Returns true if pg_upgrade keeps the logical replication slots of a primary that has this version. */
+    public static boolean upgradeKeepsLogicalSlots(int oldVersion) {
+        return oldVersion >= 17;
+    }
 }

@@ -38,7 +38,7 @@ public final class SlotFiles {
         List<String> dropped = new ArrayList<>();
         for (String name : names()) {
             if (UpstreamConfig.isOurSlot(name) && isPhysical(name)) {
-                writer.rename(directory.resolve(name), directory.resolve(name + TEMPORARY_SUFFIX));
+                drop(name);
                 dropped.add(name);
             }
         }
@@ -50,10 +50,25 @@ public final class SlotFiles {
         return names().stream().filter(name -> !UpstreamConfig.isOurSlot(name)).toList();
     }
 
+    /** Returns the slots that are not known to be physical. */
+    public List<String> logicalSlots() throws IOException {
+        List<String> logical = new ArrayList<>();
+        for (String name : names()) {
+            if (!isPhysical(name)) {
+                logical.add(name);
+            }
+        }
+        return logical;
+    }
+
+    public void drop(String name) throws IOException {
+        writer.rename(directory.resolve(name), directory.resolve(name + TEMPORARY_SUFFIX));
+    }
+
     /** Drops every slot, because the WAL that they refer to is about to be reset. */
     public void dropAll() throws IOException {
         for (String name : names()) {
-            writer.rename(directory.resolve(name), directory.resolve(name + TEMPORARY_SUFFIX));
+            drop(name);
         }
     }
 

@@ -91,9 +91,18 @@ final class RollbackCheck {
                     "the retained data in " + path + " cannot be used: " + String.join(", and ", defects)
                             + ". Correct this (check that all volumes are mounted), or restore that state from a backup with 'clusterctl restore --to'");
         }
+        List<Findings.Warning> warnings = new ArrayList<>(subscriptions(deadline));
+        if (defects.isEmpty()) {
+            data.outdatedSlots()
+                    .forEach(slot -> warnings.add(new Findings.Warning(
+                            "the logical slot " + slot
+                                    + " is dropped, because its consumer may have received changes that the"
+                                    + " retained data lacks; afterwards, give the consumer a new slot and a new copy of the data",
+                            false)));
+        }
         return new Findings(
                 obstacles,
-                subscriptions(deadline),
+                warnings,
                 Optional.of(new Findings.Retained(path, system, version, present, data.stoppedAt())));
     }
 

@@ -5,6 +5,7 @@ import static io.quorate.agent.upgrade.check.UpgradeFindings.column;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.ifAny;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.rows;
 
+import io.quorate.agent.postgres.repair.OutputPlugins;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
 import java.util.Collection;
@@ -33,8 +34,7 @@ final class UpgradeInstallationCheck {
             + "(SELECT DISTINCT ON (lower(name)) lower(name) AS name, setting FROM pg_file_settings ORDER BY lower(name), seqno DESC)"
             + " UNION SELECT split_part(line, '=', 1), substr(line, strpos(line, '=') + 1)"
             + " FROM pg_db_role_setting, unnest(setconfig) line) s"
-            + " WHERE name IN ('session_preload_libraries', 'local_preload_libraries', 'archive_library')"
-            + " UNION SELECT 'the output plugin of a slot', plugin FROM pg_replication_slots WHERE plugin IS NOT NULL";
+            + " WHERE name IN ('session_preload_libraries', 'local_preload_libraries', 'archive_library')";
 
     /** Queries the user-defined text search dictionaries whose template is built in or belongs to an extension. */
     private static final String DICTIONARIES =
@@ -87,6 +87,34 @@ final class UpgradeInstallationCheck {
                     note(libraries, List.of(isPlugin ? "$libdir/plugins/" + library : library), row.get(0));
                 }
             }
+        }
+    }
+
+    /**
+     * Checks that the new version allows the output plugins, and collects them as libraries.
+     *
+     * @param plugins the plugin of each logical slot, by slot name
+     */
+    void checkPlugins(ServerSession session, Map<String, String> plugins) throws SQLException {
+        plugins.forEach((slot, plugin) -> note(libraries, List.of(plugin), "the logical slot " + slot));
+        String query = "SELECT setting, source = 'configuration file' FROM pg_settings WHERE name = ?";
+        List<List<String>> before = rows(session, query, OutputPlugins.ALLOWED);
+        for (List<String> after : rows(newServer, query, OutputPlugins.ALLOWED)) {
+            String allowed = before.stream()
+                    .filter(row -> row.get(1).equals("t"))
+                    .findFirst()
+                    .orElse(after)
+                    .get(0);
+            plugins.forEach((slot, plugin) -> {
+                if (!OutputPlugins.isListed(allowed, plugin)) {
+                    found.obstacle(newVersion + " does not allow the output plugin " + plugin + " of slot " + slot
+                            + ", because " + OutputPlugins.ALLOWED + " is '" + allowed + "': "
+                            + (before.isEmpty()
+                                    ? "install a minor version of the current PostgreSQL that has this parameter, restart, and "
+                                    : "")
+                            + "run " + OutputPlugins.commandToAllow(allowed, plugin));
+                }
+            });
         }
     }
 

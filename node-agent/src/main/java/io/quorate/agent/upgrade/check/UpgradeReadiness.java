@@ -12,6 +12,7 @@ import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.rejoin.DiskSpaceCheck;
 import io.quorate.agent.postgres.rejoin.LinkedDirectories;
 import io.quorate.agent.postgres.rejoin.SourceSize;
+import io.quorate.agent.postgres.repair.OutputPlugins;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.agent.upgrade.model.Findings;
@@ -19,6 +20,7 @@ import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.agent.upgrade.standby.StandbyUpgrade;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.PermanentSlot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * Runs the checks on one node, primary or standby, for features that work now but may not work after a major upgrade.
@@ -90,7 +93,13 @@ final class UpgradeReadiness {
         try (ServerSession session = context.sessions().openNew(deadline.atMost(STATEMENT))) {
             isStandby = session.isTrue("SELECT pg_is_in_recovery()");
             programs.checkCommands(session, deadline);
-            new UpgradeReplicationCheck(found, present).checkNode(session, isStandby);
+            new UpgradeReplicationCheck(found, present)
+                    .checkNode(
+                            session,
+                            isStandby,
+                            context.shared().recorded().settings().slots().stream()
+                                    .map(PermanentSlot::name)
+                                    .collect(Collectors.toSet()));
             Optional<String> shortage = shortage(session, isStandby && !keepsStandbys);
             shortage.ifPresent(found::obstacle);
             hasSpace = shortage.isEmpty();
@@ -188,6 +197,7 @@ final class UpgradeReadiness {
         UpgradeDataCheck data = new UpgradeDataCheck(found, present, target);
         UpgradeCatalogCheck catalog = new UpgradeCatalogCheck(found, newServer, target);
         installation.collectSettings(session);
+        installation.checkPlugins(session, new OutputPlugins(context, session).bySlot());
         if (!isStandby) {
             replication.checkOrigins(session);
             data.checkCluster(session, keepsStandbys);

@@ -4,11 +4,13 @@ import static io.quorate.agent.upgrade.check.UpgradeFindings.column;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.ifAny;
 import static io.quorate.agent.upgrade.check.UpgradeFindings.rows;
 
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /** Finds the replication from and to other systems that a major upgrade interrupts (manual of PostgreSQL 17, "Upgrading logical replication"). */
 final class UpgradeReplicationCheck {
@@ -29,6 +31,10 @@ final class UpgradeReplicationCheck {
     private static final String SLOTS =
             "SELECT slot_name FROM pg_replication_slots WHERE slot_type = ? AND NOT temporary ORDER BY 1";
 
+    /** Queries the logical slots of PostgreSQL 17 or later. */
+    private static final String LOGICAL_SLOTS = "SELECT slot_name, synced, invalidation_reason, active"
+            + " FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary ORDER BY 1";
+
     private static final String WITHOUT_SLOT =
             "SELECT DISTINCT quote_literal(application_name) FROM pg_stat_replication r"
                     + " WHERE state IN ('streaming', 'catchup')"
@@ -42,17 +48,22 @@ final class UpgradeReplicationCheck {
         this.present = presentVersion;
     }
 
-    /** Checks the consumers of this node's WAL. A standby may have consumers of its own. */
-    void checkNode(ServerSession session, boolean isStandby) throws SQLException {
-        for (String slot : column(session, SLOTS, "logical")) {
-            String loss =
-                    "the upgrade does not preserve the logical slot " + slot + ", so its consumer would miss changes: ";
-            if (isStandby) {
-                found.severe(loss + "drop the slot, and give the consumer a new copy of the data after the upgrade");
-            } else {
-                found.obstacle(loss + "remove the slot first ('clusterctl settings set --remove-slot', or"
-                        + " pg_drop_replication_slot), and give the consumer a new copy of the data after the upgrade");
-            }
+    /**
+     * Checks the consumers of this node's WAL. A standby may have consumers of its own.
+     *
+     * @param permanent the names of the slots in the cluster-wide settings
+     */
+    void checkNode(ServerSession session, boolean isStandby, Set<String> permanent) throws SQLException {
+        if (!MajorVersions.upgradeKeepsLogicalSlots(present)) {
+            column(session, SLOTS, "logical").forEach(slot -> reportLoss(slot, isStandby));
+        } else if (isStandby) {
+            rows(session, LOGICAL_SLOTS).stream()
+                    .filter(row -> !row.get(1).equals("t") && !permanent.contains(row.get(0)))
+                    .forEach(row -> reportLoss(row.get(0), true));
+        } else {
+            rows(session, LOGICAL_SLOTS)
+                    .forEach(row ->
+                            checkKeptSlot(row.get(0), row.get(2), row.get(3).equals("t")));
         }
         ifAny(
                 column(session, SLOTS, "physical").stream()
@@ -66,6 +77,31 @@ final class UpgradeReplicationCheck {
                 column(session, WITHOUT_SLOT),
                 clients -> found.warning("these replication connections cannot continue across the upgrade: " + clients
                         + ". Each that is not a node of this cluster needs a new base backup afterwards"));
+    }
+
+    private void reportLoss(String slot, boolean isStandby) {
+        String loss =
+                "the upgrade does not preserve the logical slot " + slot + ", so its consumer would miss changes: ";
+        if (isStandby) {
+            found.severe(loss + "drop the slot, and give the consumer a new copy of the data after the upgrade");
+        } else {
+            found.obstacle(loss + "remove the slot first ('clusterctl settings set --remove-slot', or"
+                    + " pg_drop_replication_slot), and give the consumer a new copy of the data after the upgrade");
+        }
+    }
+
+    /** Checks a slot of the primary. Whether its consumer has caught up is known only after the shutdown. */
+    private void checkKeptSlot(String slot, String invalidation, boolean isActive) {
+        if (!invalidation.isEmpty()) {
+            found.obstacle("the logical slot " + slot + " is invalid (" + invalidation
+                    + "): drop it with pg_drop_replication_slot, and give its consumer a new copy of the data");
+        } else if (isActive) {
+            found.warning("the logical slot " + slot + " is kept if its consumer confirms the last changes during the"
+                    + " shutdown. Otherwise the old version is started again");
+        } else {
+            found.warning("the logical slot " + slot + " has no connected consumer. If any change is waiting for it,"
+                    + " the upgrade fails and the old version is started again: connect the consumer first");
+        }
     }
 
     /** Checks the origins of other programs, such as pglogical. pg_upgrade keeps none of them. */

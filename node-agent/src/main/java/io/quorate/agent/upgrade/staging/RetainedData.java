@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.format.ControlFile;
 import io.quorate.agent.postgres.rejoin.LinkedDirectories;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
+import io.quorate.agent.postgres.slots.SlotFiles;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
@@ -82,6 +83,21 @@ public final class RetainedData {
                 .sharedWith(files.data())
                 .ifPresent(other -> defects.add(other.owner() + " has used its directory " + other.path() + " too"));
         return defects;
+    }
+
+    /**
+     * Returns the logical slots whose consumers may have continued with the current data. Such a consumer would request a
+     * position beyond the end of this data's WAL, and silently miss the changes before it. An upgrade passes on every slot,
+     * whereas after a restore only a slot that was created again can have been used.
+     */
+    public List<String> outdatedSlots() throws IOException {
+        boolean isOtherVersion = !DataDirectoryProbe.majorVersion(files.data())
+                .equals(DataDirectoryProbe.majorVersion(context.files().data()));
+        List<String> current = new SlotFiles(context.files().data(), context.writer()).names();
+        return new SlotFiles(files.data(), context.writer())
+                .logicalSlots().stream()
+                        .filter(slot -> isOtherVersion || current.contains(slot))
+                        .toList();
     }
 
     private boolean hasWal() throws IOException {

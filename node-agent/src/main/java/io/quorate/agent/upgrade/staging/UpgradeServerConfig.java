@@ -4,6 +4,7 @@ import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.repair.OutputPlugins;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +20,9 @@ import java.util.Optional;
  */
 public final class UpgradeServerConfig {
     private static final String NAMES = "SELECT name, setting FROM pg_settings WHERE name IN"
-            + " ('archive_mode', 'shared_preload_libraries', 'max_connections', 'max_locks_per_transaction', 'max_prepared_transactions', 'max_worker_processes', 'max_replication_slots', 'track_commit_timestamp', 'dynamic_library_path')";
+            + " ('archive_mode', 'shared_preload_libraries', 'max_connections', 'max_locks_per_transaction', 'max_prepared_transactions', 'max_worker_processes', 'max_replication_slots', 'track_commit_timestamp', 'dynamic_library_path',"
+            + " 'wal_level', 'max_wal_senders') OR (name = '" + OutputPlugins.ALLOWED
+            + "' AND source = 'configuration file')";
 
     private static final String ARCHIVE = "archive_mode";
 

@@ -70,7 +70,9 @@ final class ImageWriter {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
             for (Path entry : entries) {
                 String path = fresh.relativize(entry).toString();
-                if (OMITTED.contains(path)) {
+                // Nothing would advance the primary's logical slots on a standby, and they would block their own
+                // copies.
+                if (OMITTED.contains(path) || path.startsWith("pg_replslot/")) {
                     continue;
                 }
                 if (directory.equals(fresh.resolve(ImageFormat.TABLESPACES))) {

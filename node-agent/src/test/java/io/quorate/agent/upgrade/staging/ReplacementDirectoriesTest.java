@@ -81,6 +81,7 @@ class ReplacementDirectoriesTest {
     private static Path system(Path location, String version, long identifier) throws IOException {
         Files.createDirectories(location.resolve("global"));
         Files.createDirectories(location.resolve("pg_wal"));
+        Files.createDirectories(location.resolve("pg_replslot"));
         Files.writeString(location.resolve("PG_VERSION"), version + "\n");
         byte[] control = ByteBuffer.allocate(512)
                 .order(ByteOrder.nativeOrder())
