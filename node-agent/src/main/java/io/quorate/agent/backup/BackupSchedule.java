@@ -117,7 +117,7 @@ public final class BackupSchedule implements AutoCloseable {
     }
 
     private void logFailure(Exception failure) {
-        // This is expected during a restore or an upgrade, while the data directory is temporarily moved.
+        // A restore or an upgrade can move the data directory during a check.
         String lastFailure = failure.toString();
         LOG.atInfo().addKeyValue("node", self).log("could not check the backup schedule: {}", lastFailure);
     }

@@ -36,6 +36,7 @@ import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -353,6 +354,8 @@ public final class ServerBackups {
                     .map(link -> String.valueOf(link.getFileName()))
                     .sorted()
                     .toList();
+        } catch (NoSuchFileException noDataDirectory) {
+            return List.of();
         }
     }
 
