@@ -8,11 +8,11 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.Staging;
+import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import io.quorate.agent.upgrade.check.UpgradeCheck;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.staging.ReplacementDirectories;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -35,19 +35,11 @@ final class DirectoryRun extends ReplacementRun {
         return Findings.NONE.withWarnings(report.subList(1, report.size()));
     }
 
-    /** Refuses the directories that the agent deletes by itself. */
+    /** Refuses the directories that the agent deletes or renames by itself. */
     static void requireNoWorkingDirectory(ServerContext context, Path directory) throws IOException, OperationFailed {
-        ServerFiles files = context.files();
-        for (Path working : List.of(
-                files.cloning(),
-                files.sibling(".restoring"),
-                files.sibling(".proving"),
-                Staging.UPGRADE.incoming(files),
-                Staging.RESTORE.incoming(files))) {
-            if (Files.exists(working) && Files.exists(directory) && Files.isSameFile(working, directory)) {
-                throw new OperationNotStarted(
-                        directory + " is a working directory of the agent, which may delete it; rename it first");
-            }
+        if (new RetainedDirectories(context.files()).isTemporary(directory)) {
+            throw new OperationNotStarted(
+                    directory + " belongs to a working directory of the agent, which may delete it; rename it first");
         }
     }
 

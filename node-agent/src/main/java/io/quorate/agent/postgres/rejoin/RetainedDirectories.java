@@ -201,6 +201,25 @@ public final class RetainedDirectories {
         return Stream.concat(known.stream(), copies.stream()).toList();
     }
 
+    /** Returns true if the directory is, or is inside, one that the agent deletes or renames by itself. */
+    public boolean isTemporary(Path directory) throws IOException {
+        if (!DataDirectoryProbe.exists(directory)) {
+            return false;
+        }
+        List<Path> temporary = new ArrayList<>(working());
+        temporary.add(files.rebuilding());
+        temporary.addAll(beingDeleted());
+        Stream.of(Staging.values()).forEach(staging -> temporary.add(staging.outgoing(files)));
+        Stream.of(".proving.tablespaces", ".reading-wal", ".rewind", ".standby-image")
+                .forEach(suffix -> temporary.add(files.sibling(suffix)));
+        for (Path each : temporary) {
+            if (DataDirectoryProbe.exists(each) && directory.toRealPath().startsWith(each.toRealPath())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     private List<Path> working() {
         List<Path> working =
                 new ArrayList<>(List.of(files.cloning(), files.sibling(".proving"), files.sibling(".restoring")));
