@@ -13,10 +13,12 @@ import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
+import io.quorate.agent.postgres.datadir.PendingRestore;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.lifecycle.Attempts;
 import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
 import io.quorate.agent.postgres.rejoin.RetainedDataReport;
+import io.quorate.agent.postgres.rejoin.RetainedRejoinData;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.MajorUpgrade.NewSystem;
 import io.quorate.agent.upgrade.model.OfflineRestore;
@@ -30,15 +32,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Implements {@link OfflineRestore} for the files on this machine. */
 final class LocalOfflineRestore implements OfflineRestore {
     /** The name of this operation in the marker that keeps the agent from starting the data directory. */
     private static final String OPERATION = "restore";
 
-    private static final Pattern RECORD = Pattern.compile("([0-9a-f]{16}) ([0-9]{1,18}) (/.*)\n");
     private static final Duration STALL_TIMEOUT = Duration.ofHours(2);
     private static final Duration SHORT = Duration.ofSeconds(30);
 
@@ -53,7 +52,7 @@ final class LocalOfflineRestore implements OfflineRestore {
         this.context = context;
         this.data = context.files().data();
         this.copy = context.files().sibling(".restoring");
-        this.record = context.files().state().resolve("restore.pending");
+        this.record = PendingRestore.file(context.files());
     }
 
     @Override
@@ -68,7 +67,7 @@ final class LocalOfflineRestore implements OfflineRestore {
             }
             if (order instanceof Replacement.Restore restore) {
                 if (!isDryRun) {
-                    write(new Pending(copy, 0, Epoch.NONE));
+                    write(new PendingRestore(copy, 0, Epoch.NONE));
                     deleteCopy();
                 }
                 return RestoreRun.withoutPrimary(context, restore.point(), copy, clusterSystem)
@@ -92,10 +91,16 @@ final class LocalOfflineRestore implements OfflineRestore {
     }
 
     @Override
+    public boolean isInPlace(Replacement order) {
+        return !attempt("examine the directory", deadline -> directoryOf(order).equals(data))
+                .equals(ActionResult.done(false));
+    }
+
+    @Override
     public ActionResult<NewSystem> create(Replacement order, long clusterSystem, Findings prepared) {
         return attempt("restore", deadline -> {
             Path directory = directoryOf(order);
-            write(new Pending(directory, 0, Epoch.NONE));
+            write(new PendingRestore(directory, 0, Epoch.NONE));
             killServer();
             long system;
             Optional<RecoveryResult> result = Optional.empty();
@@ -136,27 +141,32 @@ final class LocalOfflineRestore implements OfflineRestore {
     public ActionResult<Void> markProposed(long system, Epoch epoch) {
         return run(
                 "record the restore",
-                () -> write(new Pending(read().orElseThrow().directory(), system, epoch)));
+                () -> write(new PendingRestore(read().orElseThrow().directory(), system, epoch)));
     }
 
     @Override
-    public ActionResult<Optional<Pending>> pending() {
+    public ActionResult<Optional<PendingRestore>> pending() {
         return Attempts.runAndCatch("read " + record, SHORT, deadline -> ActionResult.done(read()));
     }
 
     @Override
-    public boolean isInstalled(Pending pending) {
+    public boolean isInstalled(PendingRestore pending) {
         return hasSystem(data, pending) && !context.rejoin().isUnderWay();
     }
 
-    private boolean hasSystem(Path directory, Pending pending) {
+    @Override
+    public boolean isLost(PendingRestore pending) {
+        return Files.notExists(filesIn(pending.directory()).control()) && !hasSystem(data, pending);
+    }
+
+    private boolean hasSystem(Path directory, PendingRestore pending) {
         return DataDirectoryProbe.systemIdentifier(filesIn(directory)).equals(Optional.of(pending.system()));
     }
 
     @Override
     public ActionResult<Void> install() {
         return run("move the restored data to " + data, () -> {
-            Pending pending = read().orElseThrow(() -> new OperationFailed(record + " has been removed"));
+            PendingRestore pending = read().orElseThrow(() -> new OperationFailed(record + " has been removed"));
             boolean isMoved = hasSystem(data, pending);
             if (!isMoved && !hasSystem(pending.directory(), pending)) {
                 throw new OperationFailed("the restored data is no longer in " + pending.directory());
@@ -164,9 +174,10 @@ final class LocalOfflineRestore implements OfflineRestore {
             killServer();
             // The marker keeps the observer from giving the new data an incarnation of its own.
             context.rejoin().begin(OPERATION);
+            Optional<Path> retained = Optional.empty();
             if (!isMoved) {
                 DataDirectorySwap swap = new DataDirectorySwap(context);
-                Optional<Path> unused = swap.retainCurrent();
+                retained = swap.retainCurrent();
                 swap.moveIntoPlace(pending.directory());
             }
             context.fence().restore();
@@ -174,6 +185,7 @@ final class LocalOfflineRestore implements OfflineRestore {
                     .assign(OfflineRestore.incarnationOf(pending.system()).id());
             context.rejoin().end();
             context.writer().delete(record);
+            retained.ifPresent(RetainedRejoinData.of(context)::recordSize);
             RetainedDataReport.of(context).refresh();
         });
     }
@@ -181,7 +193,7 @@ final class LocalOfflineRestore implements OfflineRestore {
     @Override
     public ActionResult<Void> discard() {
         return run("clean up after the restore", () -> {
-            Optional<Path> directory = read().map(Pending::directory);
+            Optional<Path> directory = read().map(PendingRestore::directory);
             if (directory.equals(Optional.of(copy))) {
                 deleteCopy();
             } else if (directory.isPresent()) {
@@ -204,29 +216,14 @@ final class LocalOfflineRestore implements OfflineRestore {
         return new ServerFiles(directory, context.files().state());
     }
 
-    private void write(Pending pending) throws IOException {
+    private void write(PendingRestore pending) throws IOException {
         context.writer().makeDirectory(context.files().state());
         context.writer().makeDirectory(context.files().socketDirectory());
-        context.writer()
-                .write(
-                        record,
-                        String.format(
-                                "%016x %d %s\n",
-                                pending.system(), pending.epoch().number(), pending.directory()));
+        pending.write(context.files(), context.writer());
     }
 
-    private Optional<Pending> read() throws IOException {
-        if (!DataDirectoryProbe.exists(record)) {
-            return Optional.empty();
-        }
-        Matcher fields = RECORD.matcher(Files.readString(record));
-        if (!fields.matches()) {
-            throw new IOException(record + " is damaged; delete it, and run the restore again");
-        }
-        return Optional.of(new Pending(
-                Path.of(fields.group(3)),
-                Long.parseUnsignedLong(fields.group(1), 16),
-                new Epoch(Long.parseLong(fields.group(2)))));
+    private Optional<PendingRestore> read() throws IOException {
+        return PendingRestore.read(context.files());
     }
 
     @FunctionalInterface

@@ -1,15 +1,16 @@
 package io.quorate.agent.upgrade;
 
+import io.quorate.agent.decision.operator.DelayedElection;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.operations.OperationHandle;
 import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.datadir.PendingRestore;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.MajorUpgrade.NewSystem;
 import io.quorate.agent.upgrade.model.OfflineRestore;
-import io.quorate.agent.upgrade.model.OfflineRestore.Pending;
 import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.common.OperationKind;
 import io.quorate.common.Remark;
@@ -28,6 +29,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -119,7 +121,7 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
                         () -> isDryRun
                                 ? entry.interruptibly(() -> files.prepare(
                                         order, checked.systemIdentifier().orElseThrow(), true, entry::phase))
-                                : restore(new Request(order, checked, requestedBy, entry)),
+                                : restore(new Request(order, checked, views.get(), requestedBy, entry)),
                         task -> {
                             if (!thread.execute(task)) {
                                 throw new RejectedExecutionException("the agent is shutting down");
@@ -127,7 +129,8 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
                         }));
     }
 
-    private record Request(Replacement order, ClusterState checked, String requestedBy, OperationHandle entry) {
+    private record Request(
+            Replacement order, ClusterState checked, ClusterView view, String requestedBy, OperationHandle entry) {
         long system() {
             return checked.systemIdentifier().orElseThrow();
         }
@@ -138,9 +141,9 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
         began = Optional.of(request.checked());
         mayBePending = true;
         try {
-            if (installIfAccepted().equals(Optional.of(ActionResult.done()))) {
-                return ActionResult.failed(
-                        "an interrupted restore has just been completed: run 'clusterctl wait --for primary'");
+            Optional<String> earlier = completeEarlier();
+            if (earlier.isPresent()) {
+                return ActionResult.failed(earlier.get());
             }
             // This also ends an attempt whose outcome is unknown. If that one is accepted, this one is overtaken.
             if (files.discard() instanceof ActionResult.Failed<Void> failed) {
@@ -157,11 +160,10 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
                             + WAIT_LIMIT.toSeconds() + " s: see 'clusterctl status' for what this node is doing"));
             CompletableFuture<Void> ran = new CompletableFuture<>();
             boolean unused = await(() -> {
-                loop.apply(() -> {
-                            ran.complete(null);
-                            result.set(replace(request, done.value()));
-                        })
-                        .join();
+                runYielding(request, () -> {
+                    ran.complete(null);
+                    result.set(replace(request, done.value()));
+                });
                 return ran.isDone() || entry.isCancelled();
             });
             ActionResult<Findings> restored = Objects.requireNonNull(result.get());
@@ -170,6 +172,37 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
             began = Optional.empty();
             thread.runSoon();
         }
+    }
+
+    /** Installs data that the Raft log has already accepted, and returns why no other restore may then begin. */
+    private Optional<String> completeEarlier() {
+        ActionResult<Optional<PendingRestore>> read = files.pending();
+        if (read instanceof ActionResult.Failed<Optional<PendingRestore>> failed) {
+            return Optional.of("could not " + failed.reason());
+        }
+        return ((ActionResult.Done<Optional<PendingRestore>>) read)
+                .value()
+                .filter(pending -> isAccepted(pending) && !files.isLost(pending))
+                .map(pending -> install() instanceof ActionResult.Failed<Void> failed
+                        ? "the cluster has switched to the data of an earlier restore, but the agent could not "
+                                + failed.reason() + "; correct that, and the agent completes that restore. To give its"
+                                + " data up, restore on another node, or move its directory away first"
+                        : "an interrupted restore has just been completed: run 'clusterctl wait --for primary'");
+    }
+
+    /** Runs a step on the operation thread, and cancels the restore if a failover needs this node meanwhile. */
+    private void runYielding(Request request, Runnable step) {
+        boolean isInPlace = files.isInPlace(request.order());
+        DelayedElection election =
+                new DelayedElection(self, request.view(), views.get().seen(self).filter(own -> !isInPlace));
+        CompletableFuture<?> running = loop.apply(step);
+        while (!running.isDone() && !Thread.currentThread().isInterrupted()) {
+            if (began.isPresent()) {
+                election.in(views.get()).ifPresent(cause -> operations.cancelAll("because " + cause));
+            }
+            LockSupport.parkNanos(POLL.toNanos());
+        }
+        running.join();
     }
 
     /** Creates, records and installs the new data. Runs on the operation thread, so that no rule starts the server. */
@@ -278,7 +311,7 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
         if (!mayBePending) {
             return;
         }
-        Optional<Pending> found = valueOf(files.pending());
+        Optional<PendingRestore> found = valueOf(files.pending());
         mayBePending = found.isPresent();
         if (found.isEmpty()) {
             return;
@@ -286,27 +319,24 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
         // Read this first: the Raft log may accept the data at any moment before it has reached that epoch.
         boolean isDecided =
                 log.applied().state().lastEpoch().compareTo(found.get().epoch()) >= 0;
-        Optional<ActionResult<Void>> installed = installIfAccepted();
-        if (installed.isPresent()) {
-            require(installed.get());
+        if (isAccepted(found.get())) {
+            require(install());
         } else if (isDecided) {
             require(files.discard());
         }
     }
 
-    /** Returns the result of the installation, or empty if no accepted data is waiting for one. */
-    private Optional<ActionResult<Void>> installIfAccepted() {
-        Optional<Long> system = log.applied().state().systemIdentifier();
-        if (!(files.pending() instanceof ActionResult.Done<Optional<Pending>> found)
-                || found.value()
-                        .filter(pending -> system.equals(Optional.of(pending.system())) && !files.isInstalled(pending))
-                        .isEmpty()) {
-            return Optional.empty();
-        }
+    /** Returns true if the Raft log has accepted the data, and the data is not installed yet. */
+    private boolean isAccepted(PendingRestore pending) {
+        return log.applied().state().systemIdentifier().equals(Optional.of(pending.system()))
+                && !files.isInstalled(pending);
+    }
+
+    private ActionResult<Void> install() {
         AtomicReference<ActionResult<Void>> installed = new AtomicReference<>(
                 ActionResult.failed("install the restored data yet: this node is busy or paused"));
         loop.apply(() -> installed.set(files.install())).join();
-        return Optional.of(Objects.requireNonNull(installed.get()));
+        return Objects.requireNonNull(installed.get());
     }
 
     private static <T> T valueOf(ActionResult<T> result) throws IOException {

@@ -3,6 +3,7 @@ package io.quorate.agent.upgrade;
 import static io.quorate.consensus.model.ClusterStates.EPOCH;
 import static io.quorate.consensus.model.ClusterStates.NODE_A;
 import static io.quorate.consensus.model.ClusterStates.NODE_B;
+import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static io.quorate.consensus.model.ClusterStates.SYSTEM_IDENTIFIER;
 import static io.quorate.consensus.model.ClusterStates.expired;
 import static io.quorate.consensus.model.ClusterStates.incarnation;
@@ -12,10 +13,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.datadir.PendingRestore;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.MajorUpgrade.NewSystem;
 import io.quorate.agent.upgrade.model.OfflineRestore;
@@ -28,14 +31,18 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Timeline;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -49,18 +56,40 @@ class RestoreWithoutPrimaryTest {
             .formatVersion(ClusterState.FORMAT_VERSION)
             .build());
     private final RunningOperations operations = new RunningOperations(NODE_B, this::view, Journal.NONE);
+    private final Map<NodeId, SeenStatus> statuses = new ConcurrentHashMap<>();
     private final Data data = new Data();
 
     private ClusterView view() {
-        SeenStatus own = new SeenStatus(StatusBuilder.primary(NODE_B.name()).build(), Duration.ZERO);
-        return new ClusterView(log.applied().state(), Map.of(NODE_B, own), SeenStatus.FRESH);
+        Map<NodeId, SeenStatus> all = new HashMap<>(statuses);
+        if (data.installedIn.isDone()) {
+            all.put(NODE_B, new SeenStatus(StatusBuilder.primary(NODE_B.name()).build(), Duration.ZERO));
+        }
+        return new ClusterView(log.applied().state(), all, SeenStatus.FRESH);
+    }
+
+    private void report(NodeId node, boolean hasPromised) {
+        StatusBuilder status = StatusBuilder.standby(node.name(), NODE_A.name()).system(SYSTEM_IDENTIFIER);
+        if (hasPromised) {
+            status.cut(
+                    new ElectionPromise(log.applied().state().lastEpoch(), position("0/9000000"), incarnation(node)));
+        }
+        statuses.put(node, new SeenStatus(status.build(), Duration.ZERO));
+    }
+
+    /** Replays until the restore is interrupted, or for several checks of the election. */
+    private static void replay() {
+        LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
     }
 
     private RestoreWithoutPrimary start() {
-        return new RestoreWithoutPrimary(NODE_B, log, this::view, log::propose, operations, data, step -> {
-            step.run();
-            return CompletableFuture.completedFuture("done");
-        });
+        return new RestoreWithoutPrimary(
+                NODE_B,
+                log,
+                this::view,
+                log::propose,
+                operations,
+                data,
+                step -> CompletableFuture.runAsync(step, task -> new Thread(task, "operation").start()));
     }
 
     private ActionResult<Findings> restore() throws Exception {
@@ -140,7 +169,7 @@ class RestoreWithoutPrimaryTest {
 
     @Test
     void the_next_agent_keeps_proposed_data_and_installs_it_when_the_proposal_is_applied_late() throws Exception {
-        data.pending = Optional.of(new OfflineRestore.Pending(DIRECTORY, NEXT_SYSTEM, NEXT));
+        data.pending = Optional.of(new PendingRestore(DIRECTORY, NEXT_SYSTEM, NEXT));
         RestoreWithoutPrimary next = start();
         try (next) {
             data.examined.get(30, TimeUnit.SECONDS);
@@ -154,7 +183,7 @@ class RestoreWithoutPrimaryTest {
 
     @Test
     void the_next_agent_discards_proposed_data_once_another_grant_has_taken_its_epoch() throws Exception {
-        data.pending = Optional.of(new OfflineRestore.Pending(DIRECTORY, NEXT_SYSTEM, NEXT));
+        data.pending = Optional.of(new PendingRestore(DIRECTORY, NEXT_SYSTEM, NEXT));
         electTheLastPrimary();
         RestoreWithoutPrimary next = start();
         try (next) {
@@ -164,15 +193,106 @@ class RestoreWithoutPrimaryTest {
         }
     }
 
+    @Test
+    void a_second_restore_keeps_accepted_data_that_could_not_be_installed_unless_that_data_is_gone() throws Exception {
+        data.installation = ActionResult.failed("rename it");
+        assertThat(restore().toString()).contains("has switched to the new data");
+        apply(new ClusterCommand.ExpireLease(NEXT, 0));
+        Optional<PendingRestore> accepted = data.pending;
+        data.system++;
+
+        assertThat(restore().toString()).contains("an earlier restore", "could not rename it");
+        assertThat(data.pending).isPresent().isEqualTo(accepted);
+
+        data.isLost = true;
+        data.whileCreating = () -> data.installation = ActionResult.done();
+        assertThat(restore()).isInstanceOf(ActionResult.Done.class);
+    }
+
+    @Test
+    void the_replay_is_cancelled_when_an_election_lacks_only_the_promise_of_this_node() throws Exception {
+        report(NODE_B, true);
+        data.whileCreating = () -> {
+            report(NODE_B, false);
+            report(NODE_C, true);
+            replay();
+        };
+
+        assertThat(restore().toString()).contains("cancelled because an election can now succeed");
+        assertThat(log.applied().state().systemIdentifier()).contains(SYSTEM_IDENTIFIER);
+    }
+
+    @Test
+    void the_replay_continues_if_it_has_changed_the_data_that_the_election_needs() throws Exception {
+        report(NODE_B, true);
+        data.isInPlace = true;
+        data.whileCreating = () -> {
+            report(NODE_B, false);
+            report(NODE_C, true);
+            replay();
+        };
+
+        assertThat(restore()).isInstanceOf(ActionResult.Done.class);
+    }
+
+    @Test
+    void the_replay_continues_if_the_same_nodes_have_already_failed_after_an_election() throws Exception {
+        electTheLastPrimary();
+        apply(new ClusterCommand.ExpireLease(NEXT, 0));
+        report(NODE_A, false);
+        report(NODE_B, true);
+        report(NODE_C, true);
+        data.whileCreating = () -> {
+            report(NODE_B, false);
+            replay();
+        };
+
+        assertThat(restore()).isInstanceOf(ActionResult.Done.class);
+    }
+
+    @Test
+    void the_replay_is_cancelled_when_a_promoted_node_waits_for_a_standby() throws Exception {
+        data.whileCreating = () -> {
+            Timeline timeline = new Timeline(3);
+            report(NODE_A, false);
+            electTheLastPrimary();
+            apply(new ClusterCommand.RenewLease(NODE_A, NEXT, Optional.empty(), Optional.empty()));
+            apply(new ClusterCommand.ReserveTimeline(NODE_A, NEXT, timeline));
+            apply(new ClusterCommand.ReportPromoted(
+                    NODE_A,
+                    NEXT,
+                    timeline,
+                    ClusterStates.TIMELINE,
+                    position("0/9000000").lsn()));
+            replay();
+        };
+
+        assertThat(restore().toString()).contains("cancelled because " + NODE_A + " has been promoted");
+    }
+
     private final class Data implements OfflineRestore {
         final CompletableFuture<Optional<Long>> installedIn = new CompletableFuture<>();
         final CompletableFuture<Void> discarded = new CompletableFuture<>();
-        /** Completes when the agent has read the record for the third time, and so has finished one examination. */
+        /** Completes when the agent has read the record for the second time, and so has finished one examination. */
         final CompletableFuture<Void> examined = new CompletableFuture<>();
 
-        volatile Optional<Pending> pending = Optional.empty();
+        volatile Optional<PendingRestore> pending = Optional.empty();
         Runnable whileCreating = () -> {};
+        volatile ActionResult<Void> installation = ActionResult.done();
+        long system = NEXT_SYSTEM;
+        boolean isLost;
+        boolean isInPlace;
         private int reads;
+
+        @Override
+        public boolean isLost(PendingRestore data) {
+            return isLost;
+        }
+
+        @Override
+        public boolean isInPlace(Replacement order) {
+            return isInPlace;
+        }
 
         @Override
         public ActionResult<Findings> prepare(
@@ -183,30 +303,33 @@ class RestoreWithoutPrimaryTest {
         @Override
         public ActionResult<NewSystem> create(Replacement order, long clusterSystem, Findings prepared) {
             whileCreating.run();
-            return ActionResult.done(new NewSystem(clusterSystem, NEXT_SYSTEM, 18, Optional.empty()));
+            return ActionResult.done(new NewSystem(clusterSystem, system, 18, Optional.empty()));
         }
 
         @Override
         public ActionResult<Void> markProposed(long system, Epoch epoch) {
-            pending = Optional.of(new Pending(DIRECTORY, system, epoch));
+            pending = Optional.of(new PendingRestore(DIRECTORY, system, epoch));
             return ActionResult.done();
         }
 
         @Override
-        public ActionResult<Optional<Pending>> pending() {
-            if (++reads == 3) {
+        public ActionResult<Optional<PendingRestore>> pending() {
+            if (++reads == 2) {
                 examined.complete(null);
             }
             return ActionResult.done(pending);
         }
 
         @Override
-        public boolean isInstalled(Pending data) {
+        public boolean isInstalled(PendingRestore data) {
             return installedIn.isDone();
         }
 
         @Override
         public ActionResult<Void> install() {
+            if (installation instanceof ActionResult.Failed<Void>) {
+                return installation;
+            }
             pending = Optional.empty();
             installedIn.complete(log.applied().state().systemIdentifier());
             return ActionResult.done();

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.rejoin;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.PendingRestore;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
@@ -33,8 +34,13 @@ final class PathsInUse {
         // second pass finds it under its new name.
         for (int pass = 0; pass < 2; pass++) {
             for (Path data : new RetainedDirectories(context.files()).othersThan(deleted)) {
-                addData(data);
+                addData(data, data.toString());
             }
+        }
+        // An operator can restore from a retained directory, which then may be the only copy of the cluster's data.
+        Optional<PendingRestore> restore = PendingRestore.read(context.files());
+        if (restore.isPresent()) {
+            addData(restore.get().directory(), "an unfinished restore");
         }
         ServerConfig settings = context.settings();
         for (Path path : List.of(
@@ -48,11 +54,10 @@ final class PathsInUse {
         }
     }
 
-    private void addData(Path data) throws IOException {
+    private void addData(Path data, String user) throws IOException {
         if (!DataDirectoryProbe.exists(data)) {
             return;
         }
-        String user = data.toString();
         owned.putIfAbsent(data.toRealPath(), user);
         addNeeded(data, user);
         for (Path directory : LinkedDirectories.of(data)) {

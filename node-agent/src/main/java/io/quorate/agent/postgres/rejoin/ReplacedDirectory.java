@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -113,21 +112,7 @@ final class ReplacedDirectory {
                 .log(
                         "clone completed; previous data directory: {}",
                         retained.map(Path::toString).orElse("none"));
-        try {
-            if (retained.isPresent()) {
-                long bytes = RetainedRejoinData.bytesBelow(retained.get());
-                List<Path> inUse = LinkedDirectories.of(context.files().data());
-                for (Path external : LinkedDirectories.of(retained.get())) {
-                    bytes += RetainedRejoinData.bytesBelow(external, inUse);
-                }
-                retainedData.index().moved(retained.get(), bytes);
-            }
-        } catch (IOException e) {
-            LOG.atWarn()
-                    .addKeyValue("node", context.settings().node())
-                    .setCause(e)
-                    .log("could not measure the size of the retained data directory");
-        }
+        retained.ifPresent(retainedData::recordSize);
         RetainedDataReport.of(context).refresh();
     }
 }

@@ -100,7 +100,9 @@ public final class RetainedDataReport {
         String count = moved.size() == 1
                 ? "a previous data directory is retained"
                 : moved.size() + " previous data directories are retained";
-        return List.of(count + " (" + (isCounted ? "" : "at least ") + WalDescriptions.size(bytes) + "): "
+        String size =
+                isCounted || bytes > 0 ? " (" + (isCounted ? "" : "at least ") + WalDescriptions.size(bytes) + ")" : "";
+        return List.of(count + size + ": "
                 + String.join(", ", paths) + (moved.size() > MAX_LISTED ? " and others" : "")
                 + "; delete those that are no longer needed" + HINT);
     }

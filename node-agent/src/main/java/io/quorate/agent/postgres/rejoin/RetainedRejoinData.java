@@ -121,6 +121,20 @@ public final class RetainedRejoinData {
                         .toList();
     }
 
+    /** Records the size of a retained data directory and of the directories that it links to. A failure is only logged. */
+    public void recordSize(Path retained) {
+        try {
+            long bytes = bytesBelow(retained);
+            List<Path> inUse = LinkedDirectories.of(files.data());
+            for (Path external : LinkedDirectories.of(retained)) {
+                bytes += bytesBelow(external, inUse);
+            }
+            index.moved(retained, bytes);
+        } catch (IOException e) {
+            LOG.atWarn().setCause(e).log("could not measure the size of the retained data directory {}", retained);
+        }
+    }
+
     /** Creates a directory for copies in progress. {@link #finishCopies} makes it one of the {@link #copies}. */
     Path beginCopies() throws IOException {
         Path path = files.divergent().resolve(DataDirectorySwap.timestamp() + COPYING);

@@ -1,10 +1,10 @@
 package io.quorate.agent.upgrade.model;
 
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.datadir.PendingRestore;
 import io.quorate.agent.upgrade.model.MajorUpgrade.NewSystem;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
-import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -13,15 +13,6 @@ import java.util.function.Consumer;
  * leaves it in place until the Raft log has accepted the new data. Every method blocks.
  */
 public interface OfflineRestore {
-    /**
-     * A restore that has begun and is neither installed nor discarded. It is stored durably.
-     *
-     * @param directory the new data
-     * @param system its system identifier, unsigned; 0 until it is proposed
-     * @param epoch the epoch that the last proposal has named
-     */
-    record Pending(Path directory, long system, Epoch epoch) {}
-
     /** Returns the incarnation of restored data. A system identifier is unique, so no other ID needs to be stored. */
     static Incarnation incarnationOf(long system) {
         return new Incarnation(String.format("%016x", system));
@@ -34,16 +25,22 @@ public interface OfflineRestore {
      */
     ActionResult<Findings> prepare(Replacement order, long clusterSystem, boolean isDryRun, Consumer<String> phases);
 
+    /** Returns true if {@link #create} changes this node's data directory itself, or if that is unknown. */
+    boolean isInPlace(Replacement order);
+
     /** Kills this node's server and completes the new data. Must run as an operation of the control loop. */
     ActionResult<NewSystem> create(Replacement order, long clusterSystem, Findings prepared);
 
     /** Records that the new data is about to be proposed for this epoch. */
     ActionResult<Void> markProposed(long system, Epoch epoch);
 
-    ActionResult<Optional<Pending>> pending();
+    ActionResult<Optional<PendingRestore>> pending();
 
     /** Returns true if the pending data is already the complete data directory. */
-    boolean isInstalled(Pending pending);
+    boolean isInstalled(PendingRestore pending);
+
+    /** Returns true if the pending data is known to be neither in its directory nor in the data directory. */
+    boolean isLost(PendingRestore pending);
 
     /**
      * Retains the current data and moves the pending data, which the Raft log has accepted, to the data directory. Must run

@@ -3,13 +3,9 @@ package io.quorate.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.os.DataDirectoryProcesses;
-import io.quorate.agent.postgres.ReservedSpace;
-import io.quorate.agent.postgres.ServerAccount;
-import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.config.ServerContexts;
 import io.quorate.agent.postgres.datadir.OperationFailed;
-import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
@@ -41,23 +37,7 @@ class RetainedDeletionTest {
     void createNode() throws IOException {
         root = temporary.toRealPath();
         data = dataDirectory("data", 15);
-        ServerConfig settings = new ServerConfig(
-                "main",
-                new NodeId("n1"),
-                root.resolve("bin"),
-                data,
-                Files.createDirectory(root.resolve("state")),
-                "127.0.0.1",
-                5432,
-                root.resolve("user.conf"),
-                root.resolve("user_hba.conf"),
-                "postgres",
-                root.resolve("secrets"),
-                "app",
-                "appdb",
-                1L << 30,
-                new ReservedSpace(root, 0));
-        context = ServerContext.of(settings, ServerAccount.ofAgent(), new DataDirectoryProcesses(data));
+        context = ServerContexts.below(root);
     }
 
     private Path file(String path) throws IOException {
@@ -297,5 +277,28 @@ class RetainedDeletionTest {
 
         assertThat(unseen.getParent()).isEmptyDirectory();
         assertThat(context.files().divergent()).isDirectoryNotContaining(Files::isDirectory);
+    }
+
+    @Test
+    void the_directory_of_a_pending_restore_is_not_deleted() throws Exception {
+        Path supplied = dataDirectory(OLD, 15);
+        dataDirectory(OTHER, 15);
+        Path record = Files.writeString(root.resolve("state/restore.pending"), "damaged");
+        assertThatThrownBy(() -> delete(OLD)).hasMessageContaining("is damaged");
+
+        Files.writeString(record, "0000000000000007 3 " + supplied + "\n");
+        assertThatThrownBy(() -> delete(OLD)).hasMessageContaining("an unfinished restore uses files in it");
+        delete(OTHER);
+
+        assertThat(supplied.resolve("global/pg_control")).exists();
+    }
+
+    @Test
+    void a_directory_of_unknown_size_is_reported_without_a_size() throws Exception {
+        dataDirectory(OLD, 15);
+
+        RetainedDataReport.of(context).refresh();
+
+        assertThat(context.problems().all()).singleElement().asString().contains("is retained: " + root.resolve(OLD));
     }
 }
