@@ -167,6 +167,8 @@ public final class SuppliedData {
         }
         fence.restore();
         context.writer().delete(savedConfig);
+        // A copy stays isolated until it has a fence.
+        new CopyConfiguration(files.data(), context.writer()).revert();
         return system;
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.agent.backup.restore;
 
+import io.quorate.agent.backup.engine.CopyConfiguration;
 import io.quorate.agent.backup.engine.PgBackRest;
 import io.quorate.agent.backup.engine.RestoredData;
 import io.quorate.agent.backup.model.RecoveryPlan;
@@ -12,7 +13,6 @@ import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -22,7 +22,6 @@ import io.quorate.agent.postgres.rejoin.DiskSpaceCheck;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -154,23 +153,12 @@ public final class IsolatedCopy {
         }
     }
 
-    /** Replaces the configuration in the data directory, so that a later start by hand is isolated too. */
     private void configure(Path data, Map<String, String> isolation) throws IOException {
-        for (String name : List.of(
-                "postgresql.conf", ServerFiles.AUTO_CONFIG, "pg_hba.conf", "pg_ident.conf", "quorate.settings")) {
-            if (Files.exists(data.resolve(name), LinkOption.NOFOLLOW_LINKS)) {
-                context.writer().rename(data.resolve(name), data.resolve(name + ".original"));
-            }
-        }
         Map<String, String> settings = new TreeMap<>(isolation);
         settings.put("port", String.valueOf(PORT));
         // DROP SUBSCRIPTION and writes to foreign tables would change other servers.
         settings.put("default_transaction_read_only", "on");
-        StringBuilder text = new StringBuilder("# An isolated copy, written by quorate-agent restore-copy.\n");
-        settings.forEach((name, value) -> text.append(ConfigText.setting(name, value)));
-        context.writer().write(data.resolve("postgresql.conf"), text.toString());
-        context.writer().write(data.resolve("pg_hba.conf"), "local all all trust\n");
-        context.writer().write(data.resolve("pg_ident.conf"), "");
+        new CopyConfiguration(data, context.writer()).isolate(settings);
     }
 
     /** Stops the copy's server and deletes its files. An interrupted removal can be repeated. */

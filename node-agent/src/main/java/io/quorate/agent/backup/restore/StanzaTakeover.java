@@ -54,10 +54,10 @@ final class StanzaTakeover {
     /** Returns true if the new cluster keeps the backup settings of the old one. */
     boolean apply(Path data, Consumer<String> report, Consumer<String> warnings, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        Optional<String> sign = before.isPresent() ? signOfLife(before.get(), deadline) : Optional.empty();
+        Optional<String> sign = before.isPresent() ? suspicion(before.get(), deadline) : Optional.empty();
         String stanza = "stanza \"" + plan.stanza() + "\"";
         if (use == StanzaUse.TAKE_OVER) {
-            sign.ifPresent(what -> warnings.accept("warning: the old cluster seems to be running: " + what
+            sign.ifPresent(what -> warnings.accept("warning: the old cluster " + what
                     + ". Stop it before you start the agent, or two clusters write to " + stanza));
             report.accept("the new cluster takes over " + stanza);
             return true;
@@ -69,12 +69,21 @@ final class StanzaTakeover {
             return true;
         }
         sign.ifPresent(what -> warnings.accept("warning: the new cluster does not take over " + stanza
-                + ", because the old cluster seems to be running: " + what + ". Use --take-over or --drill to choose"));
+                + ", because the old cluster " + what + ". Use --take-over or --drill to choose"));
         isolate(new ServerFiles(data, context.files().state()));
         report.accept("the new cluster does not write to " + stanza + ": WAL archiving, backups, dumps and logical"
                 + " subscriptions are off. To keep the cluster, run 'clusterctl backup setup' and"
                 + " 'clusterctl settings set --reset max_logical_replication_workers'");
         return false;
+    }
+
+    /** Returns why the old cluster may be running. A failed check must not cost the restored data, and does not mean "no". */
+    private Optional<String> suspicion(BackupInfo earlier, Deadline deadline) throws InterruptedException {
+        try {
+            return signOfLife(earlier, deadline).map(sign -> "seems to be running: " + sign);
+        } catch (IOException | OperationFailed e) {
+            return Optional.of("may be running, because the check failed: " + e.getMessage());
+        }
     }
 
     private Optional<String> signOfLife(BackupInfo earlier, Deadline deadline)
@@ -90,8 +99,7 @@ final class StanzaTakeover {
             ProgramRun run = context.programs()
                     .run("pg_isready", List.of("--host=" + host, "--port=" + address.substring(colon + 1)), deadline);
             if (run.isTimedOut() || run.exitCode() > NO_RESPONSE) {
-                throw new OperationFailed(
-                        "could not check whether the old cluster is running: pg_isready " + run.summary());
+                throw new OperationFailed("pg_isready " + run.summary());
             }
             if (run.exitCode() != NO_RESPONSE) {
                 return Optional.of("PostgreSQL responds at " + address);

@@ -2,14 +2,18 @@ package io.quorate.agent.backup.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.backup.engine.SuppliedData;
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.RecoveryTarget;
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.backup.model.StanzaUse;
+import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -362,6 +366,54 @@ class FreshRestoreIT {
                 .contains("archive_mode = 'off'", "max_logical_replication_workers = '0'", "7MB")
                 .doesNotContain("pgbackrest", "backup.", "dump.");
         assertThat(host.dataFile("postgresql.auto.conf")).content().doesNotContain("archive_");
+    }
+
+    @Test
+    @Tag("slow")
+    void a_failed_search_for_the_old_cluster_is_a_warning_and_prevents_only_an_unconfirmed_takeover() throws Exception {
+        StanzaTakeover confirmed = new StanzaTakeover(context(), plan, StanzaUse.TAKE_OVER, Deadline.in(LIMIT));
+        StanzaTakeover unconfirmed = new StanzaTakeover(context(), plan, StanzaUse.UNSPECIFIED, Deadline.in(LIMIT));
+        Path data = Files.createDirectory(servers.root().resolve("restored"));
+        Files.writeString(data.resolve("postgresql.auto.conf"), "");
+        for (String name : List.of("backup.info", "backup.info.copy")) {
+            Files.writeString(repository.resolve("backup/test/" + name), "damaged");
+        }
+        List<String> warnings = new ArrayList<>();
+
+        assertThat(confirmed.apply(data, line -> {}, warnings::add, Deadline.in(LIMIT)))
+                .isTrue();
+        assertThat(unconfirmed.apply(data, line -> {}, warnings::add, Deadline.in(LIMIT)))
+                .isFalse();
+
+        assertThat(warnings).hasSize(2).allMatch(line -> line.contains("may be running, because the check failed"));
+    }
+
+    private ServerContext context() {
+        return ServerContext.of(
+                origin.settings(),
+                origin.account(),
+                new DataDirectoryProcesses(origin.settings().data()));
+    }
+
+    @Test
+    @Tag("slow")
+    void a_copy_that_becomes_the_data_of_a_cluster_gets_its_own_configuration_back() throws Exception {
+        origin.execute("ALTER SYSTEM SET work_mem = '7MB'");
+        backUp("full");
+        Path directory = servers.root().resolve("copy");
+        Path data = directory.resolve("data");
+        origin.done(copyIn(directory).create(to("latest"), phase -> {}));
+        assertThat(origin.runManually("pg_ctl", "stop", "-D", data.toString()).isSuccess())
+                .isTrue();
+
+        long unused = new SuppliedData(context(), data).makeNew(Deadline.in(LIMIT));
+
+        assertThat(data.resolve("postgresql.conf")).content().doesNotContain("An isolated copy");
+        assertThat(data.resolve("pg_hba.conf")).hasSameTextualContentAs(origin.dataFile("pg_hba.conf"));
+        assertThat(data.resolve("postgresql.auto.conf"))
+                .content()
+                .contains("7MB")
+                .doesNotContain("recovery_target");
     }
 
     @Test
