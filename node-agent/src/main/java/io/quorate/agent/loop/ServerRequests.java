@@ -259,6 +259,11 @@ final class ServerRequests {
         }
     }
 
+    /** Returns true if the running clone belongs to a cancelled reinit, and so has changed nothing. */
+    boolean isCloneCancelled() {
+        return cloning.filter(running -> running.entry().isCancelled()).isPresent();
+    }
+
     /** Records the end of a clone. */
     void cloned(ActionResult<Void> result) {
         begun(result);

@@ -244,7 +244,9 @@ final class StandbyActions {
         Supplier<ActionResult<Void>> cloning =
                 requests.cloning(server, view, wake, CLONE_STALL, operations::stopYielding);
         return runner.run(CLONING, false, operations.yielding(cloning), result -> {
-            memory.cloned(result, isRequested);
+            if (!requests.isCloneCancelled()) {
+                memory.cloned(result, isRequested);
+            }
             requests.cloned(result);
         });
     }

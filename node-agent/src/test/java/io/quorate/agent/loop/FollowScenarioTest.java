@@ -3,6 +3,9 @@ package io.quorate.agent.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.loop.FakeSteps.Step;
+import io.quorate.agent.operations.Registries;
+import io.quorate.agent.operations.RunningOperations;
+import io.quorate.common.OperationKind;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -63,6 +66,24 @@ class FollowScenarioTest {
         standby.server().steps().stopFailing(Step.START);
         cluster.passUntil(
                 Duration.ofSeconds(20), "it streams", () -> standby.server().isStreaming());
+    }
+
+    @Test
+    void a_cancelled_reinit_does_not_postpone_the_clone_of_a_standby_that_cannot_start() {
+        LoopNode standby = cluster.b();
+        standby.server().steps().failAlwaysAt(Step.START);
+        standby.server().killBy("a crash");
+        cluster.pass(Duration.ofSeconds(15));
+        Gate checks = standby.server().holdAt(Step.CLONE_BEGIN);
+        RunningOperations operations = Registries.alone();
+        var answer = operations.track(OperationKind.REINIT, "reinit", "anna", phase -> {}, standby::reinit);
+        cluster.passUntil(Duration.ofSeconds(15), "the reinit has begun its checks", checks::isHolding);
+
+        assertThat(operations.cancel(OperationKind.REINIT, "bob")).isEmpty();
+        checks.open();
+        cluster.passUntil(SOON, "the reinit has ended", answer::isDone);
+
+        cluster.passUntil(Duration.ofMinutes(1), "it is cloned", () -> clones(standby) == 1);
     }
 
     @Test

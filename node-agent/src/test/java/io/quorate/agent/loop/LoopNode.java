@@ -11,9 +11,11 @@ import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.operations.OperationHandle;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
+import io.quorate.common.CloneOptions;
 import io.quorate.common.OperationCode;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.log.InMemoryLogs;
@@ -144,6 +146,11 @@ final class LoopNode {
     /** Sends an operator's request to this node's agent. */
     CompletableFuture<ActionResult<List<PendingRestart>>> order(ServerRequest order) {
         return agent.orElseThrow().loop().submit(order);
+    }
+
+    /** Requests a reinit that can be cancelled. */
+    CompletableFuture<ActionResult<List<PendingRestart>>> reinit(OperationHandle entry) {
+        return agent.orElseThrow().loop().submit(ServerRequest.REINIT, CloneOptions.DEFAULT, entry);
     }
 
     /** Requests a restart that runs an action while the server is down. */
