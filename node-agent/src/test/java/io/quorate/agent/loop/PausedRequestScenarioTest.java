@@ -2,16 +2,27 @@ package io.quorate.agent.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.decision.operator.ProblemFinder;
+import io.quorate.agent.decision.operator.RestartPreflight;
+import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.loop.FakeSteps.Step;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.consensus.command.ClusterCommand.PauseCluster;
 import io.quorate.consensus.command.ClusterCommand.ResumeCluster;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that a requested restart or rebuild finishes in a pause, and that the pause applies again afterwards. */
 class PausedRequestScenarioTest {
@@ -141,6 +152,33 @@ class PausedRequestScenarioTest {
         assertThat(cluster.state().lease().orElseThrow().holder())
                 .isEqualTo(cluster.a().id());
         awaitSuccess(cluster.a().order(ServerRequest.RESTART));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"node-a, RESTART, STOPPED", "node-b, RESTART, STOPPED", "node-b, REINIT, CLONE"})
+    void the_status_names_a_command_that_finishes_a_request_after_an_agent_restart(
+            String name, ServerRequest request, Step step) {
+        LoopNode node = cluster.node(new NodeId(name));
+        pause();
+        Gate held = node.server().holdAt(step);
+        var unused = node.order(request);
+        cluster.passUntil(SOON, "the server is down", held::isHolding);
+        node.stopAgent();
+        // Unlike a real clone, the simulated one stops the server only at its end.
+        node.server().killBy("the request");
+        held.open();
+        node.restartAgent();
+        cluster.pass(SOON);
+        assertThat(node.server().isRunning()).isFalse();
+
+        Map<NodeId, SeenStatus> statuses = Stream.of(cluster.a(), cluster.b(), cluster.c())
+                .collect(Collectors.toMap(LoopNode::id, each -> new SeenStatus(each.status(), Duration.ZERO)));
+        ClusterView view = new ClusterView(cluster.state(), statuses, SeenStatus.FRESH);
+        assertThat(ProblemFinder.find(view, TestCluster.coordinator()))
+                .anyMatch(finding -> finding.remedy().contains("'clusterctl restart " + name));
+        assertThat(RestartPreflight.check(view, node.id(), true, false)).isEmpty();
+
+        awaitSuccess(node.order(ServerRequest.RESTART));
     }
 
     private void awaitSuccess(CompletableFuture<? extends ActionResult<?>> answer) {

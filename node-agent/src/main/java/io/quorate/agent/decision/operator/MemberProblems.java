@@ -126,10 +126,7 @@ final class MemberProblems {
             if (status.state() == NodeState.STOPPED
                     && status.remarks().cause().isEmpty()
                     && view.state().isLeasePaused()) {
-                String restart = "clusterctl restart " + member.id();
-                return Stream.of(finding.withHint(Hint.of(
-                        "the agent does not start PostgreSQL in a pause: run '" + restart + "' or 'clusterctl resume'",
-                        restart)));
+                return Stream.of(finding.withHint(PausedLease.ofStoppedStandby(view, status)));
             }
             return Stream.of(status.isRewindRefused() ? finding.withHint(Hint.NONE) : finding);
         }

@@ -1,6 +1,7 @@
 package io.quorate.agent.decision.operator;
 
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.common.Hint;
 import io.quorate.common.PauseHints;
@@ -29,6 +30,17 @@ final class PausedLease {
         return view.state().leasePause() == PauseState.Kind.PAUSED && !isOperating
                 ? view.holder().map(holder -> PauseHints.serverDown(holder.name()))
                 : Optional.empty();
+    }
+
+    /** Returns the way out for a standby whose server is down. An interrupted rebuild leaves no data to start. */
+    static Hint ofStoppedStandby(ClusterView view, NodeStatus status) {
+        boolean hasData = status.dataDirectory() == DataDirectory.PRESENT;
+        String fact = "the agent does not " + (hasData ? "start PostgreSQL" : "clone a standby") + " in a pause: run ";
+        if (!hasData && !ReinitPreflight.check(view, status.node(), false).isEmpty()) {
+            return Hint.of(fact + "'clusterctl resume'", "clusterctl resume");
+        }
+        String command = (hasData ? "clusterctl restart " : "clusterctl reinit ") + status.node();
+        return Hint.of(fact + "'" + command + "' or 'clusterctl resume'", command);
     }
 
     /** Returns the hint for a cluster that is resuming. */

@@ -4,6 +4,7 @@ import static io.quorate.agent.decision.operator.ClusterConditions.when;
 
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.NodeState;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncReplication;
@@ -57,7 +58,12 @@ public final class RestartPreflight {
     private static Optional<String> blockedWritesRefusal(TargetServer server) {
         ClusterView view = server.view();
         NodeId node = server.node();
-        if (view.state().settings().durability() == Durability.ASYNC) {
+        // In a pause, a restart is the way to start a stopped server, and it makes no commit wait longer.
+        boolean isLeftStopped = view.state().isLeasePaused()
+                && view.fresh(node)
+                        .filter(status -> status.state() == NodeState.STOPPED)
+                        .isPresent();
+        if (isLeftStopped || view.state().settings().durability() == Durability.ASYNC) {
             return Optional.empty();
         }
         Optional<SyncReplication> recorded = view.state().established();

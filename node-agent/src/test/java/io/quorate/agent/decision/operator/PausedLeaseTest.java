@@ -8,7 +8,11 @@ import static io.quorate.agent.decision.operator.TestCluster.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.peer.StatusBuilder;
+import io.quorate.common.ProblemCode;
+import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.PauseState.Kind;
 import java.util.List;
 import java.util.Optional;
@@ -63,5 +67,37 @@ final class PausedLeaseTest {
     void outside_a_pause_no_hint_names_the_declaration() {
         assertThat(ProblemFinder.find(healthy().silent(A).view(), coordinator()))
                 .noneMatch(finding -> finding.remedy().contains("declare-down"));
+    }
+
+    @Test
+    void the_restart_of_a_stopped_standby_is_accepted_although_commits_wait_for_it() {
+        TestCluster cluster = TestCluster.healthy()
+                .sync(TestCluster.established(TestCluster.B))
+                .pause(PauseState.Kind.PAUSED);
+        assertThat(RestartPreflight.check(cluster.view(), TestCluster.B, false, false))
+                .isNotEmpty();
+
+        TestCluster stopped = cluster.reports(StatusBuilder.unknown("node-b", NodeState.STOPPED));
+
+        assertThat(RestartPreflight.check(stopped.view(), TestCluster.B, false, false))
+                .isEmpty();
+    }
+
+    @Test
+    void a_standby_whose_rebuild_was_interrupted_gets_a_command_that_is_accepted() {
+        TestCluster cluster = TestCluster.healthy()
+                .pause(PauseState.Kind.PAUSED)
+                .reports(StatusBuilder.unknown("node-b", NodeState.STOPPED).data(DataDirectory.UNFINISHED));
+        assertThat(adviceForB(cluster)).contains("run 'clusterctl reinit node-b'");
+
+        assertThat(adviceForB(cluster.notEstablished())).contains("run 'clusterctl resume'");
+    }
+
+    private static String adviceForB(TestCluster cluster) {
+        return ProblemFinder.find(cluster.view(), TestCluster.coordinator()).stream()
+                .filter(finding -> finding.code().equals(ProblemCode.NOT_STREAMING.id()))
+                .findFirst()
+                .orElseThrow()
+                .remedy();
     }
 }
