@@ -81,7 +81,10 @@ parts_by_subject() {
     prepare='ensure haproxy prometheus' slow_part routing HttpIT,PgBouncerIT,PgBouncerSetupIT,ConnectionStringsIT,HookIT
     needs_root=yes prepare='ensure keepalived' test_part "applications with the drivers of Debian 13" deploy ApplicationsIT
     prepare='ensure prometheus chromium' slow_part monitoring AlertsIT,PageIT,OddPageIT,ExplainIT,ClusterctlIT
+    slow_part "logical consumers" SubscriberIT
+    prepare='ensure haproxy' test_part "logical consumers with PostgreSQL 17" deploy DebeziumIT -Dpostgres.version=17
     slow_part "agent upgrades" RollingUpgradeIT
+    test_part "an agent upgrade with a subscriber and PostgreSQL 17" deploy 'RollingUpgradeIT#the_subscriber*' -Dpostgres.version=17
     slow_part "major upgrades" UpgradeServerIT,UpgradeReadinessIT,StandbyUpgradeIT,LargeUpgradeIT
     slow_part "the manual" ManualPagesIT
     for_backup_subjects slow_part

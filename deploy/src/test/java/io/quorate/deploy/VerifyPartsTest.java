@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests which parts {@code verify --all} runs. Maven, git and their inputs are stubs. */
 class VerifyPartsTest {
     /** The number of parts that run without being requested. */
-    private static final int PARTS = 61;
+    private static final int PARTS = 64;
 
     /** Matches the annotations that keep a test out of {@code .ci/run}. */
     private static final Pattern NOT_ON_EVERY_CHANGE =
@@ -117,10 +117,10 @@ class VerifyPartsTest {
         assertThat(chosen.output())
                 .contains("passed         a round of the benchmark")
                 .doesNotContain("every change");
-        assertThat(ran()).hasSize(6);
+        assertThat(ran()).hasSize(8);
 
         assertThat(runAll("").exitCode()).isZero();
-        assertThat(ran()).hasSize(PARTS - 6);
+        assertThat(ran()).hasSize(PARTS - 8);
     }
 
     @Test

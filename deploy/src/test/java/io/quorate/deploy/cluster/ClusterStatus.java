@@ -91,6 +91,13 @@ record ClusterStatus(JsonNode json) {
                 .toList();
     }
 
+    /** Returns true if a problem with the given code mentions the text. */
+    boolean hasProblem(String code, String text) {
+        return stream(json.path("problems"))
+                .anyMatch(problem -> problem.path("code").asText().equals(code)
+                        && problem.path("what").asText().contains(text));
+    }
+
     private Stream<JsonNode> members() {
         return stream(json.path("members"));
     }

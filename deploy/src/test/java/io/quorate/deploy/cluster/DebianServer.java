@@ -101,6 +101,10 @@ final class DebianServer implements AutoCloseable {
         return run("psql", "-h", home.toString(), "-p", String.valueOf(server.port()), "-U", "postgres", "-Atc", sql);
     }
 
+    String endOfLog() {
+        return LocalCluster.end(home.resolve("by-hand.log"));
+    }
+
     private String run(String program, String... arguments) {
         ProgramRun run = server.run(Map.of(), program, List.of(arguments));
         assertThat(run.exitCode()).as(program + ": " + run.output()).isZero();

@@ -50,7 +50,7 @@ class HttpIT {
         LocalCluster cluster = incident.cluster();
         int writes = FreePorts.next();
         int reads = FreePorts.next();
-        Path file = configureHaproxy(cluster, writes, reads);
+        Path file = configureHaproxy(cluster, directory, writes, reads);
         try (ExternalProgram haproxy =
                 ExternalProgram.start("haproxy", directory, List.of("-db", "-f", file.toString()))) {
             awaitRole(haproxy, cluster, writes, PRIMARY);
@@ -79,7 +79,7 @@ class HttpIT {
         LocalCluster cluster = incident.cluster();
         String primary = incident.primary();
         int writes = FreePorts.next();
-        Path file = configureHaproxy(cluster, writes, FreePorts.next());
+        Path file = configureHaproxy(cluster, directory, writes, FreePorts.next());
         cluster.succeed("clusterctl", "pause");
         try (ExternalProgram haproxy =
                         ExternalProgram.start("haproxy", directory, List.of("-db", "-f", file.toString()));
@@ -158,7 +158,7 @@ class HttpIT {
             Path authority = cluster.node("n1").resolveSibling("secrets/authority.pem");
             int writes = FreePorts.next();
             int queries = FreePorts.next();
-            Path balancer = configureHaproxy(cluster, writes, FreePorts.next());
+            Path balancer = configureHaproxy(cluster, directory, writes, FreePorts.next());
             Path scraper = Files.writeString(directory.resolve("prometheus.yml"), """
                     scrape_configs:
                       - job_name: quorate
@@ -200,7 +200,7 @@ class HttpIT {
         return Files.writeString(directory.resolve("prometheus.yml"), text);
     }
 
-    private Path configureHaproxy(LocalCluster cluster, int writes, int reads) throws IOException {
+    static Path configureHaproxy(LocalCluster cluster, Path directory, int writes, int reads) throws IOException {
         String text = cluster.succeed(
                         "clusterctl", "haproxy", "--primary=127.0.0.1:" + writes, "--standbys=127.0.0.1:" + reads)
                 .stdout();

@@ -363,6 +363,11 @@ final class LocalCluster implements AutoCloseable {
         return run;
     }
 
+    /** Runs SQL as the superuser in the application's database on the primary, and returns the rows. */
+    String queryPrimary(String sql) {
+        return run("psql", "PRIMARY", "-XAtc", sql).checkedOutput();
+    }
+
     void crash(String name, String part) {
         succeed("crash", name, part);
     }

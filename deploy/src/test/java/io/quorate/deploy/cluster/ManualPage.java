@@ -15,6 +15,11 @@ final class ManualPage {
     private final Map<String, List<String>> sections = new LinkedHashMap<>();
 
     ManualPage(String name) throws IOException {
+        this(name, "sh");
+    }
+
+    /** Reads the blocks of the given language instead. */
+    ManualPage(String name, String language) throws IOException {
         this.name = name;
         String heading = "";
         String fence = "";
@@ -24,7 +29,7 @@ final class ManualPage {
                 fence = fence.isEmpty() ? line : "";
             } else if (fence.isEmpty() && line.startsWith("#")) {
                 heading = line.replaceFirst("#+ ", "");
-            } else if (fence.equals("```sh")) {
+            } else if (fence.equals("```" + language)) {
                 sections.computeIfAbsent(heading, unused -> new ArrayList<>()).add(line);
             }
         }

@@ -172,6 +172,54 @@ class RollingUpgradeIT {
         }
     }
 
+    @Tag("slow")
+    @Test
+    void the_subscriber_of_a_permanent_slot_misses_nothing() throws IOException, SQLException {
+        try (LocalCluster cluster = LocalCluster.createWith(ReleasedPrograms.build(LATEST_RELEASE, folder), 3);
+                InsertLoad load = Subscriber.publish(cluster);
+                Subscriber subscriber = new Subscriber(cluster)) {
+            addSlotAsReleased(cluster);
+            subscriber.subscribe("WITH (create_slot = false, slot_name = 'changes')");
+
+            Incident upgrade = Incident.in(cluster, figures);
+            cluster.install(UnpackedPrograms.ofThisRun().programs());
+            for (String standby : upgrade.standbys()) {
+                replaceAgent(cluster, standby);
+            }
+            LogicalSlots slots = new LogicalSlots(cluster);
+            slots.switchOver(1);
+            replaceAgent(cluster, upgrade.primary());
+            slots.switchOver(2);
+
+            slots.await("protected", "changes");
+            if (LogicalSlots.hasFailoverSlots()) {
+                String query = "SELECT failover FROM pg_replication_slots WHERE slot_name = 'changes'";
+                cluster.awaitThat(
+                        "the slot is a failover slot",
+                        Subscriber.TIMEOUT,
+                        () -> cluster.queryPrimary(query).equals("t"));
+            }
+            upgrade.awaitRows("rows after the upgrade", load);
+            subscriber.assertEqualsPrimary(load);
+        }
+    }
+
+    /** Adds a permanent slot as the manual of the latest release describes. */
+    private static void addSlotAsReleased(LocalCluster cluster) {
+        cluster.succeed("clusterctl", "settings", "set", "--add-slot", "changes:app:pgoutput");
+        cluster.awaitThat(
+                "both standbys need a restart to load the slot",
+                Subscriber.TIMEOUT,
+                () -> cluster.run("clusterctl", "settings", "show")
+                                .stdout()
+                                .lines()
+                                .filter(line -> line.matches("n\\d .*changes.*"))
+                                .count()
+                        == 2);
+        cluster.succeed("clusterctl", "restart", "--pending", "--yes");
+        cluster.succeed("clusterctl", "wait", "--for", "healthy");
+    }
+
     /** The released client recognizes a forced failover only by the start of its stored reason. */
     @Tag("slow")
     @Test
