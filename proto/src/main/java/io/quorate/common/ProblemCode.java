@@ -284,9 +284,17 @@ public enum ProblemCode {
             ProblemSeverity.NODE, "PostgreSQL refuses replication connections of the agent", Hints.AGENT_LOG),
     REPLICATION_TLS_REFUSED(
             ProblemSeverity.NODE, "PostgreSQL refuses replication connections over TLS", Hints.AGENT_LOG),
-    SLOT_NOT_READY(
-            ProblemSeverity.NODE, "a permanent replication slot is not in its configured state", Hints.AGENT_LOG),
-    SLOT_DATA_LOST(ProblemSeverity.NODE, "the consumer of a replication slot has missed changes", Hints.AGENT_LOG),
+    SLOT_NOT_READY(ProblemSeverity.NODE, "a protected replication slot or its copy is not ready", Hints.AGENT_LOG),
+    SLOT_UNPROTECTED(
+            ProblemSeverity.ADVICE,
+            "a logical replication slot would not survive a change of the primary",
+            Hint.of("protect it with 'clusterctl slot protect', or drop it", "clusterctl slot list")),
+    SLOT_DATA_LOST(
+            ProblemSeverity.NODE,
+            "the consumer of a replication slot has missed changes",
+            Hint.of(
+                    "remove the slot, and set up its consumer again with a new copy of the data",
+                    "clusterctl slot list")),
     SLOTS_EXCEED_SETTINGS(
             ProblemSeverity.NODE, "logical replication slots prevent lowering a parameter", Hints.AGENT_LOG),
 
