@@ -124,11 +124,12 @@ final class StatusWriter {
     private Remarks remarks(
             NodeView view, Optional<Epoch> releasedEpoch, Optional<Remark> failure, Remarks serverRemarks) {
         return new Remarks(
-                cause(view, failure, serverRemarks),
-                problems(view, releasedEpoch, serverRemarks.problems()),
-                serverRemarks.notes(),
-                serverRemarks.isRestartPending(),
-                serverRemarks.backups());
+                        cause(view, failure, serverRemarks),
+                        problems(view, releasedEpoch, serverRemarks.problems()),
+                        serverRemarks.notes(),
+                        serverRemarks.isRestartPending(),
+                        serverRemarks.backups())
+                .withSlots(serverRemarks.slots());
     }
 
     /** Returns true if the node is in maintenance and its agent has stopped managing the server. */

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The messages that a node reports about itself for operators. No decision depends on them.
+ * The messages that a node reports about itself for operators. No safety rule depends on them.
  *
  * @param cause why its server does not start or stream, or why its last operation failed
  * @param problems descriptions of any other problems
@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * @param health the health report; empty for an agent of an earlier version. The text of each issue is also among the
  *     problems
  * @param operations the agent's running operations; empty for an agent of an earlier version
+ * @param slots the replication slots or their copies; empty for an agent of an earlier version
  */
 public record Remarks(
         Optional<Remark> cause,
@@ -25,7 +26,8 @@ public record Remarks(
         boolean isRestartPending,
         BackupReport backups,
         Optional<HealthReport> health,
-        Optional<List<RunningOperation>> operations) {
+        Optional<List<RunningOperation>> operations,
+        Optional<SlotReport> slots) {
     public static final Remarks NONE = of(List.of());
 
     public Remarks {
@@ -40,7 +42,7 @@ public record Remarks(
             List<Remark> notes,
             boolean isRestartPending,
             BackupReport backups) {
-        this(cause, problems, notes, isRestartPending, backups, Optional.empty(), Optional.empty());
+        this(cause, problems, notes, isRestartPending, backups, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     /** Creates remarks without a backup report. */
@@ -61,7 +63,8 @@ public record Remarks(
                 isRestartPending,
                 backups,
                 health,
-                operations);
+                operations,
+                slots);
     }
 
     /** Returns a copy with one more note. */
@@ -73,7 +76,8 @@ public record Remarks(
                 isRestartPending,
                 backups,
                 health,
-                operations);
+                operations,
+                slots);
     }
 
     /** Lists the issues as the first problems, where earlier agents and clients show them. An issue replaces the problem that it quotes. */
@@ -83,11 +87,15 @@ public record Remarks(
                         .noneMatch(issue -> issue.equals(issue.condition().issue(problem.text()))));
         List<Remark> all = Stream.concat(report.issues().stream().map(HealthIssue::remark), others)
                 .toList();
-        return new Remarks(cause, all, notes, isRestartPending, backups, Optional.of(report), operations);
+        return new Remarks(cause, all, notes, isRestartPending, backups, Optional.of(report), operations, slots);
     }
 
     Remarks withOperations(List<RunningOperation> running) {
-        return new Remarks(cause, problems, notes, isRestartPending, backups, health, Optional.of(running));
+        return new Remarks(cause, problems, notes, isRestartPending, backups, health, Optional.of(running), slots);
+    }
+
+    public Remarks withSlots(Optional<SlotReport> report) {
+        return new Remarks(cause, problems, notes, isRestartPending, backups, health, operations, report);
     }
 
     /** Returns the note about the progress of the long operation that is running. */

@@ -90,6 +90,7 @@ public final class NodeStatusCodec {
                 .forEach(message::addRemarks);
         remarks.health().map(HealthReportCodec::encode).ifPresent(message::setHealth);
         remarks.operations().map(OperationMessages::toProto).ifPresent(message::setOperations);
+        remarks.slots().map(SlotReportCodec::encode).ifPresent(message::setSlots);
         if (!remarks.backups().equals(BackupReport.NONE)) {
             message.setBackups(BackupReportCodec.encode(remarks.backups()));
         }
@@ -202,7 +203,8 @@ public final class NodeStatusCodec {
                 message.hasHealth() ? Optional.of(HealthReportCodec.decode(message.getHealth())) : Optional.empty(),
                 Optional.of(message.getOperations())
                         .filter(list -> message.hasOperations())
-                        .map(OperationMessages::fromProto));
+                        .map(OperationMessages::fromProto),
+                message.hasSlots() ? Optional.of(SlotReportCodec.decode(message.getSlots())) : Optional.empty());
     }
 
     private static Optional<Remark> remark(io.quorate.proto.v1.NodeStatus message, String value) {

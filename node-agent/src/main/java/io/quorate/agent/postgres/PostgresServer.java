@@ -206,6 +206,14 @@ public interface PostgresServer {
     ActionResult<List<String>> uninterruptibleSessions(Duration deadline);
 
     /**
+     * Returns the names of the primary's permanent slots and failover slots that still have their position. Unlike
+     * {@link #remarks}, this includes a slot that was created a moment ago.
+     */
+    default ActionResult<List<String>> protectedSlots(Duration deadline) {
+        return ActionResult.done(List.of());
+    }
+
+    /**
      * Stops the server like {@link #stopFast}, but returns as soon as the shutdown checkpoint is written. The archiver
      * and unresponsive standbys may keep PostgreSQL running for longer, but nothing can write any more. A later
      * {@link #stopFast} stops the remaining processes.

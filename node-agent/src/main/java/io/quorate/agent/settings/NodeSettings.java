@@ -3,6 +3,7 @@ package io.quorate.agent.settings;
 import io.quorate.agent.backup.ServerBackups;
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.DumpPlan;
+import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.AppliedSettings;
 import io.quorate.agent.postgres.config.ClientRules;
@@ -24,7 +25,7 @@ import io.quorate.agent.postgres.monitor.PendingRestarts;
 import io.quorate.agent.postgres.repair.OutputPlugins;
 import io.quorate.agent.postgres.repair.PreloadedLibraries;
 import io.quorate.agent.postgres.session.ServerSession;
-import io.quorate.agent.postgres.slots.PermanentSlots;
+import io.quorate.agent.postgres.slots.ConsumerSlots;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
@@ -53,7 +54,7 @@ public final class NodeSettings {
 
     private final ServerContext context;
     private final BooleanSupplier isDataForeign;
-    private final PermanentSlots slots;
+    private final ConsumerSlots slots;
     private final SettingsInstallation files;
     private final ClientRules rules;
 
@@ -66,7 +67,7 @@ public final class NodeSettings {
     public NodeSettings(ServerContext context, BooleanSupplier isDataForeign) {
         this.context = context;
         this.isDataForeign = isDataForeign;
-        this.slots = new PermanentSlots(context);
+        this.slots = new ConsumerSlots(context);
         this.files = new SettingsInstallation(context, isDataForeign);
         this.rules = new ClientRules(context.settings(), context.files(), context.userFiles());
     }
@@ -85,10 +86,20 @@ public final class NodeSettings {
         return refusals;
     }
 
-    /** Reconciles the replication slots that survive a failover. See {@link PermanentSlots#reconcile}. */
-    public List<String> reconcileSlots(SettingsVersion version, Optional<Upstream> primary, Duration limit)
+    /** Reconciles the replication slots that survive a failover. See {@link ConsumerSlots#reconcile}. */
+    public List<String> reconcileSlots(
+            SettingsVersion version, Optional<Upstream> primary, List<Optional<SlotReport>> others, Duration limit)
             throws IOException {
-        return slots.reconcile(version, primary, limit);
+        return slots.reconcile(version, primary, others, limit);
+    }
+
+    /** Returns the names of the primary's protected slots. May be called from any thread. */
+    public List<String> protectedSlots(Duration limit) throws IOException {
+        try {
+            return ConsumerSlots.protectedNames(context, Deadline.in(limit));
+        } catch (SQLException e) {
+            throw new IOException("could not list the replication slots: " + e.getMessage(), e);
+        }
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.decision.sync.SynchronizedSlots;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.LockFile;
 import io.quorate.agent.os.ProcessStatus;
@@ -16,16 +17,21 @@ import io.quorate.agent.postgres.session.StandbyName;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.MoveCounts;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.SyncSet;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
@@ -76,6 +82,7 @@ public final class LiveSettings {
     void reset() throws IOException, OperationFailed {
         clearUpstream();
         writeStandbys(SyncList.blocked(), true);
+        writer.writeChangedForThisRun(files.standbySlots(), "");
         writeEpoch(EpochSetting.lastIn(files.epoch()));
         writeAdmission(false);
         writer.writeForThisRun(files.reload(), ConfigText.setting(RELOAD_SETTING, "start"));
@@ -110,6 +117,7 @@ public final class LiveSettings {
         String slot = UpstreamConfig.slotOf(settings.node(), cluster.moves());
         String text = UpstreamConfig.streaming(slot, name, upstream, files.passwords());
         synchronized (this) {
+            writer.writeChangedForThisRun(files.standbySlots(), "");
             return writer.writeChangedForThisRun(files.upstream(), text) || isOtherEpoch;
         }
     }
@@ -152,6 +160,41 @@ public final class LiveSettings {
         String setting = ConfigText.setting("synchronous_standby_names", list);
         String text = isWaitingOn && !list.isEmpty() ? setting + WAITING_IS_ON : setting;
         return writer.writeChangedForThisRun(files.standbys(), text);
+    }
+
+    /**
+     * Derives synchronized_standby_slots from the last synchronous_standby_names that was written for this epoch.
+     * Returns true if a reload is needed. A standby has no such list, because before 17.7 a parallel query fails if a
+     * listed slot does not exist.
+     */
+    public synchronized boolean writeStandbySlots(Epoch epoch) throws IOException {
+        MoveCounts moves = cluster.moves();
+        SyncSet set = SyncList.parse(
+                        ConfigText.valueIn(Files.readAllLines(files.standbys()).get(0)), epoch, moves)
+                .orElse(SyncSet.BLOCKED);
+        if (!set.canAcknowledge() && cluster.get().isEmpty()) {
+            return false;
+        }
+        Set<NodeId> others = cluster.get().stream()
+                .flatMap(state -> state.members().values().stream())
+                .filter(member -> member.isData() && !member.id().equals(settings.node()))
+                .map(Member::id)
+                .collect(Collectors.toSet());
+        String slots = SynchronizedSlots.standbysFor(set, others).stream()
+                .map(node -> UpstreamConfig.slotOf(node, moves))
+                .sorted()
+                .collect(Collectors.joining(","));
+        return writer.writeChangedForThisRun(
+                files.standbySlots(), ConfigText.setting("synchronized_standby_slots", slots));
+    }
+
+    /** Creates the files for failover slots, because PostgreSQL logs a missing file at every reload. */
+    synchronized void createSlotFiles() throws IOException {
+        for (Path file : List.of(files.standbySlots(), files.slotSynchronization())) {
+            if (Files.notExists(file)) {
+                writer.writeForThisRun(file, "");
+            }
+        }
     }
 
     /**

@@ -5,6 +5,7 @@ import static io.quorate.agent.postgres.datadir.ConfigText.setting;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.common.LegacyText;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,7 +16,6 @@ import java.util.List;
  */
 final class ManagedConfig {
     private static final int LAST_WITH_TRIGGER_FILE = 15;
-    private static final int FIRST_WITH_SLOT_SYNCHRONISATION = 17;
     static final String DEFAULT_SLOTS = "10";
     static final String DEFAULT_SENDERS = "10";
     static final String HEADER_PREFIX = LegacyText.MANAGED_CONFIG_HEADER;
@@ -66,7 +66,7 @@ final class ManagedConfig {
                 .append("\n# Parameters reserved by Quorate.\n");
         appendPathsAndAddresses(text);
         appendRecovery(text, majorVersion);
-        appendIncludes(text);
+        appendIncludes(text, majorVersion);
         return text.toString();
     }
 
@@ -104,15 +104,19 @@ final class ManagedConfig {
         if (majorVersion <= LAST_WITH_TRIGGER_FILE) {
             text.append(setting("promote_trigger_file", ""));
         }
-        if (majorVersion >= FIRST_WITH_SLOT_SYNCHRONISATION) {
+        if (MajorVersions.hasFailoverSlots(majorVersion)) {
             text.append(setting("sync_replication_slots", "off")).append(setting("synchronized_standby_slots", ""));
         }
     }
 
-    private void appendIncludes(StringBuilder text) {
+    private void appendIncludes(StringBuilder text, int majorVersion) {
         text.append("\n# Parameters that the agent changes at each start and while the server runs.\n");
         text.append(include("include_if_exists", files.listeners()));
         text.append(include("include_if_exists", files.timeouts()));
+        if (MajorVersions.hasFailoverSlots(majorVersion)) {
+            text.append(include("include_if_exists", files.standbySlots()));
+            text.append(include("include_if_exists", files.slotSynchronization()));
+        }
         for (var file : List.of(
                 files.minimums(),
                 files.upstream(),

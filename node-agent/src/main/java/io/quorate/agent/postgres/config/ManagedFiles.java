@@ -61,6 +61,7 @@ public final class ManagedFiles {
         synchronized (context.live()) {
             // Create the optional files, because PostgreSQL logs a missing file at every reload.
             context.live().writeFloors(context.live().floors());
+            context.live().createSlotFiles();
             context.shared().createIfMissing();
             ReplicationTimeouts timeouts = new ReplicationTimeouts(context);
             timeouts.setInRecovery(true);
@@ -129,6 +130,7 @@ public final class ManagedFiles {
                 return false;
             }
             context.live().writeFloors(context.live().floors());
+            context.live().createSlotFiles();
             boolean unused = new ServedTls(context).prepare();
             new ReplicationTimeouts(context).inheritServerWideLimit();
             context.writer().write(file, wanted);

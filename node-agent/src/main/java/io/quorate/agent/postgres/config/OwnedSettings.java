@@ -42,8 +42,7 @@ public final class OwnedSettings {
                     "recovery_target_xid"),
             "the agent fetches archived WAL for a standby itself; to use this command, run 'clusterctl settings set standby.restore_command=COMMAND'",
             Set.of("restore_command"),
-            "Quorate copies replication slots to the standbys itself; use 'clusterctl settings set --add-slot' to create a slot that survives a"
-                    + " failover",
+            "the agents set it for the slots that have failover = true; see 'clusterctl slot list'",
             Set.of("sync_replication_slots", "synchronized_standby_slots"));
 
     private OwnedSettings() {}

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.Remarks;
+import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.os.Progress;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
@@ -29,6 +30,7 @@ public final class Problems {
     private Optional<Remark> serverError = Optional.empty();
     private boolean restartWaits;
     private BackupReport backups = BackupReport.NONE;
+    private SlotReport slots = SlotReport.NONE;
 
     /** Replaces the problems of a topic. An empty list clears them. */
     public synchronized void report(String topic, List<Remark> problems) {
@@ -149,12 +151,17 @@ public final class Problems {
         backups = report;
     }
 
+    public synchronized void slots(SlotReport report) {
+        slots = report;
+    }
+
     public synchronized List<String> all() {
         return Stream.concat(problems(), notes()).map(Remark::text).toList();
     }
 
     public synchronized Remarks remarks() {
-        return new Remarks(serverError, problems().toList(), notes().toList(), restartWaits, backups);
+        return new Remarks(serverError, problems().toList(), notes().toList(), restartWaits, backups)
+                .withSlots(Optional.of(slots));
     }
 
     private Stream<Remark> problems() {

@@ -44,6 +44,16 @@ public record ServerFiles(Path data, Path state) {
         return state.resolve("standbys.conf");
     }
 
+    /** Returns the file that defines the standbys that the consumers of failover slots wait for. */
+    public Path standbySlots() {
+        return state.resolve("standby_slots.conf");
+    }
+
+    /** Returns the file that makes a standby synchronize the primary's failover slots. */
+    public Path slotSynchronization() {
+        return state.resolve("slot_sync.conf");
+    }
+
     /** Returns the file that holds the last epoch in which this server was the primary or one of its standbys. */
     public Path epoch() {
         return state.resolve("epoch.conf");
@@ -142,6 +152,11 @@ public record ServerFiles(Path data, Path state) {
     /** Returns the file that records the state of the cluster-wide replication slots on this node. */
     public Path slotMarks() {
         return state.resolve("slots.txt");
+    }
+
+    /** Returns the file with the primary's other logical slots, and the epoch in which each was last seen. */
+    public Path seenSlots() {
+        return state.resolve("seen_slots.txt");
     }
 
     /** Returns the file with the number of the last timeline before which the WAL archive is known to have a gap. */

@@ -68,6 +68,11 @@ public final class SlotMarks {
         return text(epoch).equals(all().get(slot));
     }
 
+    /** Returns true if the slot was valid in some epoch, and has not been marked invalid since. */
+    public synchronized boolean wasValid(String slot) throws IOException {
+        return !INVALID.equals(all().getOrDefault(slot, INVALID));
+    }
+
     public synchronized void markValid(String slot, Epoch epoch) throws IOException {
         put(slot, text(epoch), epoch);
     }

@@ -51,4 +51,9 @@ public final class MajorVersions {
     public static boolean upgradeKeepsLogicalSlots(int oldVersion) {
         return oldVersion >= 17;
     }
+
+    /** Returns true if standbys of this version can synchronize logical slots. */
+    public static boolean hasFailoverSlots(int major) {
+        return major >= 17;
+    }
 }

@@ -33,7 +33,8 @@ public final class ClientAdmission {
      * {@link LoginsInProgress} handle those.
      */
     private static final String TERMINATE_CLIENTS = "SELECT pg_terminate_backend(pid), " + SessionText.COLUMNS
-            + " FROM pg_stat_activity WHERE backend_type = 'client backend'"
+            + " FROM pg_stat_activity"
+            + " WHERE (backend_type = 'client backend' OR (backend_type = 'walsender' AND datname IS NOT NULL))"
             + " AND " + LoginsInProgress.IS_SESSION
             + " AND usename IS DISTINCT FROM '" + UpstreamConfig.REPLICATION_ROLE + "'"
             + " AND (client_addr IS NOT NULL OR usename IS NULL OR usename NOT IN (?, '" + ServerSessions.AGENT_ROLE

@@ -124,6 +124,7 @@ public final class CommitWaits {
         new ManagedFiles(context).cleanAutoConfig(context.files().data());
         boolean isWaitingOn = context.live().isWaitingOn() && !before.list().isEmpty();
         context.live().writeStandbys(wanted.list(), isWaitingOn);
+        context.live().writeStandbySlots(wanted.epoch());
         context.live().reload(session, deadline);
         String moment = awaitNewConnection(wanted, deadline);
         terminateOlderSenders(session, moment, deadline);

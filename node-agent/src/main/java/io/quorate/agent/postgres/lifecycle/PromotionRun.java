@@ -100,6 +100,9 @@ public final class PromotionRun {
             boolean isPromoted = false;
             try {
                 waits.prepare(session, epoch, set, deadline);
+                // A promotion waits for this worker, which may be waiting for a primary that no longer responds.
+                session.execute(
+                        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type = 'slotsync worker'");
                 List<Timeline> placeholders = context.history().reserve(timeline);
                 passage.run(new SqlTarget(session), timeline, placeholders, isLeaseSafe, deadline);
                 isPromoted = true;

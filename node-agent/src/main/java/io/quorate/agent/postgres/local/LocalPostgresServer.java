@@ -55,6 +55,7 @@ import io.quorate.agent.postgres.rejoin.Rebuilds;
 import io.quorate.agent.postgres.rejoin.RewindRun;
 import io.quorate.agent.postgres.repair.ClusterRoles;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.slots.ConsumerSlots;
 import io.quorate.agent.postgres.slots.StandbySlots;
 import io.quorate.agent.upgrade.staging.ReplacementDirectories;
 import io.quorate.agent.upgrade.standby.StandbyUpgrade;
@@ -332,6 +333,11 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public ActionResult<List<String>> uninterruptibleSessions(Duration deadline) {
         return attempt("find uninterruptible sessions", deadline, new UninterruptibleSessions(context)::find);
+    }
+
+    @Override
+    public ActionResult<List<String>> protectedSlots(Duration deadline) {
+        return attempt("list replication slots", deadline, limit -> ConsumerSlots.protectedNames(context, limit));
     }
 
     @Override

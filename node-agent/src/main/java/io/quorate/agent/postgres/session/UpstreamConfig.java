@@ -37,6 +37,9 @@ public final class UpstreamConfig {
 
     private static final String OPTIONS = " options=" + quoted(SessionOptions.WAL_SENDER_TIMEOUT);
 
+    /** The database that a standby connects to for synchronizing failover slots. A WAL receiver ignores it. */
+    private static final String SYNC_DATABASE = " dbname=" + DATABASE;
+
     /** The name of a certificate file that is never created. */
     private static final String NO_FILE = "no-certificate";
 
@@ -58,7 +61,7 @@ public final class UpstreamConfig {
      * @param applicationName the standby name that the upstream may wait for, or the name used for cloning
      */
     public static String streaming(String slot, String applicationName, Upstream upstream, Path passwords) {
-        return ConfigText.setting("primary_conninfo", conninfo(applicationName, upstream, passwords))
+        return ConfigText.setting("primary_conninfo", conninfo(applicationName, upstream, passwords) + SYNC_DATABASE)
                 + ConfigText.setting("primary_slot_name", slot)
                 + ConfigText.setting(UPSTREAM_SETTING, upstream.node().name());
     }
@@ -72,11 +75,14 @@ public final class UpstreamConfig {
                 .map(line -> {
                     boolean isConninfo = ConfigText.nameIn(line).equals(Optional.of("primary_conninfo"));
                     String value = isConninfo ? ConfigText.valueIn(line) : "";
-                    String updated =
-                            withKnownAddresses(value.isEmpty() || value.contains(OPTIONS) ? value : value + OPTIONS);
+                    String updated = withKnownAddresses(with(with(value, OPTIONS), SYNC_DATABASE));
                     return updated.equals(value) ? line : ConfigText.setting("primary_conninfo", updated);
                 })
                 .collect(Collectors.joining());
+    }
+
+    private static String with(String conninfo, String option) {
+        return conninfo.isEmpty() || conninfo.contains(option) ? conninfo : conninfo + option;
     }
 
     /** Returns the upstream node that the given configuration text names, if any. */

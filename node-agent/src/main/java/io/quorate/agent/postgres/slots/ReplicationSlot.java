@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.slots;
 
+import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
@@ -7,10 +8,10 @@ import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.PermanentSlot;
 import java.sql.SQLException;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * A replication slot as reported by {@code pg_replication_slots}.
@@ -22,33 +23,52 @@ import java.util.Optional;
  * @param catalogXmin the oldest transaction whose catalog rows the slot needs
  * @param isLost true if PostgreSQL has invalidated the slot; its consumer can never resume from it, even if it still
  *     has a position
+ * @param isFailover true if standbys of version 17 and later synchronize the slot
+ * @param isSynced true for a copy that PostgreSQL synchronizes, which cannot be advanced or dropped on a standby
+ * @param isTemporary true for a temporary slot, and for a synchronized copy that is not usable yet
  */
 record ReplicationSlot(
+        String name,
         String database,
         String plugin,
         Optional<Lsn> start,
         Optional<Lsn> position,
         Optional<Integer> catalogXmin,
-        boolean isLost) {
+        boolean isLost,
+        boolean isFailover,
+        boolean isSynced,
+        boolean isTemporary,
+        boolean isActive) {
+    /** Reads the columns of version 17 through JSON, so that the query works on every version. */
     private static final String QUERY = "SELECT slot_name, database, plugin, restart_lsn::text,"
             + " COALESCE(confirmed_flush_lsn, restart_lsn)::text, catalog_xmin::text,"
-            + " wal_status = 'lost' FROM pg_replication_slots";
+            + " wal_status = 'lost', (to_jsonb(s) ->> 'failover')::boolean, (to_jsonb(s) ->> 'synced')::boolean,"
+            + " temporary, active FROM pg_replication_slots s";
 
     /** Returns the server's replication slots by name. */
     static Map<String, ReplicationSlot> readAll(ServerSession session) throws SQLException {
-        Map<String, ReplicationSlot> slots = new HashMap<>();
+        Map<String, ReplicationSlot> slots = new TreeMap<>();
         for (List<Optional<String>> row : session.rows(QUERY)) {
             slots.put(
                     row.get(0).orElse(""),
                     new ReplicationSlot(
+                            row.get(0).orElse(""),
                             row.get(1).orElse(""),
                             row.get(2).orElse(""),
                             row.get(3).map(Lsn::parse),
                             row.get(4).map(Lsn::parse),
                             row.get(5).map(Integer::parseUnsignedInt),
-                            row.get(6).equals(Optional.of("t"))));
+                            isTrue(row.get(6)),
+                            isTrue(row.get(7)),
+                            isTrue(row.get(8)),
+                            isTrue(row.get(9)),
+                            isTrue(row.get(10))));
         }
         return slots;
+    }
+
+    private static boolean isTrue(Optional<String> value) {
+        return value.equals(Optional.of("t"));
     }
 
     /**
@@ -80,6 +100,35 @@ record ReplicationSlot(
 
     boolean matches(PermanentSlot slot) {
         return database.equals(slot.database()) && plugin.equals(slot.plugin());
+    }
+
+    /** Returns true for a logical slot that outlasts its session. */
+    boolean isLogical() {
+        return !plugin.isEmpty() && !isTemporary;
+    }
+
+    /** Returns true for a physical slot without a position. Under the name of a logical slot, it is a placeholder. */
+    boolean isEmpty() {
+        return plugin.isEmpty() && start.isEmpty() && !isLost;
+    }
+
+    /** Returns true if a consumer can continue from this failover slot, or from this copy after a promotion. */
+    boolean isUsableFailoverSlot() {
+        return isFailover && isLogical() && !isLost;
+    }
+
+    SlotReport.Slot describe(SlotReport.Status status, String detail) {
+        return new SlotReport.Slot(name, database, plugin, status, detail);
+    }
+
+    /**
+     * Occupies the name of a lost logical slot with an empty physical slot, which retains no WAL. The consumer then
+     * fails. Without a placeholder, it could create the slot again and continue as if it had missed nothing.
+     */
+    static void createPlaceholder(ServerSession session, String name) throws SQLException {
+        if (!readAll(session).containsKey(name) && capacityProblem(session).isEmpty()) {
+            session.rows("SELECT slot_name FROM pg_create_physical_replication_slot(?)", name);
+        }
     }
 
     /** Returns true if the slot's position is not beyond the given end of the WAL. */

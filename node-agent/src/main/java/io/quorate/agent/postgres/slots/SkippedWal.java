@@ -16,27 +16,16 @@ final class SkippedWal {
      */
     private static final long LARGEST_SEGMENT = 64L << 20;
 
-    /** The longest distance to skip, in bytes. A position that is further ahead cannot have come from this cluster. */
-    private static final long LONGEST = 256L << 20;
-
     private final ServerSession session;
 
     SkippedWal(ServerSession session) {
         this.session = session;
     }
 
-    /**
-     * Advances the WAL by at least the given distance.
-     *
-     * @param bytes the distance from the current end of the WAL
-     */
+    /** Switches WAL segments until the WAL has advanced by the given distance. Does nothing if that would take too long. */
     void skip(long bytes) throws SQLException {
-        skipTo(new Lsn(end().value() + bytes));
-    }
-
-    /** Switches WAL segments until the target is reached. Does nothing if that would take too long. */
-    void skipTo(Lsn target) throws SQLException {
-        if (WalSegments.segmentSize(session) <= LARGEST_SEGMENT && target.value() - end().value() <= LONGEST) {
+        Lsn target = new Lsn(end().value() + bytes);
+        if (WalSegments.segmentSize(session) <= LARGEST_SEGMENT) {
             while (target.isAfter(end())) {
                 // PostgreSQL does not switch away from an empty segment, so write a record first.
                 session.execute("SELECT pg_create_restore_point('quorate: skipped')");

@@ -9,7 +9,6 @@ import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.format.SlotState;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.WalSegments;
-import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.PermanentSlot;
 import java.io.IOException;
@@ -29,6 +28,9 @@ import org.slf4j.LoggerFactory;
  * Copies the primary's logical replication slots to a standby. Before version 16, PostgreSQL cannot create logical
  * slots on a standby, and it reads the files in {@code pg_replslot} only at startup. A copy is therefore first staged
  * outside the data directory, and then installed before the next start. The technique comes from Patroni.
+ *
+ * <p>Failover slots need this too, for their first copy. PostgreSQL cannot create a copy at the position of a consumer
+ * that is stopped or lags, so a cloned or rewound standby would have none for an unlimited time.
  */
 public final class SlotCopies {
     private static final Logger LOG = LoggerFactory.getLogger(SlotCopies.class);
@@ -67,32 +69,38 @@ public final class SlotCopies {
     }
 
     /**
-     * Stages all permanent logical slots for a data directory that was just cloned or rewound from the upstream server.
+     * Stages all protected logical slots for a data directory that was just cloned or rewound from the upstream server.
      * Failures are only logged, because the data directory is usable without the slots.
      */
     public void stage(Upstream upstream, Deadline deadline) {
-        List<PermanentSlot> slots = context.shared().recorded().settings().slots().stream()
+        List<String> permanent = context.shared().recorded().settings().slots().stream()
                 .filter(PermanentSlot::isLogical)
+                .map(PermanentSlot::name)
                 .toList();
         try {
             for (String slot : staged(context.files())) {
                 unstage(slot);
             }
-            if (!slots.isEmpty()) {
-                stage(slots, upstream, deadline);
+            for (String slot : permanent) {
+                context.slotMarks().markInvalid(slot, upstream.epoch());
+            }
+            if (!permanent.isEmpty() || new FailoverSlots(context).areSupported()) {
+                stage(permanent, upstream, deadline);
             }
         } catch (IOException | RuntimeException | SQLException | OperationFailed e) {
             logCopyFailure(e);
         }
     }
 
-    private void stage(List<PermanentSlot> slots, Upstream upstream, Deadline deadline)
+    private void stage(List<String> permanent, Upstream upstream, Deadline deadline)
             throws IOException, SQLException, OperationFailed {
         try (ServerSession session = context.sessions()
                 .openUpstream(upstream, context.secrets().replicationPassword(), deadline.atMost(CONNECT))) {
-            for (PermanentSlot slot : slots) {
-                stage(session, slot.name(), upstream.epoch());
-                new SlotWal(context).fetchMissing(session, slot.name(), deadline);
+            for (ReplicationSlot slot : ReplicationSlot.readAll(session).values()) {
+                if (slot.isLogical() && !slot.isLost() && (slot.isFailover() || permanent.contains(slot.name()))) {
+                    stage(session, slot.name());
+                    new SlotWal(context).fetchMissing(session, slot.name(), deadline);
+                }
             }
         }
     }
@@ -105,10 +113,10 @@ public final class SlotCopies {
     }
 
     /** Stages a copy of one slot. Does nothing if the primary has no such slot, or has removed the slot's WAL. */
-    void stage(ServerSession upstream, String slot, Epoch epoch) throws IOException, SQLException {
+    void stage(ServerSession upstream, String slot) throws IOException, SQLException {
         boolean isStaged = false;
         for (int i = 0; i < TRIES && !isStaged; i++) {
-            isStaged = stageOnce(upstream, slot, epoch);
+            isStaged = stageOnce(upstream, slot);
         }
     }
 
@@ -121,7 +129,7 @@ public final class SlotCopies {
      * the meantime. A new slot has no snapshot, or that of another slot, and then starts exactly as it does on the
      * primary. PostgreSQL replaces these files atomically, so they are always read complete.
      */
-    private boolean stageOnce(ServerSession upstream, String slot, Epoch epoch) throws IOException, SQLException {
+    private boolean stageOnce(ServerSession upstream, String slot) throws IOException, SQLException {
         Optional<String> state = upstream.row(
                         "SELECT encode(pg_read_binary_file('pg_replslot/' || slot_name || '/state'), 'hex')"
                                 + " FROM (SELECT max(slot_name::text) AS slot_name FROM pg_replication_slots"
@@ -148,12 +156,13 @@ public final class SlotCopies {
         }
         context.writer().makeDirectory(context.files().stagedSlots());
         context.writer().write(staged(slot), copy.toString());
-        context.slotMarks().markInvalid(slot, epoch);
         return true;
     }
 
     void unstage(String slot) throws IOException {
-        context.writer().delete(staged(slot));
+        if (Files.exists(staged(slot))) {
+            context.writer().delete(staged(slot));
+        }
     }
 
     /**
@@ -164,6 +173,7 @@ public final class SlotCopies {
     public void install(Deadline deadline) throws InterruptedException {
         try {
             installStaged(deadline);
+            new SlotFiles(context.files().data(), context.writer()).markFailoverSlotsSynchronized();
         } catch (IOException | RuntimeException e) {
             logCopyFailure(e);
         }
@@ -178,9 +188,15 @@ public final class SlotCopies {
                 List<String> copy = Files.readAllLines(staged(slot));
                 if (availableSlots <= 0 || !hasWalFor(copy.get(0), deadline)) {
                     // The slot is copied from the primary again as soon as this server is running.
+                    unstage(slot);
                     continue;
                 }
-                context.slotMarks().markInvalid(slot);
+                // Only permanent slots have marks. Any other slot was staged while the server was stopped, so
+                // PostgreSQL
+                // itself notices if replay removes rows that the copy needs.
+                if (context.slotMarks().slots().contains(slot)) {
+                    context.slotMarks().markInvalid(slot);
+                }
                 if (copy.size() > 1) {
                     Path snapshot = context.files().data().resolve(SNAPSHOTS).resolve(copy.get(1));
                     context.writer().write(snapshot, HexFormat.of().parseHex(copy.get(2)));

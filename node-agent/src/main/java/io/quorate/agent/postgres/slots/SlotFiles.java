@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Accesses the replication slots of a stopped server, which are directories in {@code pg_replslot}. */
@@ -63,6 +64,21 @@ public final class SlotFiles {
 
     public void drop(String name) throws IOException {
         writer.rename(directory.resolve(name), directory.resolve(name + TEMPORARY_SUFFIX));
+    }
+
+    /**
+     * Marks the failover slots as synchronized copies, which has no effect on a primary. A former primary thereby keeps
+     * its slots as copies. PostgreSQL would otherwise stop all synchronization until they were dropped.
+     */
+    void markFailoverSlotsSynchronized() throws IOException {
+        for (String name : userSlots()) {
+            Path file = directory.resolve(name).resolve("state");
+            Optional<byte[]> changed =
+                    Files.exists(file) ? SlotState.asSynchronized(Files.readAllBytes(file)) : Optional.empty();
+            if (changed.isPresent()) {
+                writer.write(file, changed.get());
+            }
+        }
     }
 
     /** Drops every slot, because the WAL that they refer to is about to be reset. */

@@ -11,12 +11,13 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes over the permanent replication slots during a promotion, before the server accepts client connections. Slot
- * copies that are not valid for failover are dropped, and {@link PermanentSlots} re-creates them.
+ * Takes over the replication slots during a promotion, before the server accepts client connections. Slot copies that
+ * are not valid for failover are dropped, and each lost logical slot gets a placeholder.
  */
 public final class SlotTakeover implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SlotTakeover.class);
@@ -38,7 +39,7 @@ public final class SlotTakeover implements AutoCloseable {
     private final Epoch previousEpoch;
 
     /**
-     * Starts the takeover, and must be called before the promotion. Until this object is closed, {@link PermanentSlots}
+     * Starts the takeover, and must be called before the promotion. Until this object is closed, {@link ConsumerSlots}
      * does not touch the slots of a primary.
      */
     public SlotTakeover(ServerContext context) throws IOException {
@@ -59,9 +60,17 @@ public final class SlotTakeover implements AutoCloseable {
     public void run(Epoch epoch, Deadline deadline) {
         try {
             List<PermanentSlot> wanted = context.shared().recorded().settings().slots();
+            List<String> invalid = new ArrayList<>();
+            for (PermanentSlot slot : wanted) {
+                if (context.slotMarks().isInvalid(slot.name())) {
+                    invalid.add(slot.name());
+                }
+            }
             if (!wanted.isEmpty()) {
                 context.slotMarks().takeOver(previousEpoch, epoch, wanted);
-                takeOver(wanted, epoch, deadline.atMost(LIMIT));
+            }
+            if (!wanted.isEmpty() || !new SeenSlots(context).names().isEmpty()) {
+                takeOver(wanted, invalid, epoch, deadline.atMost(LIMIT));
             }
         } catch (IOException | SQLException | RuntimeException e) {
             LOG.atWarn()
@@ -71,21 +80,39 @@ public final class SlotTakeover implements AutoCloseable {
         }
     }
 
-    private void takeOver(List<PermanentSlot> wanted, Epoch epoch, Deadline deadline) throws IOException, SQLException {
+    /**
+     * Takes over the slots.
+     *
+     * @param invalid the permanent slots that were marked invalid. PostgreSQL checks a synchronized copy itself, so that
+     *     needs no mark of the previous epoch
+     */
+    private void takeOver(List<PermanentSlot> wanted, List<String> invalid, Epoch epoch, Deadline deadline)
+            throws IOException, SQLException {
         List<String> taken = new ArrayList<>();
         try (ServerSession session = context.sessions().open(deadline)) {
+            Map<String, ReplicationSlot> present = ReplicationSlot.readAll(session);
             for (PermanentSlot slot : wanted) {
+                ReplicationSlot copy = present.get(slot.name());
+                if (copy != null && copy.isSynced() && copy.isUsableFailoverSlot() && !invalid.contains(slot.name())) {
+                    context.slotMarks().markValid(slot.name(), previousEpoch);
+                }
                 boolean isInvalid = context.slotMarks().isInvalid(slot.name());
                 if (isInvalid || slot.isLogical()) {
                     free(session, slot, isInvalid, deadline);
                 }
-                if (!isInvalid && slot.isLogical() && context.slotMarks().isValid(slot.name(), previousEpoch)) {
-                    taken.add(slot.name());
+                if (slot.isLogical()) {
+                    ReplicationSlot.createPlaceholder(session, slot.name());
+                    if (context.slotMarks().isValid(slot.name(), previousEpoch)) {
+                        taken.add(slot.name());
+                    }
                 }
             }
+            new SeenSlots(context).replaceLost(session, epoch);
             // Advance the WAL position, because a logical consumer may be ahead of this server and would miss new
             // commits. A primary that is promoted again in its own epoch still has all the WAL that it sent.
-            if (!taken.isEmpty() && !previousEpoch.equals(epoch)) {
+            boolean hasConsumer =
+                    !taken.isEmpty() || present.values().stream().anyMatch(ReplicationSlot::isUsableFailoverSlot);
+            if (hasConsumer && !previousEpoch.equals(epoch)) {
                 new SkippedWal(session).skip(SKIP_BYTES);
             }
         }

@@ -41,7 +41,7 @@ class SettingsRulesTest {
     void slots_are_synchronised_by_quorate_alone() {
         assertThat(refusals(Map.of("sync_replication_slots", "on", "synchronized_standby_slots", "quorate_n2")))
                 .hasSize(2)
-                .allSatisfy(refusal -> assertThat(refusal).contains("clusterctl settings set --add-slot"));
+                .allSatisfy(refusal -> assertThat(refusal).contains("failover = true"));
     }
 
     @Test

@@ -111,7 +111,7 @@ class RebuildSourcesIT extends RebuildFixture {
         primary.done(primary.server().stopFast(LIMIT));
         primary.done(primary.server().startFenced(LIMIT));
         record(servers.promote(primary, 3));
-        primary.nodeSettings().reconcileSlots(settings, Optional.empty(), LIMIT);
+        primary.nodeSettings().reconcileSlots(settings, Optional.empty(), List.of(), LIMIT);
         primary.execute("INSERT INTO t VALUES (-5)");
         backedUp.archiveSegment();
         node.nodeSettings().recorded(settings);
@@ -163,7 +163,7 @@ class RebuildSourcesIT extends RebuildFixture {
         primary.done(primary.server().stopFast(LIMIT));
         primary.done(primary.server().startFenced(LIMIT));
         record(servers.promote(primary, 3));
-        primary.nodeSettings().reconcileSlots(settings, Optional.empty(), LIMIT);
+        primary.nodeSettings().reconcileSlots(settings, Optional.empty(), List.of(), LIMIT);
         List<String> segments =
                 List.of(backedUp.archiveSegment(), backedUp.archiveSegment(), backedUp.archiveSegment());
         node.nodeSettings().recorded(settings);
@@ -182,7 +182,7 @@ class RebuildSourcesIT extends RebuildFixture {
 
     private boolean isValidAfterSync(NodeSettings slots, SettingsVersion settings) {
         try {
-            slots.reconcileSlots(settings, Optional.of(primary.asUpstream()), LIMIT);
+            slots.reconcileSlots(settings, Optional.of(primary.asUpstream()), List.of(), LIMIT);
             return node.server().context().slotMarks().isValid("changes", primary.epoch());
         } catch (IOException retriedLikeTheAgentDoes) {
             return false;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
-import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
@@ -90,32 +89,25 @@ class LostSlotsIT {
     }
 
     @Test
-    void a_consumers_slot_is_recreated_and_the_missing_changes_are_reported() throws IOException {
+    void an_invalidated_logical_slot_is_reported_and_its_consumer_cannot_continue() throws IOException {
         SettingsVersion version = new SettingsVersion(
                 2,
                 new PostgresSettings(Map.of(), List.of(), List.of())
                         .withSlots(List.of(new PermanentSlot("changes", "appdb", "test_decoding"))),
                 "ops",
                 1);
-        assertThat(a.nodeSettings().reconcileSlots(version, Optional.empty(), LIMIT))
+        assertThat(a.nodeSettings().reconcileSlots(version, Optional.empty(), List.of(), LIMIT))
                 .isEmpty();
-        String before = a.query(
-                        "SELECT confirmed_flush_lsn::text FROM pg_replication_slots WHERE slot_name = 'changes'")
-                .get(0);
         writeUntilInvalidated("changes");
 
-        List<String> events = a.nodeSettings().reconcileSlots(version, Optional.empty(), LIMIT);
+        List<String> events = a.nodeSettings().reconcileSlots(version, Optional.empty(), List.of(), LIMIT);
 
         assertThat(events)
                 .singleElement()
                 .asString()
-                .startsWith(
-                        "slot changes was re-created in epoch 2 because PostgreSQL had invalidated it, and lacks the WAL written from "
-                                + Lsn.parse(before) + " to ")
-                .endsWith(": its consumer has missed changes and needs a new copy of the data");
+                .startsWith("slot changes was invalidated by PostgreSQL: its consumer has missed changes");
         assertThat(a.server().problems()).isEqualTo(events);
-        assertThat(a.queryIn("appdb", "SELECT data FROM pg_logical_slot_get_changes('changes', NULL, NULL)"))
-                .isEmpty();
+        assertThat(a.query(STATUS + "'changes'")).containsExactly("lost");
     }
 
     private void writeUntilInvalidated(String slot) {

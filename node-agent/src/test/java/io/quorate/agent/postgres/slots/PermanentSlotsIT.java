@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.slots;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.decision.operator.TestCluster;
+import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.local.TestServer;
@@ -51,7 +52,11 @@ class PermanentSlotsIT {
     private static final SettingsVersion LATER = new SettingsVersion(3, EARLIER.settings(), "ops", 1);
     private static final String CONFIRMED =
             "SELECT confirmed_flush_lsn::text FROM pg_replication_slots WHERE slot_name = 'changes'";
+    private static final String TYPE = "SELECT slot_type FROM pg_replication_slots WHERE slot_name = 'changes'";
     private static final String CHANGES = "SELECT data FROM pg_logical_slot_get_changes('changes', NULL, NULL)";
+
+    /** Beside an agent of an earlier version, the agents copy the slots themselves on every version of PostgreSQL. */
+    private static final List<Optional<SlotReport>> EARLIER_AGENT = List.of(Optional.empty());
 
     private TestServers servers;
     private TestServer a;
@@ -70,7 +75,7 @@ class PermanentSlotsIT {
         servers.promote(a, 3);
         settingsOfB = b.nodeSettings();
         settingsOfB.recorded(VERSION);
-        assertThat(a.nodeSettings().reconcileSlots(VERSION, Optional.empty(), LIMIT))
+        assertThat(a.nodeSettings().reconcileSlots(VERSION, Optional.empty(), EARLIER_AGENT, LIMIT))
                 .isEmpty();
         a.executeIn(APP, "CREATE TABLE t (id int)");
         servers.makeStandby(b, a);
@@ -89,7 +94,7 @@ class PermanentSlotsIT {
         servers.await(
                 () -> {
                     try {
-                        events.addAll(settingsOfB.reconcileSlots(version, primary, LIMIT));
+                        events.addAll(settingsOfB.reconcileSlots(version, primary, EARLIER_AGENT, LIMIT));
                         return true;
                     } catch (IOException e) {
                         obstacles.add(e);
@@ -214,8 +219,7 @@ class PermanentSlotsIT {
     }
 
     @Test
-    void a_consumer_that_was_far_ahead_receives_later_changes_and_its_loss_is_reported()
-            throws SQLException, IOException {
+    void a_consumer_that_was_far_ahead_cannot_continue_and_its_loss_is_reported() throws SQLException, IOException {
         awaitValidCopies();
         failOver();
         assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
@@ -227,12 +231,9 @@ class PermanentSlotsIT {
         assertThat(synchronizeOnB(VERSION, Optional.empty()))
                 .singleElement()
                 .asString()
-                .startsWith("the consumer of slot changes had received WAL up to " + new Lsn(ahead))
-                .endsWith("that was lost with the previous primary: it has missed the transactions"
-                        + " committed so far in epoch 4 and needs a new copy of the data");
-        assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
-        b.executeIn(APP, "INSERT INTO t VALUES (5)");
-        assertThat(b.queryIn(APP, CHANGES)).anyMatch(change -> change.contains("INSERT: id[integer]:5"));
+                .startsWith("slot changes was ahead of this primary, at " + new Lsn(ahead)
+                        + ": its consumer has missed changes");
+        assertThat(b.query(TYPE)).containsExactly("physical");
     }
 
     /** Confirms the position like a consumer that has already received the WAL up to it. */
@@ -328,21 +329,22 @@ class PermanentSlotsIT {
 
         assertThat(synchronizeOnB(VERSION, Optional.empty()))
                 .hasSize(2)
-                .allMatch(event -> event.contains("was re-created"));
+                .allMatch(event ->
+                        event.contains("backup was re-created") || event.contains("changes has lost its position"));
     }
 
     @Test
-    void a_slot_with_an_invalid_copy_is_recreated_and_reported() {
+    void a_slot_with_an_invalid_copy_is_reported_and_blocked_until_it_is_removed() {
         assertThat(b.query("SELECT slot_name FROM pg_replication_slots")).contains("changes");
 
         failOver();
-        assertThat(b.query("SELECT slot_name FROM pg_replication_slots")).doesNotContain("changes");
+        assertThat(b.query(TYPE)).containsExactly("physical");
 
         List<String> events = synchronizeOnB(VERSION, Optional.empty());
         assertThat(events)
                 .containsExactly(
                         "slot backup was re-created in epoch 4: WAL that its consumer has not received may have been removed",
-                        "slot changes was re-created in epoch 4: its consumer has missed changes and needs a new copy of the data");
+                        "slot changes has lost its position: its consumer has missed changes and needs a new copy of the data; run 'clusterctl settings set --remove-slot changes'");
         assertThat(b.server().problems()).isEqualTo(events);
         assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
 
@@ -352,6 +354,27 @@ class PermanentSlotsIT {
                 .contains("changes");
         assertThat(synchronizeOnB(LATER, Optional.empty())).isEmpty();
         assertThat(b.query("SELECT slot_name FROM pg_replication_slots")).doesNotContain("changes");
+        assertThat(b.server().problems()).isEmpty();
+    }
+
+    @Test
+    void an_unprotected_slot_is_reported_before_and_after_its_loss_until_it_is_dropped() throws IOException {
+        a.queryIn(APP, "SELECT slot_name FROM pg_create_logical_replication_slot('other', 'test_decoding')");
+        a.nodeSettings().reconcileSlots(VERSION, Optional.empty(), EARLIER_AGENT, LIMIT);
+        assertThat(a.server().remarks().slots().orElseThrow().names(SlotReport.Status.UNPROTECTED))
+                .containsExactly("other");
+        awaitValidCopies();
+
+        failOver();
+
+        assertThat(b.query("SELECT slot_type FROM pg_replication_slots WHERE slot_name = 'other'"))
+                .containsExactly("physical");
+        assertThat(synchronizeOnB(VERSION, Optional.empty()))
+                .singleElement()
+                .asString()
+                .startsWith("slot other has lost its position");
+        b.query("SELECT pg_drop_replication_slot('other')::text");
+        assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
         assertThat(b.server().problems()).isEmpty();
     }
 }

@@ -1,0 +1,93 @@
+package io.quorate.agent.postgres.slots;
+
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.config.SettingsRules;
+import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.format.MajorVersions;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.Lsn;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Configures the failover slots of PostgreSQL 17 and later, which a worker on each standby synchronizes. That worker
+ * cannot create a copy that needs older catalog rows than the standby has reserved, so it waits until the consumer has
+ * passed that point. Not thread-safe.
+ */
+final class FailoverSlots {
+    private static final Duration ALTER = Duration.ofSeconds(5);
+
+    /** The worker requires the feedback, which delays vacuum. Both are therefore on only while there is such a slot. */
+    private static final String SYNCHRONIZATION =
+            ConfigText.setting("sync_replication_slots", "on") + ConfigText.setting(SettingsRules.FEEDBACK, "on");
+
+    private final ServerContext context;
+    private final Map<String, Optional<Lsn>> lastPositions = new HashMap<>();
+
+    FailoverSlots(ServerContext context) {
+        this.context = context;
+    }
+
+    boolean areSupported() throws IOException {
+        return DataDirectoryProbe.majorVersion(context.files().data())
+                .filter(MajorVersions::hasFailoverSlots)
+                .isPresent();
+    }
+
+    boolean isSynchronizing() throws IOException {
+        Path file = context.files().slotSynchronization();
+        return Files.exists(file) && Files.size(file) > 0;
+    }
+
+    /** Turns the synchronization on or off. The choice is durable, so that a restart does not interrupt the feedback. */
+    void setSynchronizing(ServerSession session, boolean isOn) throws IOException, SQLException {
+        if (isOn != isSynchronizing()) {
+            context.writer().write(context.files().slotSynchronization(), isOn ? SYNCHRONIZATION : "");
+            reload(session);
+        }
+    }
+
+    /** Reloads the configuration. On a standby, that also wakes the worker and sends the feedback at once. */
+    static void reload(ServerSession session) throws SQLException {
+        session.execute("SELECT pg_reload_conf()");
+    }
+
+    /**
+     * Turns an existing slot into a failover slot, for which its consumer is disconnected once. This waits until the
+     * consumer runs, because only then can PostgreSQL replace the standbys' present copies with its own.
+     */
+    void convertIfInUse(ServerSession session, ReplicationSlot slot) throws SQLException {
+        Optional<Lsn> before = lastPositions.put(slot.name(), slot.position());
+        if (!slot.isActive() && (before == null || before.equals(slot.position()))) {
+            return;
+        }
+        try (ServerSession replication = context.sessions().openReplication(Deadline.in(ALTER))) {
+            session.rows(
+                    "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE slot_name = ?",
+                    slot.name());
+            replication.execute("ALTER_REPLICATION_SLOT \"" + slot.name() + "\" (FAILOVER true)");
+        }
+    }
+
+    /**
+     * Advances the primary's idle slot to the position of a synchronized copy, which the consumer confirmed to an earlier
+     * primary. The worker fails, and synchronizes no other slot, for as long as a copy is ahead.
+     */
+    static void catchUpWith(ServerSession primary, ReplicationSlot copy) throws SQLException {
+        String position = copy.position().orElseThrow().toString();
+        primary.rows(
+                "SELECT pg_replication_slot_advance(slot_name, ?::pg_lsn)::text FROM pg_replication_slots"
+                        + " WHERE slot_name = ? AND NOT active AND confirmed_flush_lsn < ?::pg_lsn",
+                position,
+                copy.name(),
+                position);
+    }
+}

@@ -1,0 +1,56 @@
+package io.quorate.agent.postgres.slots;
+
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.SlotMarks;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.PermanentSlot;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Remembers the primary's logical slots that are not permanent, so that the next primary can tell which of them it has
+ * lost. A slot that disappears within an epoch was dropped by its user.
+ */
+final class SeenSlots {
+    private final SlotMarks marks;
+
+    SeenSlots(ServerContext context) {
+        this.marks = new SlotMarks(context.files().seenSlots(), context.writer());
+    }
+
+    Set<String> names() throws IOException {
+        return marks.slots();
+    }
+
+    /** Creates a placeholder for each slot of an earlier primary that this one lacks. */
+    void replaceLost(ServerSession session, Epoch epoch) throws IOException, SQLException {
+        for (String name : names()) {
+            if (!marks.isValid(name, epoch)) {
+                ReplicationSlot.createPlaceholder(session, name);
+            }
+        }
+    }
+
+    /** Records the primary's slots that are not in the settings, and returns the logical ones and the placeholders. */
+    List<ReplicationSlot> update(Map<String, ReplicationSlot> onPrimary, List<PermanentSlot> permanent, Epoch epoch)
+            throws IOException {
+        Set<String> before = names();
+        List<ReplicationSlot> slots = onPrimary.values().stream()
+                .filter(slot ->
+                        permanent.stream().noneMatch(other -> other.name().equals(slot.name())))
+                .filter(slot -> slot.isLogical() || (slot.isEmpty() && before.contains(slot.name())))
+                .toList();
+        for (ReplicationSlot slot : slots) {
+            marks.markValid(slot.name(), epoch);
+            before.remove(slot.name());
+        }
+        for (String name : before) {
+            marks.forget(name);
+        }
+        return slots;
+    }
+}
