@@ -73,6 +73,7 @@ import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.schedule.ScheduleService;
 import io.quorate.agent.service.AgentReload;
 import io.quorate.agent.service.NodeStopRequest;
+import io.quorate.agent.service.SlotWait;
 import io.quorate.agent.service.StopWait;
 import io.quorate.agent.service.SystemdNotifier;
 import io.quorate.agent.settings.ConfigWatch;
@@ -141,6 +142,7 @@ public final class Agent implements AutoCloseable {
     private Optional<RunningOperations> registry = Optional.empty();
     private Optional<ClientRouting> clientSide = Optional.empty();
     private AgentReload reload = AgentReload.NOT_READY;
+    private SlotWait.Check slotCheck = () -> SlotWait.Risk.NONE;
     private Runnable announceRestart = () -> {};
     private final RaftSpace space;
     private final Optional<ServerHealth> health;
@@ -375,7 +377,7 @@ public final class Agent implements AutoCloseable {
         opened(DetachWatch.start(config.node(), log, detachFile, () -> ended.complete(AgentExit.STOPPED)));
         opened(KnownAddresses.start(config.directories().state(), log));
         opened(FormatReconciler.start(log, log, board, journal));
-        opened(SlotReconciler.start(config.node(), log, board, journal, local.settings()));
+        slotCheck = opened(SlotReconciler.start(config.node(), log, board, journal, local.settings()))::riskOfStop;
         opened(ServerReconciler.start(config.node(), log, board, journal, local.upkeep()));
         opened(ArchiveReconciler.start(config.node(), log, board, journal, local.archive()));
         return opened(SettingsReconciler.start(config.node(), log, local.settings()))
@@ -529,6 +531,10 @@ public final class Agent implements AutoCloseable {
             return AgentExit.NOT_FOUNDED;
         }
         return log.health() instanceof LogHealth.Dead ? AgentExit.LOG_DEAD : AgentExit.FENCED;
+    }
+
+    SlotWait.Check slotCheck() {
+        return slotCheck;
     }
 
     AgentReload reload() {

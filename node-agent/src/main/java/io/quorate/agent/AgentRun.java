@@ -240,6 +240,7 @@ public final class AgentRun {
                 throws LogStartException, ListenException, InterruptedException {
             try (Agent agent = Agent.start(source, bootstrap, local, transport, notices)) {
                 end.onReload(agent.reload());
+                end.onSlotWait(agent.slotCheck());
                 notices.ready();
                 CompletableFuture<Boolean> unused =
                         end.stopRequested().thenApply(asked -> agent.ended().complete(AgentExit.OK));

@@ -88,7 +88,7 @@ class AdoptedSettingsIT {
                 assertThat(cluster.succeed("uri").stdout()).startsWith("postgresql://app@");
                 assertThat(cluster.succeed("clusterctl", "events").output())
                         .contains("former standbys: repmgr_slot_2")
-                        .doesNotContain("re-created");
+                        .doesNotContain("re-created", "has missed changes");
                 changeAlterSystemParameter(cluster);
                 cluster.succeed("down");
                 assertThat(cluster.detachData().output()).contains(server.data() + "/quorate.settings.released");

@@ -49,7 +49,7 @@ class SettingsIT {
             awaitValue(cluster, next, "work_mem", "12MB");
             assertThat(query(cluster, next, "SELECT plugin FROM pg_replication_slots WHERE slot_name = 'changes'"))
                     .isEqualTo("test_decoding");
-            assertThat(cluster.run("clusterctl", "events").output()).doesNotContain("re-created");
+            assertThat(cluster.run("clusterctl", "events").output()).doesNotContain("has missed changes");
         }
     }
 
@@ -151,9 +151,23 @@ class SettingsIT {
         cluster.succeed(
                 "clusterctl", "--timeout=60", "settings", "set", "--add-slot", "changes:postgres:test_decoding");
         cluster.awaitThat(
-                "both standbys have a copy of the slot pending restart",
+                "each standby has a copy of the slot, or one that is pending a restart",
                 LocalCluster.STARTUP_TIMEOUT,
-                () -> pendingRestarts(cluster).equals(List.of("missing copied", "missing copied")));
+                () -> pendingRestarts(cluster).stream()
+                                        .filter("missing copied"::equals)
+                                        .count()
+                                + validSlots(cluster)
+                        == 3);
+    }
+
+    private static int validSlots(LocalCluster cluster) throws IOException {
+        int count = 0;
+        for (String node : cluster.names()) {
+            count += Files.exists(cluster.node(node).resolve("state/postgres/slots.txt")) && hasValidSlot(cluster, node)
+                    ? 1
+                    : 0;
+        }
+        return count;
     }
 
     private static boolean hasValidSlot(LocalCluster cluster, String node) throws IOException {

@@ -273,7 +273,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
     @Override
     public void switchover(SwitchoverRequest request, StreamObserver<SwitchoverProgress> reply) {
-        switchoverCalls.switchover(request.getTo(), request.getDryRun(), request.getRequestedBy(), reply);
+        switchoverCalls.switchover(request, reply);
     }
 
     @Override

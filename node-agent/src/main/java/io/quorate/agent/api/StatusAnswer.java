@@ -5,11 +5,14 @@ import io.quorate.agent.decision.operator.ClusterOperations;
 import io.quorate.agent.decision.operator.Finding;
 import io.quorate.agent.decision.operator.NextPrimary;
 import io.quorate.agent.decision.operator.ProblemFinder;
+import io.quorate.agent.decision.operator.SlotProtection;
 import io.quorate.agent.events.LostWalEvents;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.peer.NodeStatusCodec;
+import io.quorate.agent.peer.SlotReportCodec;
 import io.quorate.common.status.OperationMessages;
 import io.quorate.common.status.ProblemList;
 import io.quorate.common.status.Promotions;
@@ -27,9 +30,11 @@ import io.quorate.consensus.model.LoggedDecision;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.ClusterSlot;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.DecisionLog;
 import io.quorate.proto.v1.MemberStatus;
+import io.quorate.proto.v1.MissingSlotCopy;
 import io.quorate.proto.v1.NodeExplanation;
 import io.quorate.proto.v1.NumberedDecision;
 import io.quorate.proto.v1.PolicyHistory;
@@ -87,6 +92,7 @@ public final class StatusAnswer {
             status.setAccess(AccessCodec.toStatus(state.access()));
         }
         status.setOperations(OperationMessages.toProto(ClusterOperations.of(view)));
+        SlotProtection.evaluate(view).forEach(each -> status.addSlots(slot(each)));
         state.release().ifPresent(release -> status.setRelease(ReleaseCodec.toProto(release)));
         state.members().values().forEach(member -> status.addMembers(member(view, member)));
         return status;
@@ -183,6 +189,21 @@ public final class StatusAnswer {
                 .ifPresent(seen ->
                         message.setStatus(NodeStatusCodec.encode(seen.status())).setAgeMs(age(seen)));
         view.lagOf(member.id()).ifPresent(message::setLagBytes);
+        return message.build();
+    }
+
+    private static ClusterSlot slot(SlotProtection.Evaluation evaluation) {
+        ClusterSlot.Builder message = ClusterSlot.newBuilder()
+                .setName(evaluation.slot().name())
+                .setDatabase(evaluation.slot().database())
+                .setPlugin(evaluation.slot().plugin())
+                .setCondition(SlotReportCodec.encode(evaluation.status()));
+        evaluation
+                .missingOn()
+                .forEach((node, copy) -> message.addMissingOn(MissingSlotCopy.newBuilder()
+                        .setNode(node.name())
+                        .setReason(copy.detail())
+                        .setNeedsRestart(copy.status() == SlotReport.Status.NEEDS_RESTART)));
         return message.build();
     }
 

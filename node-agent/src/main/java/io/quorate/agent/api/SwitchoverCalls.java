@@ -7,6 +7,7 @@ import io.quorate.agent.decision.operator.FailoverPreflight;
 import io.quorate.agent.decision.operator.OperationConflicts;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.Preflight;
+import io.quorate.agent.decision.operator.SlotProtection;
 import io.quorate.agent.decision.operator.SwitchoverPostconditions;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.os.DaemonThreads;
@@ -21,12 +22,14 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.proto.v1.SwitchoverProgress;
+import io.quorate.proto.v1.SwitchoverRequest;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Handles the API calls for a switchover or manual failover. It starts the operation and streams its progress, or in a
@@ -47,15 +50,18 @@ final class SwitchoverCalls implements AutoCloseable {
         this.thread = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("switchover-stream"));
     }
 
-    void switchover(String to, boolean isDryRun, String requestedBy, StreamObserver<SwitchoverProgress> reply) {
-        answer(OperatorRule.SWITCHOVER, Switchover.Kind.SWITCHOVER, isDryRun, requestedBy, reply, view -> {
-            Optional<NodeId> target = RequestChecks.target(to, view.state());
+    void switchover(SwitchoverRequest request, StreamObserver<SwitchoverProgress> reply) {
+        Supplier<String> requester = () -> RequestChecks.requestedBy(request.getRequestedBy())
+                + (request.getAcceptSlotLoss() ? SlotProtection.ACCEPTS_LOSS : "");
+        answer(OperatorRule.SWITCHOVER, Switchover.Kind.SWITCHOVER, request.getDryRun(), requester, reply, view -> {
+            Optional<NodeId> target = RequestChecks.target(request.getTo(), view.state());
             return OperationConflicts.checkSwitchover(view, target);
         });
     }
 
     void failover(String to, boolean isDryRun, String requestedBy, StreamObserver<SwitchoverProgress> reply) {
-        answer(OperatorRule.FAILOVER, Switchover.Kind.FAILOVER, isDryRun, requestedBy, reply, view -> {
+        Supplier<String> requester = () -> RequestChecks.requestedBy(requestedBy);
+        answer(OperatorRule.FAILOVER, Switchover.Kind.FAILOVER, isDryRun, requester, reply, view -> {
             NodeId target = RequestChecks.requiredTarget(to, view.state());
             return FailoverPreflight.check(view, target);
         });
@@ -70,7 +76,7 @@ final class SwitchoverCalls implements AutoCloseable {
             OperatorRule rule,
             Switchover.Kind kind,
             boolean isDryRun,
-            String requestedBy,
+            Supplier<String> requester,
             StreamObserver<SwitchoverProgress> reply,
             Function<ClusterView, Preflight> preflight) {
         var caller = (ServerCallStreamObserver<SwitchoverProgress>) reply;
@@ -78,7 +84,7 @@ final class SwitchoverCalls implements AutoCloseable {
         caller.setOnCancelHandler(() -> {});
         try {
             commands.requireCoordinator();
-            String name = RequestChecks.requestedBy(requestedBy);
+            String name = requester.get();
             ClusterView view = views.now();
             Preflight checked = preflight.apply(view);
             if (checked instanceof Preflight.Refused refused && !isDryRun) {
@@ -109,6 +115,7 @@ final class SwitchoverCalls implements AutoCloseable {
                         .setPhase("preflight")
                         .setDetail(finding)
                         .build()));
+        warn(view, caller);
         caller.onNext(SwitchoverProgress.newBuilder()
                 .setPhase("finished")
                 .setDetail(ready.to() + " would become primary")
@@ -118,6 +125,14 @@ final class SwitchoverCalls implements AutoCloseable {
                 .setEpoch(view.state().lastEpoch().number())
                 .build());
         caller.onCompleted();
+    }
+
+    private static void warn(ClusterView view, StreamObserver<SwitchoverProgress> caller) {
+        SlotProtection.warnings(view)
+                .forEach(warning -> caller.onNext(SwitchoverProgress.newBuilder()
+                        .setPhase("warning")
+                        .setDetail(warning)
+                        .build()));
     }
 
     private void begin(
@@ -143,6 +158,7 @@ final class SwitchoverCalls implements AutoCloseable {
                     if (failure != null) {
                         GrpcResponses.fail(caller, rule.subject(), failure);
                     } else {
+                        warn(view, caller);
                         stream.start(thread, accepted(switchover));
                     }
                 });

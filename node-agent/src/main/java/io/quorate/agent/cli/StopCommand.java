@@ -4,10 +4,12 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.service.SlotWait;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -31,6 +33,7 @@ final class StopCommand implements Callable<Integer> {
     private static final int MAX_TIMEOUT_SECONDS = 3600;
 
     private static final StopLimit DEFAULT_LIMIT = StopLimit.withoutProgress(Duration.ofSeconds(60));
+    private static final Duration SLOT_WAIT = Duration.ofSeconds(25);
 
     private final CliContext context;
 
@@ -43,6 +46,12 @@ final class StopCommand implements Callable<Integer> {
             description =
                     "Kill PostgreSQL if it has not shut down after this many seconds (1 to 3600). By default, the checkpoint and the shutdown continue for as long as they make progress.")
     private Optional<Integer> timeout = Optional.empty();
+
+    @Option(
+            names = "--accept-slot-loss",
+            description =
+                    "Stop a primary even if the next primary still lacks a usable copy of a protected replication slot after 25 seconds.")
+    private boolean acceptsSlotLoss;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -70,6 +79,9 @@ final class StopCommand implements Callable<Integer> {
                 "--config",
                 config.path(context.environment()).toAbsolutePath().toString()));
         timeout.ifPresent(seconds -> arguments.addAll(List.of("--timeout", seconds.toString())));
+        if (acceptsSlotLoss) {
+            arguments.add("--accept-slot-loss");
+        }
         try {
             Optional<Integer> exitCodeAsOwner = new RunAsOwner(loaded.get())
                     .run(config.path(context.environment()), arguments, "nothing to stop", err);
@@ -85,6 +97,16 @@ final class StopCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         StopLimit limit = timeout.map(seconds -> StopLimit.fixed(Duration.ofSeconds(seconds)))
                 .orElse(DEFAULT_LIMIT);
+        Duration wait = limit.isFixed()
+                ? Collections.min(List.of(SLOT_WAIT, limit.time().dividedBy(2)))
+                : SLOT_WAIT;
+        Optional<String> loss = SlotWait.request(agent.directories().state(), wait, out::println);
+        if (loss.isPresent() && !acceptsSlotLoss) {
+            out.println("the node was not stopped, because " + loss.get()
+                    + "; run 'clusterctl slot protect' for the slot, or add --accept-slot-loss");
+            return AgentExit.PRECONDITION.code();
+        }
+        loss.ifPresent(reason -> out.println("warning: stopping although " + reason));
         boolean isStopped = context.dataDirectories().stop(agent, limit, out::println);
         return (isStopped ? AgentExit.OK : AgentExit.PRECONDITION).code();
     }

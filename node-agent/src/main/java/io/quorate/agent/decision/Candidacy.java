@@ -3,11 +3,13 @@ package io.quorate.agent.decision;
 import io.quorate.agent.decision.sync.StandbySelection;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.SlotReport;
 import io.quorate.common.Hint;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Vacancy;
 import io.quorate.consensus.model.WalHistory;
@@ -30,7 +32,7 @@ import java.util.stream.Collectors;
  *
  * @param state the cluster state without a lease
  * @param candidates the promises of the nodes that can be elected, best first: ordered by most advanced WAL, then by having been primary when the cluster was stopped, then by
- *     having replayed that WAL, then by priority, then by name
+ *     the number of usable copies of replication slots, then by having replayed that WAL, then by priority, then by name
  * @param promises all promises, including those of nodes that are not candidates
  * @param obstacles at least one reason for every data member that is not a candidate
  * @param affectedByLostWal the nodes that report a {@link LostWal#obstacle}; a candidate need not have their WAL
@@ -124,9 +126,21 @@ public record Candidacy(
         return Comparator.comparing((Promise candidate) -> priority(state, candidate.node()) == 0)
                 .thenComparing(byPosition)
                 .thenComparing(candidate -> !stopped.equals(Optional.of(candidate.node())))
+                .thenComparingInt(candidate -> -usableSlots(vacant, candidate.node()))
                 .thenComparing(candidate -> hasMuchToReplay(vacant, candidate.node()))
                 .thenComparing(byPriority.reversed())
                 .thenComparing(Promise::node);
+    }
+
+    /** Returns how many replication slots of the last primary would survive on the node. */
+    public static int usableSlots(ClusterView view, NodeId node) {
+        List<Promotion> history = view.state().history();
+        return view.fresh(node)
+                .flatMap(status -> status.remarks().slots())
+                .filter(report -> !history.isEmpty()
+                        && report.epoch().equals(history.get(history.size() - 1).epoch()))
+                .map(report -> report.names(SlotReport.Status.PROTECTED).size())
+                .orElse(0);
     }
 
     /**

@@ -2,7 +2,9 @@ package io.quorate.agent.http;
 
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.quorate.agent.api.ActiveProblem;
+import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.AnswerSource;
+import io.quorate.agent.decision.operator.SlotProtection;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.ClusterView;
@@ -13,6 +15,7 @@ import io.quorate.agent.observation.LeaseReport;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.observation.SlotReport;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Member;
@@ -162,6 +165,14 @@ final class Metrics {
                         .toList(),
                 "quorate_problem",
                 "1 for each active problem or note of this node, or of the cluster as this node sees it.");
+        gauges.addFlags(
+                SlotProtection.evaluate(view).stream()
+                        .filter(each -> snapshot.isPrimary() && each.status() != SlotReport.Status.PROTECTED)
+                        .map(each -> labels.merge(
+                                Labels.of("slot", each.slot().name(), "state", Wording.word(each.status()))))
+                        .toList(),
+                "quorate_slot_at_risk",
+                "1 on the primary for each logical or permanent replication slot that is lost, or that a failover could lose.");
     }
 
     /** A scrape must not cause work for the Raft log, so the status counts as confirmed while this node hears a majority. */

@@ -4,6 +4,7 @@ import io.quorate.agent.decision.CatchUpTime;
 import io.quorate.agent.decision.Eligibility;
 import io.quorate.agent.decision.LossLimit;
 import io.quorate.agent.decision.Obstacle;
+import io.quorate.agent.decision.operator.SlotProtection;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
@@ -97,13 +98,15 @@ final class HandOverOperation {
      * @param checkpoint the limit for the checkpoint, during which clients can still write
      * @param stop the limit for the shutdown, during which they cannot
      * @param catchUp how long one attempt waits for a target that is behind
+     * @param awaitsSlots false for the stop of a node, whose command has already waited for the copies of the slots
      */
-    record Limits(StopLimit checkpoint, StopLimit stop, Duration catchUp) {
+    record Limits(StopLimit checkpoint, StopLimit stop, Duration catchUp, boolean awaitsSlots) {
         /** Applies to a switchover that an operator has requested. */
         static final Limits DEFAULT = new Limits(
                 StopLimit.withoutProgress(Duration.ofSeconds(30)),
                 StopLimit.withoutProgress(Duration.ofSeconds(15)),
-                Duration.ZERO);
+                Duration.ZERO,
+                true);
     }
 
     /** The outcome of an attempt. */
@@ -175,7 +178,23 @@ final class HandOverOperation {
         if (obstacle.isPresent()) {
             return obstacle.map(reason -> cancel(reason, false));
         }
-        return temporaryObstacle().map(this::postpone);
+        return temporaryObstacle().map(this::postpone).or(this::awaitSlotCopies);
+    }
+
+    /** Postpones the switchover while it would lose a protected replication slot. */
+    private Optional<ActionResult<Outcome>> awaitSlotCopies() {
+        boolean acceptsLoss = switchover.requestedBy().endsWith(SlotProtection.ACCEPTS_LOSS);
+        if (!limits.awaitsSlots() || (acceptsLoss && !mayPostpone) || SlotProtection.isUrgent(cluster())) {
+            return Optional.empty();
+        }
+        ActionResult<List<String>> slots = parts.server().protectedSlots(QUERY_TIMEOUT);
+        Optional<String> obstacle = slots instanceof ActionResult.Done<List<String>> known
+                ? SlotProtection.obstacle(cluster(), switchover.to(), known.value())
+                : Optional.of("could not list the replication slots: "
+                        + ((ActionResult.Failed<List<String>>) slots).reason());
+        return obstacle.map(reason -> mayPostpone
+                ? postpone(reason)
+                : cancel(reason + " (run 'clusterctl slot protect' for the slot, or add --accept-slot-loss)", false));
     }
 
     /**

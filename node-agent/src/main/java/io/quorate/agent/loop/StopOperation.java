@@ -373,7 +373,7 @@ final class StopOperation {
         Limits limits() {
             Duration half = limit.time().dividedBy(2);
             // A stop cannot be postponed, so it waits briefly. Otherwise one burst of WAL would cancel the switchover.
-            return new Limits(leftOf(half), new StopLimit(half, limit.isFixed()), CatchUpTime.LIMIT);
+            return new Limits(leftOf(half), new StopLimit(half, limit.isFixed()), CatchUpTime.LIMIT, false);
         }
 
         StopLimit remaining() {

@@ -94,6 +94,11 @@ public final class AgentShutdown implements AutoCloseable {
         reload = action;
     }
 
+    /** Sets the check that precedes a stop of the node. */
+    public void onSlotWait(SlotWait.Check check) {
+        stopListener.ifPresent(listener -> listener.checkSlotsWith(check));
+    }
+
     private void stop(NodeStopRequest given) {
         order = Optional.of(given);
         stopRequested.complete(null);

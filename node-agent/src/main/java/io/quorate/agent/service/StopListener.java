@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Accepts local requests to stop the node, on the thread {@code stop-door}. It listens on a Unix socket in the state
  * directory, where the operating system identifies the caller. A request is one line with a number of seconds, and
- * {@link NodeStopRequest} defines the response. The request {@code reload} gets a response of the same form.
+ * {@link NodeStopRequest} defines the response. The request {@code reload} and a {@link SlotWait} get a response of the same form.
  */
 public final class StopListener implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StopListener.class);
@@ -33,6 +33,7 @@ public final class StopListener implements AutoCloseable {
     private final ServerSocketChannel socket;
     private final UserPrincipal self;
     private final AgentReload reload;
+    private volatile SlotWait.Check slots = () -> SlotWait.Risk.NONE;
     private final Consumer<NodeStopRequest> onRequest;
     private Optional<NodeStopRequest> order = Optional.empty();
 
@@ -72,6 +73,10 @@ public final class StopListener implements AutoCloseable {
         }
     }
 
+    void checkSlotsWith(SlotWait.Check check) {
+        slots = check;
+    }
+
     private void serve() {
         while (socket.isOpen()) {
             try {
@@ -100,6 +105,14 @@ public final class StopListener implements AutoCloseable {
             try (lines) {
                 reload(lines);
             }
+            return;
+        }
+        if (request.filter(line -> line.matches(SlotWait.REQUEST + "[0-9]{1,3}"))
+                .isPresent()) {
+            Duration wait = Duration.ofSeconds(Long.parseLong(request.get().substring(SlotWait.REQUEST.length())));
+            SlotWait.Check check = order.isEmpty() ? slots : () -> SlotWait.Risk.NONE;
+            DaemonThreads.create("slot-wait", () -> SlotWait.serve(lines, wait, check))
+                    .start();
             return;
         }
         Optional<StopLimit> limit = request.flatMap(StopListener::parseLimit);

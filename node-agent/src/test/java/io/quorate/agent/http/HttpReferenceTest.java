@@ -8,6 +8,7 @@ import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.Remarks;
+import io.quorate.agent.observation.SlotReport;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.manual.ReferencePage;
 import io.quorate.consensus.model.AccessState;
@@ -115,7 +116,11 @@ class HttpReferenceTest {
                 true,
                 new BackupReport(true, age, age, age, Optional.of(1L), List.of(), Set.of()),
                 Optional.of(new HealthReport(true, List.of(), Optional.of(1L), Optional.of(1L))),
-                Optional.empty());
+                Optional.empty(),
+                Optional.of(new SlotReport(
+                        ClusterStates.healthy().lastEpoch(),
+                        List.of(new SlotReport.Slot(
+                                "changes", "app", "pgoutput", SlotReport.Status.UNPROTECTED, "")))));
         NodeSnapshotBuilder primary = NodeSnapshotBuilder.primary()
                 .state(ClusterStates.quorum(ClusterStates.healthy())
                         .change()

@@ -2,6 +2,7 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.loop.FakeSteps.Step;
 import io.quorate.agent.observation.Remarks;
+import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
@@ -20,6 +21,7 @@ public abstract class ControllableServer extends CountedServer {
     final FakeSenders senders = new FakeSenders();
 
     private volatile List<Remark> progress = List.of();
+    private volatile Optional<SlotReport> slots = Optional.empty();
 
     ControllableServer(FakeServers world, NodeId node) {
         super(world);
@@ -39,10 +41,20 @@ public abstract class ControllableServer extends CountedServer {
     @Override
     public final Remarks remarks() {
         return new Remarks(
-                Optional.empty(),
-                problems().stream().map(ProblemCode.UNKNOWN::remark).toList(),
-                progress,
-                false);
+                        Optional.empty(),
+                        problems().stream().map(ProblemCode.UNKNOWN::remark).toList(),
+                        progress,
+                        false)
+                .withSlots(slots);
+    }
+
+    final void report(SlotReport report) {
+        slots = Optional.of(report);
+    }
+
+    @Override
+    public final ActionResult<List<String>> protectedSlots(Duration deadline) {
+        return ActionResult.done(slots.orElse(SlotReport.NONE).names(SlotReport.Status.PROTECTED));
     }
 
     @Override

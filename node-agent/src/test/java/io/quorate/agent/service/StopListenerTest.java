@@ -14,11 +14,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -174,5 +176,29 @@ class StopListenerTest {
 
         assertThat(AgentReload.request(state)).containsExactly("applied: a", "two lines");
         assertThat(requests).isEmpty();
+    }
+
+    @Test
+    void a_wait_for_slots_ends_when_the_copies_are_usable_and_stops_nothing() {
+        AtomicInteger checks = new AtomicInteger();
+        listener.checkSlotsWith(() -> new SlotWait.Risk(
+                Optional.of("no copy").filter(reason -> checks.incrementAndGet() < 3),
+                List.of("slot other is not protected")));
+
+        assertThat(SlotWait.request(state, LIMIT, messages::add)).isEmpty();
+
+        assertThat(messages).containsExactly("waiting, because no copy", "warning: slot other is not protected");
+        assertThat(requests).isEmpty();
+    }
+
+    @Test
+    void a_wait_for_slots_returns_the_obstacle_that_remains() throws IOException {
+        listener.checkSlotsWith(() -> new SlotWait.Risk(Optional.of("no copy"), List.of()));
+        assertThat(SlotWait.request(state, Duration.ZERO, messages::add)).contains("no copy");
+
+        listener.close();
+        assertThat(SlotWait.request(state, Duration.ZERO, messages::add))
+                .as("without an agent")
+                .isEmpty();
     }
 }

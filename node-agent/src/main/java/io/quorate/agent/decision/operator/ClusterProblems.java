@@ -45,6 +45,7 @@ final class ClusterProblems {
             ClusterProblems::switchoverPending,
             ScheduleProblems::find,
             ClusterProblems::noStandbyCouldTakeOver,
+            (view, source) -> SlotProtection.problems(view),
             ClusterProblems::severalSystems,
             ClusterProblems::policyPending,
             ClusterProblems::evenVoters,

@@ -58,8 +58,8 @@ public final class SwitchoverPreflight {
     /**
      * Checks whether a switchover to the target is possible.
      *
-     * @param target a cluster member, or empty to choose a standby: one that can catch up in time, then by highest
-     *     priority, then by least WAL to replay, then by name
+     * @param target a cluster member, or empty to choose a standby: one that can catch up in time, then one with
+     *     usable copies of the replication slots, then by highest priority, then by least WAL to replay, then by name
      */
     public static Preflight check(ClusterView view, Optional<NodeId> target) {
         List<String> refusals = PRIMARY.refusals(view);
@@ -108,6 +108,8 @@ public final class SwitchoverPreflight {
     static Comparator<Member> byRank(ClusterView view) {
         return Comparator.comparing((Member member) ->
                         CatchUpTime.obstacle(view, member.id()).isPresent())
+                .thenComparing(
+                        member -> SlotProtection.obstacle(view, member.id()).isPresent())
                 .thenComparing(Member::priority, Comparator.reverseOrder())
                 .thenComparing(member -> CatchUpTime.of(view, member.id())
                         .map(CatchUpTime::bytesToReplay)
@@ -126,6 +128,7 @@ public final class SwitchoverPreflight {
                         + view.lagOf(target.node()).map(Object::toString).orElse("unknown")
                         + " bytes behind, priority " + target.member().priority()));
         CatchUpTime.obstacle(view, target.node())
+                .or(() -> SlotProtection.obstacle(view, target.node()))
                 .ifPresent(reason -> findings.add("the switchover would wait, because " + reason));
         return new Preflight.Ready(Optional.of(primary), target.node(), findings);
     }

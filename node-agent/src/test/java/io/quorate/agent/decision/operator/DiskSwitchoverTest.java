@@ -83,6 +83,7 @@ final class DiskSwitchoverTest {
                 false,
                 BackupReport.NONE,
                 Optional.of(report),
+                Optional.empty(),
                 Optional.empty());
     }
 }

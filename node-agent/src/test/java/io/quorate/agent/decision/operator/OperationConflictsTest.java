@@ -102,7 +102,8 @@ final class OperationConflictsTest {
                 false,
                 BackupReport.NONE,
                 Optional.empty(),
-                Optional.of(List.of(operation)));
+                Optional.of(List.of(operation)),
+                Optional.empty());
         return TestCluster.healthy().reports(status.remarks(remarks)).view();
     }
 }

@@ -1,0 +1,93 @@
+package io.quorate.agent.service;
+
+import io.quorate.agent.postgres.datadir.Deadline;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Waits before the stop of a primary until the next primary has usable copies of the protected replication slots. The
+ * command makes this request first, so that nothing has been stopped if it then refuses to continue.
+ */
+public final class SlotWait {
+    private static final Logger LOG = LoggerFactory.getLogger(SlotWait.class);
+
+    /** The start of the request line, which a number of seconds follows. */
+    static final String REQUEST = "slots ";
+
+    private static final Duration POLL = Duration.ofMillis(200);
+
+    /** The time that the agent may need beyond the wait, for a query of a slow server. */
+    private static final Duration MARGIN = Duration.ofSeconds(10);
+
+    private SlotWait() {}
+
+    /**
+     * What a stop would do to the slots.
+     *
+     * @param obstacle why protected slots would be lost
+     * @param warnings a message for each unprotected slot
+     */
+    public record Risk(Optional<String> obstacle, List<String> warnings) {
+        public static final Risk NONE = new Risk(Optional.empty(), List.of());
+    }
+
+    /** Determines the present risk. */
+    @FunctionalInterface
+    public interface Check {
+        Risk run() throws IOException;
+    }
+
+    /**
+     * Asks the local agent to wait, and returns why protected slots would still be lost. The result is empty if no agent
+     * of this version responds, because a node must always be able to stop then.
+     */
+    public static Optional<String> request(Path stateDirectory, Duration limit, Consumer<String> progress) {
+        UnixDomainSocketAddress address = UnixDomainSocketAddress.of(StopListener.socketPath(stateDirectory));
+        try (TimedLines agent = new TimedLines(SocketChannel.open(address))) {
+            agent.write(REQUEST + limit.toSeconds());
+            Optional<String> line = agent.next(MARGIN);
+            while (line.filter(text -> text.startsWith(NodeStopRequest.PROGRESS))
+                    .isPresent()) {
+                progress.accept(line.get().substring(NodeStopRequest.PROGRESS.length()));
+                line = agent.next(MARGIN);
+            }
+            return line.filter(text -> text.startsWith(REQUEST)).map(text -> text.substring(REQUEST.length()));
+        } catch (IOException noAgent) {
+            LOG.atDebug().setCause(noAgent).log("could not ask an agent about the replication slots");
+            return Optional.empty();
+        }
+    }
+
+    /** Serves one request, and closes the connection. Progress is repeated every few seconds. */
+    static void serve(TimedLines caller, Duration limit, Check check) {
+        try (caller) {
+            Deadline end = Deadline.in(limit);
+            Deadline nextReport = Deadline.in(Duration.ZERO);
+            Risk risk = check.run();
+            while (risk.obstacle().isPresent() && !end.hasPassed()) {
+                if (nextReport.hasPassed()) {
+                    caller.write(NodeStopRequest.PROGRESS + "waiting, because "
+                            + risk.obstacle().get());
+                    nextReport = Deadline.in(MARGIN.dividedBy(3));
+                }
+                LockSupport.parkNanos(POLL.toNanos());
+                risk = check.run();
+            }
+            for (String warning : risk.warnings()) {
+                caller.write(NodeStopRequest.PROGRESS + "warning: " + warning);
+            }
+            caller.write(risk.obstacle().map(reason -> REQUEST + reason).orElse(NodeStopRequest.DONE));
+        } catch (IOException e) {
+            LOG.atWarn().setCause(e).log("could not check the replication slots before the stop of this node");
+        }
+    }
+}
