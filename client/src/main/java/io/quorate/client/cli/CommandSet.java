@@ -26,6 +26,7 @@ import io.quorate.client.server.ReinitCommand;
 import io.quorate.client.server.ReloadCommand;
 import io.quorate.client.server.RestartCommand;
 import io.quorate.client.settings.SettingsCommand;
+import io.quorate.client.slot.SlotCommand;
 import io.quorate.client.status.EventsCommand;
 import io.quorate.client.status.ExplainCommand;
 import io.quorate.client.status.HaproxyCommand;
@@ -58,6 +59,7 @@ final class CommandSet {
                     "Configuration and maintenance",
                     "settings",
                     "policy",
+                    "slot",
                     "access",
                     "reload",
                     "restart",
@@ -146,6 +148,7 @@ final class CommandSet {
             case "upgrade-server" -> new UpgradeServerCommand(invocation);
             case "backup" -> new BackupCommand();
             case "restore" -> new RestoreCommand(invocation);
+            case "slot" -> new SlotCommand();
             case "retained" -> new RetainedCommand();
             case "pause" -> new PauseCommand(invocation);
             case "resume" -> new ResumeCommand(invocation);

@@ -8,6 +8,7 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.ProgressWait;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.SlotCondition;
 import io.quorate.proto.v1.SwitchoverProgress;
 import java.time.Duration;
 import java.util.Optional;
@@ -54,6 +55,10 @@ final class PrimaryChangeRunner {
 
     private ExitCode ask(BinaryOperator<String> question, ClusterStatus status) {
         String primary = status.getPrimary().isEmpty() ? "no primary" : status.getPrimary();
+        status.getSlotsList().stream()
+                .filter(slot -> slot.getCondition() == SlotCondition.SLOT_CONDITION_UNPROTECTED)
+                .forEach(slot -> invocation.progress("clusterctl: warning: slot " + slot.getName()
+                        + " will be lost, unless you first run 'clusterctl slot protect " + slot.getName() + "'"));
         return Confirmation.isGiven(invocation, question.apply(status.getCluster(), primary))
                 ? ExitCode.OK
                 : ExitCode.REFUSED;

@@ -5,6 +5,7 @@ import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
+import io.quorate.client.invocation.SlotLossOption;
 import io.quorate.client.schedule.AtOption;
 import io.quorate.proto.v1.ScheduledTask;
 import io.quorate.proto.v1.SwitchoverRequest;
@@ -42,6 +43,9 @@ public final class SwitchoverCommand implements Callable<Integer> {
     private String target = "";
 
     @Mixin
+    private final SlotLossOption slotLoss = new SlotLossOption();
+
+    @Mixin
     private final AtOption at = new AtOption();
 
     @Mixin
@@ -54,6 +58,7 @@ public final class SwitchoverCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (at.isGiven()) {
+            slotLoss.rejectForSchedule(spec.commandLine());
             ScheduledTask task = ScheduledTask.newBuilder()
                     .setKind(ScheduledTask.Kind.KIND_SWITCHOVER)
                     .setNode(target)
@@ -63,6 +68,7 @@ public final class SwitchoverCommand implements Callable<Integer> {
         SwitchoverRequest request = SwitchoverRequest.newBuilder()
                 .setTo(target)
                 .setDryRun(steps.isDryRun())
+                .setAcceptSlotLoss(slotLoss.isGiven())
                 .setRequestedBy(Requester.name())
                 .build();
         try (ClusterClient client = invocation.connect()) {

@@ -8,6 +8,7 @@ import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
+import io.quorate.client.invocation.SlotLossOption;
 import io.quorate.client.model.DataNodes;
 import io.quorate.client.schedule.AtOption;
 import io.quorate.common.status.PendingSettings;
@@ -77,6 +78,9 @@ public final class RestartCommand implements Callable<Integer> {
     private boolean mayWritesWait;
 
     @Mixin
+    private final SlotLossOption slotLoss = new SlotLossOption();
+
+    @Mixin
     private final AtOption at = new AtOption();
 
     @Mixin
@@ -101,6 +105,7 @@ public final class RestartCommand implements Callable<Integer> {
                     "invalid value \"" + role + "\" for --role: expected one of " + String.join(", ", Roles.ALL));
         }
         if (at.isGiven()) {
+            slotLoss.rejectForSchedule(spec.commandLine());
             return at.schedule(invocation, spec.commandLine(), steps, scheduledTask());
         }
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
@@ -138,7 +143,8 @@ public final class RestartCommand implements Callable<Integer> {
         PendingSettings pending = RollingRestart.pending(client, status);
         return invocation.report(chosen(status, pending), isChosen -> {
             RollingRestartPlan plan = RollingRestartPlan.of(status, isChosen, isInPlace, pending);
-            RollingRestart roll = new RollingRestart(invocation, client, status, plan, mayWritesWait);
+            RollingRestart roll =
+                    new RollingRestart(invocation, client, status, plan, mayWritesWait, slotLoss.isGiven());
             ExitCode possible = roll.check();
             if (possible != ExitCode.OK || steps.isDryRun()) {
                 return possible == ExitCode.OK ? printPlan(plan, roll.text()) : possible;

@@ -33,7 +33,7 @@ import java.util.function.Supplier;
  * Restarts one node after another, each as soon as the cluster can tolerate its absence. Stops at the first node that
  * does not come back.
  */
-final class RollingRestart {
+public final class RollingRestart {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
     private static final String DONE = "";
@@ -43,6 +43,7 @@ final class RollingRestart {
     private final ClusterStatus status;
     private final RollingRestartPlan plan;
     private final boolean mayWritesWait;
+    private final boolean acceptsSlotLoss;
     private final Timeouts clock = Timeouts.of(TIMEOUT);
 
     /** The primary's latest answer: a forecast after a check, and the result after its restart. */
@@ -58,7 +59,9 @@ final class RollingRestart {
             ClusterClient client,
             ClusterStatus status,
             RollingRestartPlan plan,
-            boolean mayWritesWait) {
+            boolean mayWritesWait,
+            boolean acceptsSlotLoss) {
+        this.acceptsSlotLoss = acceptsSlotLoss;
         this.invocation = invocation;
         this.client = client;
         this.status = status;
@@ -81,6 +84,19 @@ final class RollingRestart {
         invocation.continuesIfInterrupted("restart of the current node (but of no further node)", "");
         try (RestartAnnouncement announcement = RestartAnnouncement.of(invocation, status, plan.nodes())) {
             return run(announcement);
+        }
+    }
+
+    /** Restarts one standby as a step of another command, which prints its own result. */
+    public static Outcome<String> restartStandby(
+            Invocation invocation, ClusterClient client, ClusterStatus status, String node, boolean mayWritesWait) {
+        RollingRestartPlan plan = RollingRestartPlan.of(status, node::equals, false, new PendingSettings(Map.of()));
+        RollingRestart roll = new RollingRestart(invocation, client, status, plan, mayWritesWait, false);
+        try (RestartAnnouncement announcement = RestartAnnouncement.of(invocation, status, plan.nodes())) {
+            return announcement
+                    .unlessRefused(DONE)
+                    .then(announced -> roll.awaitPossible(node))
+                    .then(ready -> roll.restart(node));
         }
     }
 
@@ -293,8 +309,9 @@ final class RollingRestart {
         return UnmetConditions.of(now.value(), AwaitedState.parse("streaming=" + node));
     }
 
-    private static SwitchoverRequest switchover(boolean isDryRun) {
+    private SwitchoverRequest switchover(boolean isDryRun) {
         return SwitchoverRequest.newBuilder()
+                .setAcceptSlotLoss(acceptsSlotLoss)
                 .setDryRun(isDryRun)
                 .setRequestedBy(Requester.name())
                 .build();

@@ -8,7 +8,7 @@ import picocli.CommandLine.ParameterException;
 
 /** The versions of the cluster-wide settings that the cluster has retained, ordered by number. */
 public record RetainedSettings(List<SettingsVersion> versions) {
-    static RetainedSettings of(SettingsHistory history) {
+    public static RetainedSettings of(SettingsHistory history) {
         return new RetainedSettings(history.getVersionsList());
     }
 

@@ -109,18 +109,23 @@ public final class SettingsChange {
         if (testsRepository) {
             invocation.progress("testing the backup repository on every data node");
         }
-        ChangeSettingsRequest request = ChangeSettingsRequest.newBuilder()
+        ChangeSettingsRequest request = request(last, draft, options.isDryRun);
+        return invocation.report(
+                client.changeSettings(request, invocation.timeout(testsRepository ? REPOSITORY_WAIT : CHANGE)),
+                reply -> done(client, reply, difference));
+    }
+
+    /** Returns the request that replaces the given version with the draft. */
+    public static ChangeSettingsRequest request(SettingsVersion last, SettingsDraft draft, boolean isDryRun) {
+        return ChangeSettingsRequest.newBuilder()
                 .setAfter(last.getNumber())
                 .addAllParameters(draft.toParameters())
                 .addAllHbaLines(draft.hbaLines())
                 .addAllIdentLines(draft.identLines())
                 .addAllSlots(draft.toSlots())
                 .setRequestedBy(Requester.name())
-                .setDryRun(options.isDryRun)
+                .setDryRun(isDryRun)
                 .build();
-        return invocation.report(
-                client.changeSettings(request, invocation.timeout(testsRepository ? REPOSITORY_WAIT : CHANGE)),
-                reply -> done(client, reply, difference));
     }
 
     /**

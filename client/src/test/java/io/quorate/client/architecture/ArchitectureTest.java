@@ -39,6 +39,7 @@ class ArchitectureTest {
             "io.quorate.client.upgrade",
             "io.quorate.client.backup",
             "io.quorate.client.retained",
+            "io.quorate.client.slot",
             "io.quorate.client.pool",
             "io.quorate.client.cli",
             "io.quorate.client.view");

@@ -1,0 +1,39 @@
+package io.quorate.client.slot;
+
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.ParentCommand;
+import io.quorate.proto.v1.ClusterStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+
+/** Groups the subcommands for replication slots. It does nothing by itself. */
+@Command(
+        name = "slot",
+        sortOptions = false,
+        description = {"List and protect replication slots.", "A protected slot survives a switchover or a failover."},
+        synopsisSubcommandLabel = "COMMAND",
+        footer = {"  clusterctl slot list", "  clusterctl slot protect orders_sub"})
+public final class SlotCommand extends ParentCommand {
+    static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
+
+    @Override
+    public List<Callable<Integer>> subcommands(Invocation invocation) {
+        return List.of(new SlotListCommand(invocation), new SlotProtectCommand(invocation));
+    }
+
+    /** Returns the status if it shows the slots, which needs a primary whose agent reports them. */
+    static Outcome<ClusterStatus> withSlots(ClusterStatus status) {
+        if (status.getPrimary().isEmpty()) {
+            return new Outcome.Refused<>("the cluster has no primary: see 'clusterctl status'");
+        }
+        boolean isReported = status.getMembersList().stream()
+                .filter(member -> member.getMember().getName().equals(status.getPrimary()))
+                .allMatch(member -> member.getStatus().hasSlots());
+        return isReported
+                ? new Outcome.Done<>(status)
+                : new Outcome.Refused<>("the agents do not report replication slots: upgrade them first");
+    }
+}
