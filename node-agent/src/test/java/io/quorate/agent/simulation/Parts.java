@@ -1,5 +1,6 @@
 package io.quorate.agent.simulation;
 
+import io.quorate.agent.decision.sync.SynchronizedSlots;
 import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.loop.StatusSink;
 import io.quorate.agent.os.BootClock;
@@ -14,6 +15,7 @@ import io.quorate.consensus.statemachine.ClusterStateMachine;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -244,6 +246,11 @@ interface Parts {
     /** Sets the synchronous standbys of a primary. */
     default void waitFor(SimPostgres primary, SyncSet set) {
         primary.waitFor(set);
+    }
+
+    /** Returns the standbys that logical consumers wait for, given the other data nodes. */
+    default Set<NodeId> synchronizedSlots(SimPostgres server, SyncSet set, Set<NodeId> others) {
+        return SynchronizedSlots.standbysFor(set, others);
     }
 
     /** Returns true if the fence is not reinstalled after a promotion. */

@@ -1,6 +1,7 @@
 package io.quorate.agent.simulation;
 
 import java.util.Optional;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,13 +43,23 @@ class SeededBugsIT {
         assertDetected(bug, bug.symptom());
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void detects_an_injected_bug_in_the_wait_of_logical_consumers(ConsumerBug bug) {
+        assertDetected(bug, bug.symptom(), seed -> SimulationRun.of(seed, bug));
+    }
+
     private static void assertDetected(Parts bug) {
         assertDetected(bug, "");
     }
 
     private static void assertDetected(Parts bug, String symptom) {
+        assertDetected(bug, symptom, seed -> SimulationRun.withoutConsumer(seed, bug));
+    }
+
+    private static void assertDetected(Parts bug, String symptom, LongFunction<SimulationRun.Result> run) {
         for (long seed = 1; seed <= MAX_SEEDS; seed++) {
-            Optional<String> violation = SimulationRun.of(seed, bug).violation().filter(text -> text.contains(symptom));
+            Optional<String> violation = run.apply(seed).violation().filter(text -> text.contains(symptom));
             if (violation.isPresent()) {
                 System.out.printf(
                         "%-40s seed %d: %s%n",

@@ -10,8 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Simulates the processes of one PostgreSQL server: its background activity and its interaction with clients and other
@@ -20,6 +22,7 @@ import java.util.function.Consumer;
 final class SimPostgres {
     final NodeId node;
     final Disk disk = new Disk();
+    final SimSlots slots = new SimSlots();
 
     private final World world;
     private final Dice dice;
@@ -76,7 +79,7 @@ final class SimPostgres {
         admitsClients = false;
         isHung = false;
         writesHang = false;
-        waitFor(SyncSet.BLOCKED);
+        resetWaits();
     }
 
     /** Lets the held process start PostgreSQL, which skips recovery if it finds no fence. */
@@ -268,7 +271,7 @@ final class SimPostgres {
         disconnect();
         upstream = Optional.empty();
         tag = Optional.empty();
-        waitFor(SyncSet.BLOCKED);
+        resetWaits();
     }
 
     private void disconnect() {
@@ -281,6 +284,7 @@ final class SimPostgres {
                 upstream.equals(Optional.of(primary)) && tag.equals(name) && disk.epoch.equals(epoch);
         if (!isAlreadyFollowing) {
             stopReceiver();
+            slots.drop();
             upstream = Optional.of(primary);
             tag = name;
             disk.epoch = epoch;
@@ -429,6 +433,19 @@ final class SimPostgres {
         configured = set;
         waitsFor = set;
         acknowledge();
+    }
+
+    /** Blocks commits and empties {@code synchronized_standby_slots}, as on every server that is not a primary. */
+    void resetWaits() {
+        waitFor(SyncSet.BLOCKED);
+        slots.list(Set.of());
+    }
+
+    /** Sets {@code synchronized_standby_slots} for the given synchronous standbys. */
+    void listSlotsFor(SyncSet set) {
+        Set<NodeId> others =
+                world.others(node).stream().map(other -> other.node).collect(Collectors.toSet());
+        slots.list(world.parts().synchronizedSlots(this, set, others));
     }
 
     /** Changes the configured synchronous standbys. Sessions pick up the change only after the given delay. */

@@ -164,6 +164,7 @@ public final class SimServerPort implements PostgresServer {
         server.refuseClients();
         disk.epoch = epoch;
         server.waitFor(set);
+        server.listSlotsFor(set);
         spendMillis(10, 60);
         disk.isFenced = false;
         spendMillis(1, 20);
@@ -195,7 +196,7 @@ public final class SimServerPort implements PostgresServer {
     private ActionResult<Promoted> abortPromotion(Epoch before, String reason) {
         disk.installFence();
         disk.epoch = before;
-        server.waitFor(SyncSet.BLOCKED);
+        server.resetWaits();
         return ActionResult.failed("promote: " + reason + ": " + server);
     }
 
@@ -216,6 +217,7 @@ public final class SimServerPort implements PostgresServer {
             return ActionResult.failed("apply: " + server);
         }
         world.parts().waitFor(server, set);
+        server.listSlotsFor(set);
         world.check().policyStepCompleted(Moment.SET_CHANGE);
         spendMillis(5, 150);
         if (!server.postmaster().equals(postmaster) || server.isHung()) {

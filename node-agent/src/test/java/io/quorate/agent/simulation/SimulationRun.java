@@ -27,6 +27,7 @@ final class SimulationRun {
     private final World world;
     private final Dice dice;
     private final Clients clients;
+    private final LogicalConsumer consumer;
     private final Nemesis nemesis;
     private final FaultPlan plan;
     private List<Fault> faults = List.of();
@@ -49,6 +50,7 @@ final class SimulationRun {
             Map<RestartSituation, Long> restarts,
             PolicyCoverage.Counts policies,
             Set<WalLossOutcome> walLoss,
+            LogicalConsumer.Progress consumer,
             Optional<String> violation) {}
 
     private SimulationRun(long seed, Parts parts) {
@@ -59,18 +61,24 @@ final class SimulationRun {
         ClusterProfile sort = startsEager ? drawn.eager() : drawn;
         this.world = new World(seed, sort, parts);
         this.clients = new Clients(world, dice.split());
+        this.consumer = new LogicalConsumer(world);
         this.nemesis = new Nemesis(world);
         this.plan = new FaultPlan(dice.split(), sort.nodes(), parts.faults(), parts.isEager());
     }
 
     /** Runs a simulation with the faults drawn from the seed. */
     static Result of(long seed, Parts parts) {
+        return new SimulationRun(seed, parts).withConsumer().run(Optional.empty());
+    }
+
+    /** Runs a simulation without the logical consumer, whose violation could hide that of another invariant. */
+    static Result withoutConsumer(long seed, Parts parts) {
         return new SimulationRun(seed, parts).run(Optional.empty());
     }
 
     /** Runs a simulation with the given faults instead of the drawn ones. */
     static Result of(long seed, Parts parts, List<Fault> faults) {
-        return new SimulationRun(seed, parts).run(Optional.of(faults));
+        return new SimulationRun(seed, parts).withConsumer().run(Optional.of(faults));
     }
 
     /** Returns the line-by-line trace of a run whose agents have no seeded bug. */
@@ -80,12 +88,17 @@ final class SimulationRun {
 
     static String trace(long seed, List<Fault> faults, Parts like) {
         OperationNotes notes = new OperationNotes(like);
-        SimulationRun simulation = new SimulationRun(seed, notes);
+        SimulationRun simulation = new SimulationRun(seed, notes).withConsumer();
         try (RunTracer narrator = new RunTracer(simulation.world, notes)) {
             simulation.narrator = Optional.of(narrator);
             String end = simulation.run(Optional.of(faults)).violation().orElse("no invariant was violated");
             return narrator.text() + "\n" + end.lines().findFirst().orElse("");
         }
+    }
+
+    private SimulationRun withConsumer() {
+        world.check().addListener(consumer);
+        return this;
     }
 
     private Result run(Optional<List<Fault>> given) {
@@ -107,6 +120,7 @@ final class SimulationRun {
                 world.restarts().counts(),
                 world.coverage().counts(),
                 world.walLoss().outcomes(),
+                consumer.progress(),
                 violation);
     }
 

@@ -17,6 +17,8 @@ final class SimulationRuns {
     private long writes;
     private long acknowledged;
     private long epochs;
+    private long consumed;
+    private long consumedAcrossEpochs;
     private Overlaps.Count suspicions = new Overlaps.Count(0, 0, 0);
     private final Map<RestartSituation, Long> restarts = new EnumMap<>(RestartSituation.class);
     private final Map<WalLossOutcome, Long> walLosses = new EnumMap<>(WalLossOutcome.class);
@@ -53,6 +55,11 @@ final class SimulationRuns {
         return policies;
     }
 
+    /** Returns the number of runs in which the logical consumer received WAL in more than one epoch. */
+    long consumedAcrossEpochs() {
+        return consumedAcrossEpochs;
+    }
+
     private void run(long seed) {
         SimulationRun.Result end = SimulationRun.of(seed, parts);
         runs++;
@@ -60,6 +67,8 @@ final class SimulationRuns {
         writes += end.writes();
         acknowledged += end.acknowledged();
         epochs += end.epochs();
+        consumed += end.consumer().epochs() > 0 ? 1 : 0;
+        consumedAcrossEpochs += end.consumer().epochs() > 1 ? 1 : 0;
         policies = policies.plus(end.policies());
         suspicions = suspicions.plus(end.suspicions());
         end.restarts().forEach((situation, count) -> restarts.merge(situation, count, Long::sum));
@@ -91,6 +100,8 @@ final class SimulationRuns {
                         Locale.ROOT,
                         "%d runs in %.1f s (%.0f per minute, %.0f events per second), %d epochs, %d writes, %d acknowledged",
                         figures.toArray())
+                + "; the logical consumer received WAL in " + consumed + " runs, in " + consumedAcrossEpochs
+                + " from several epochs"
                 + (parts.isEager() ? "; " + suspicions : "")
                 + (restarts.isEmpty() ? "" : "; restarts: " + restarts)
                 + (walLosses.isEmpty() ? "" : "; lost WAL: " + walLosses)

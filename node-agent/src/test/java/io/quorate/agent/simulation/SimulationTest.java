@@ -2,6 +2,7 @@ package io.quorate.agent.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -23,6 +24,8 @@ class SimulationTest {
         SimulationRuns runs = new SimulationRuns();
         runs.run(1, 100);
         System.out.println(runs);
+
+        assertThat(runs.consumedAcrossEpochs()).isGreaterThan(50);
     }
 
     @Test
@@ -82,6 +85,18 @@ class SimulationTest {
         System.out.println(runs);
 
         assertThat(runs.walLosses()).containsKey(WalLossOutcome.DETECTED);
+    }
+
+    @Test
+    void a_lost_standby_holds_back_the_logical_consumer_only_until_it_has_left_the_synchronous_set() {
+        long second = 1000 * Dice.MS;
+        Fault loss = new Fault(Fault.Kind.HOST_LOSES_POWER, Fault.When.at(15 * second), 20 * second, false, 1, 0);
+
+        SimulationRun.Result end = SimulationRun.of(1, Parts.REAL, List.of(loss));
+
+        assertThat(end.violation()).isEmpty();
+        assertThat(end.consumer().epochs()).isOne();
+        assertThat(end.consumer().longestWait()).isBetween(2 * second, 7 * second);
     }
 
     @Test

@@ -59,6 +59,7 @@ final class WalStream {
     void confirm(int upTo) {
         send(() -> {
             flushed = Optional.of(upTo);
+            primary.slots.confirm(standby, upTo);
             primaryHeard = world.events().now();
             primary.onStandbyReply();
         });

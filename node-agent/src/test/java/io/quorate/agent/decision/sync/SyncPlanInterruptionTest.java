@@ -20,17 +20,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /**
  * Explores every state that the plan can reach from its start states, when it is interrupted during and after every
- * step and the desired set changes each time. The safety invariant must hold in every state, and every desired set must
- * be reachable from every state.
+ * step and the desired set changes each time. The safety invariant must hold in every state, for commits and for logical
+ * consumers, and every desired set must be reachable from every state.
  */
 class SyncPlanInterruptionTest {
     private static final Incarnation FIRST = new Incarnation("0000000000000001");
     private static final Incarnation SECOND = new Incarnation("0000000000000002");
+    private static final Set<NodeId> OTHER_DATA_NODES = Set.of(node(0), node(1), node(2), node(3));
 
     @Test
     void four_standbys_come_and_go_with_one_to_three_acknowledgements() {
@@ -71,6 +73,33 @@ class SyncPlanInterruptionTest {
     @Test
     void detects_a_plan_that_checks_only_the_old_and_the_new_set() {
         assertThat(faultsOf(FaultyPlans::checksOnlyTheTarget)).isNotEmpty();
+    }
+
+    @Test
+    void detects_consumers_that_wait_for_no_standby_while_commits_are_blocked() {
+        assertThat(faultsOfSlots((set, others) ->
+                        set.equals(SyncSet.BLOCKED) ? Set.of() : SynchronizedSlots.standbysFor(set, others)))
+                .isNotEmpty();
+    }
+
+    @Test
+    void detects_consumers_that_wait_for_fewer_standbys_than_a_blocked_commit() {
+        assertThat(faultsOfSlots((set, others) -> set.equals(SyncSet.BLOCKED) ? others : set.standbys()))
+                .isNotEmpty();
+    }
+
+    @Test
+    void detects_consumers_that_wait_for_one_standby_with_two_acknowledgements() {
+        assertThat(faultsOfSlots((set, others) -> set.canAcknowledge() && set.acknowledgements() == 2
+                        ? Set.of(set.standbys().iterator().next())
+                        : SynchronizedSlots.standbysFor(set, others)))
+                .isNotEmpty();
+    }
+
+    private static List<String> faultsOfSlots(BiFunction<SyncSet, Set<NodeId>, Set<NodeId>> slots) {
+        Exploration exploration = new Exploration(SyncPlan::next, slots, wishes(3, true, 2));
+        exploration.explore(starts(3, 2));
+        return exploration.faults;
     }
 
     private static List<String> faultsOf(Function<SyncView, SyncStep> plan) {
@@ -139,13 +168,22 @@ class SyncPlanInterruptionTest {
         private static final int ENOUGH_FAULTS = 3;
 
         private final SyncWalk walk;
+        private final BiFunction<SyncSet, Set<NodeId>, Set<NodeId>> slots;
         private final List<Desired> wishes;
         private final Set<SyncWorld> visited = new HashSet<>();
         private final Map<SyncWorld, SyncWorld> origins = new HashMap<>();
         private final List<String> faults = new ArrayList<>();
 
         Exploration(Function<SyncView, SyncStep> plan, List<Desired> wishes) {
+            this(plan, SynchronizedSlots::standbysFor, wishes);
+        }
+
+        Exploration(
+                Function<SyncView, SyncStep> plan,
+                BiFunction<SyncSet, Set<NodeId>, Set<NodeId>> slots,
+                List<Desired> wishes) {
             this.walk = new SyncWalk(plan);
+            this.slots = slots;
             this.wishes = wishes;
         }
 
@@ -167,7 +205,7 @@ class SyncPlanInterruptionTest {
         }
 
         private void visit(SyncWorld reached, SyncWorld from, Desired wish, Deque<SyncWorld> open) {
-            if (!reached.isSafe()) {
+            if (!reached.isSafe() || !reached.isSafeForConsumers(slots.apply(reached.configured(), OTHER_DATA_NODES))) {
                 faults.add("the invariant is violated in %s%nreached by %s%nfrom %s%nwith %s%n%s"
                         .formatted(reached, walk.plan().apply(from.view(wish)), from, wish, origin(from)));
                 return;

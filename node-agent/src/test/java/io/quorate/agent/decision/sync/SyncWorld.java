@@ -126,6 +126,16 @@ record SyncWorld(
         return !isEstablished() || survives(recorded.orElseThrow());
     }
 
+    /** Returns true if any election under the record includes one of the standbys that logical consumers wait for. */
+    boolean isSafeForConsumers(Set<NodeId> listed) {
+        return recorded.filter(record -> isEstablished() && !record.isAlone())
+                .map(record -> record.members().keySet().stream()
+                                .filter(node -> !listed.contains(node))
+                                .count()
+                        < record.promises())
+                .orElse(true);
+    }
+
     /**
      * Returns an equivalent or worse state that is derived from the record alone. Any q members of V include a copy of
      * each write, so at least |V| - q + 1 members have it, and nothing more is assumed. This state must be safe.
