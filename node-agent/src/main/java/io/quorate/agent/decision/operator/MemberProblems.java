@@ -170,8 +170,11 @@ final class MemberProblems {
             case STARTING, CATCHING_UP, FENCED, STREAMING ->
                 Hint.of("the standby is rejoining the cluster; if it makes no progress, the PostgreSQL server log shows"
                         + " why, and 'clusterctl reinit " + status.node() + "' rebuilds it");
-            case RUNNING, STOPPED ->
-                ProblemCode.NOT_STREAMING.hint(status.node().name());
+            case STOPPED ->
+                Hint.of(
+                        "the agent starts PostgreSQL as soon as it may; the node's other problems and its agent log show what it waits for",
+                        Hint.SHOW_AGENT_LOG);
+            case RUNNING -> ProblemCode.NOT_STREAMING.hint(status.node().name());
         };
     }
 

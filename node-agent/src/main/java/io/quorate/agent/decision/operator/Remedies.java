@@ -52,8 +52,7 @@ public final class Remedies {
                     "stop the other process that listens on that address" + RETRY_NOTE),
             new Remedy(
                     List.of(LegacyText.WAL_REMOVED),
-                    "the WAL that the standby needs has been removed: if this persists, run 'clusterctl reinit NODE' to rebuild the standby",
-                    "clusterctl reinit NODE"),
+                    "the agent fetches the removed WAL from the archive, or else clones the standby"),
             new Remedy(
                     List.of("too many clients", "connection slots", "max_wal_senders", "all replication slots"),
                     "free up connections or replication slots on the primary, or raise that limit" + RETRY_NOTE),

@@ -53,6 +53,24 @@ final class ProblemOrderTest {
                 });
     }
 
+    /** A rebuild from a backup passes through both states, so an operator who followed such a hint would never finish. */
+    @Test
+    void no_hint_names_a_rebuild_for_a_state_that_the_agent_ends_itself() {
+        Remark removed =
+                ProblemCode.UNKNOWN.remark("PostgreSQL reports: requested WAL segment 0000 has already been removed");
+        TestCluster cluster = TestCluster.healthy()
+                .reports(StatusBuilder.standby("node-b", "node-a").state(NodeState.STOPPED))
+                .reports(StatusBuilder.standby("node-c", "node-a")
+                        .state(NodeState.CATCHING_UP)
+                        .remarks(new Remarks(Optional.of(removed), List.of(), List.of(), false)));
+
+        assertThat(ProblemFinder.find(cluster.view(), TestCluster.coordinator()))
+                .filteredOn(finding -> finding.code().equals("not_streaming"))
+                .hasSize(2)
+                .flatExtracting(finding -> finding.hint().commands())
+                .noneMatch(command -> command.contains("reinit"));
+    }
+
     @Test
     void after_a_failed_rewind_the_advice_says_what_the_agent_does_next() {
         String gone = "rewinding failed: rewind: WAL segment 000000020000000000000026 has already been removed";
@@ -219,7 +237,7 @@ final class ProblemOrderTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             could not write to file "x": No space left on device           | free up space on that disk
-            requested WAL segment 0000 has already been removed            | the WAL that the standby needs has been removed: if this persists, run 'clusterctl reinit node-b'
+            requested WAL segment 0000 has already been removed            | the agent fetches the removed WAL from the archive
             could not access file "pgaudit": No such file or directory     | install the missing file or library
             cloning failed: permission denied for database postgres        | restore the privilege or password
             something new                                                  | fix the error; the agent retries automatically
