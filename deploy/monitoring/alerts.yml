@@ -171,6 +171,15 @@ groups:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} reports a problem"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratenodehasproblems
 
+      - alert: QuorateSlotAtRisk
+        expr: max by (cluster, slot) (quorate_slot_at_risk) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Replication slot {{ $labels.slot }} of {{ $labels.cluster }} is lost, or a failover could lose it"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quorateslotatrisk
+
       - alert: QuorateScheduledOperationFailed
         expr: max by (cluster) (quorate_problem{code="scheduled_operation_failed"}) == 1
         labels:

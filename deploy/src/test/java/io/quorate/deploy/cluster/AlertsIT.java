@@ -128,6 +128,21 @@ class AlertsIT {
     }
 
     @Test
+    void a_slot_that_stays_at_risk_raises_an_alert() throws IOException {
+        String labels = "{cluster=\"demo\",node=\"n1\"";
+        expectSoFar(60 * 14);
+        expect(60 * 16, FIRING, "QuorateSlotAtRisk");
+
+        runPromtool(
+                "1m",
+                Map.of(
+                        "quorate_is_primary" + labels + "}",
+                        "1+0x20",
+                        "quorate_slot_at_risk" + labels + ",slot=\"a\"}",
+                        "1+0x20"));
+    }
+
+    @Test
     void a_refused_rewind_raises_an_alert_at_once() throws IOException {
         String labels = "{cluster=\"demo\",node=\"n1\"";
         expect(60, FIRING, "QuorateCommitsMissing");
