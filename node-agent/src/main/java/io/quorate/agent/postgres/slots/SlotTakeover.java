@@ -4,7 +4,10 @@ import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lease;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PermanentSlot;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -12,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -112,13 +116,25 @@ public final class SlotTakeover implements AutoCloseable {
             // commits. A primary that is promoted again in its own epoch still has all the WAL that it sent.
             boolean hasConsumer =
                     !taken.isEmpty() || present.values().stream().anyMatch(ReplicationSlot::isUsableFailoverSlot);
-            if (hasConsumer && !previousEpoch.equals(epoch)) {
+            if (hasConsumer && !previousEpoch.equals(epoch) && !hasAllEarlierWal(epoch)) {
                 new SkippedWal(session).skip(SKIP_BYTES);
             }
         }
         for (String slot : taken) {
             context.slotMarks().markValid(slot, epoch);
         }
+    }
+
+    /** Returns true after a switchover, in which this node has received the previous primary's WAL up to its shutdown. */
+    private boolean hasAllEarlierWal(Epoch epoch) {
+        Optional<NodeId> self = Optional.of(context.settings().node());
+        return context.cluster()
+                .get()
+                .flatMap(ClusterState::lease)
+                .filter(lease -> lease.epoch().equals(epoch) && lease.possibleLossBytes() == 0)
+                .flatMap(Lease::predecessor)
+                .filter(end -> end.positionIsFinal() && end.successor().equals(self))
+                .isPresent();
     }
 
     /**
