@@ -37,6 +37,9 @@ class SubscriberIT {
 
             Incident.in(cluster, new MeasurementTable()).awaitRows("rows after the switchovers", load);
             subscriber.assertEqualsPrimary(load);
+            assertThat(cluster.queryPrimary("SELECT pg_current_wal_lsn() - '0/0' < 256 * 1024 * 1024"))
+                    .as("switchovers skip no WAL")
+                    .isEqualTo("t");
             slots.await("protected", "orders_sub");
             assertForgottenIsLost(cluster);
 
